@@ -6,6 +6,7 @@ import io.meshd.gossip.membership.Timing;
 import io.meshd.gossip.spi.Timers;
 import io.meshd.gossip.spi.Timers.Timer;
 import io.meshd.gossip.wire.PushPull.Liveness;
+import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.random.RandomGenerator;
@@ -24,6 +25,15 @@ final class Gossiper {
   /** Shortest time between two quick rounds. */
   private static final long QUICK_INTERVAL_NANOS = 40_000_000;
 
+  /**
+   * Quick rounds for application data alone. While such changes keep coming, the regular rounds
+   * carry most of them, many in a packet. Changes of members always get a quick round.
+   */
+  private static final int QUICK_DATA_ROUNDS = 8;
+
+  private static final Duration QUICK_DATA_INTERVAL = Duration.ofSeconds(1);
+
+  private final TokenBucket quickDataRounds;
   private final MemberTable members;
   private final PayloadDelegate payload;
   private final PacketSender packets;
@@ -50,6 +60,7 @@ final class Gossiper {
     this.timers = timers;
     this.timing = timing;
     lastQuick = timers.nanos() - QUICK_INTERVAL_NANOS;
+    quickDataRounds = new TokenBucket(QUICK_DATA_ROUNDS, QUICK_DATA_INTERVAL, timers.nanos());
   }
 
   void start(RandomGenerator random) {
@@ -76,7 +87,8 @@ final class Gossiper {
       return;
     }
     scheduleRegular();
-    if (quick == null) {
+    if (quick == null
+        && (!members.broadcasts().isEmpty() || quickDataRounds.tryTake(timers.nanos()))) {
       long due = lastQuick + QUICK_INTERVAL_NANOS - timers.nanos();
       quick = timers.after(Math.max(BATCH_NANOS, due), this::quick);
     }

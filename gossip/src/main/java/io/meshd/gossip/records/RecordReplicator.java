@@ -5,6 +5,7 @@ import io.meshd.gossip.membership.Timing;
 import io.meshd.gossip.protocol.GossipCounter;
 import io.meshd.gossip.protocol.GossipNode;
 import io.meshd.gossip.protocol.PayloadDelegate;
+import io.meshd.gossip.protocol.TokenBucket;
 import io.meshd.gossip.records.RecordMessage.Delta;
 import io.meshd.gossip.records.RecordMessage.Digests;
 import io.meshd.gossip.records.RecordMessage.Entry;
@@ -18,6 +19,7 @@ import io.meshd.gossip.wire.Bytes;
 import io.meshd.gossip.wire.PushPull.Liveness;
 import io.meshd.gossip.wire.WireException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -51,6 +53,12 @@ public class RecordReplicator implements PayloadDelegate {
   /** Shortest time between two comparisons with a member that differing hashes cause. */
   private static final long COMPARE_NANOS = SECOND_NANOS;
 
+  /**
+   * Shortest time between two such comparisons with any members while changes are gossiped: hashes
+   * differ all the time then, and a comparison costs as much as a hundred packets.
+   */
+  private static final Duration BUSY_COMPARE_INTERVAL = Duration.ofSeconds(5);
+
   /** Interval of {@link #check} while a topic or an owner is new, and while none is. */
   private static final long CHECK_NANOS = SECOND_NANOS / 2;
 
@@ -74,6 +82,7 @@ public class RecordReplicator implements PayloadDelegate {
   private final OwnRecords own;
   private final RecordBroadcasts broadcasts;
   private final RecordSync sync;
+  private final TokenBucket busyComparisons;
   private final Map<String, Long> lastSummaries = new HashMap<>();
   private final Map<String, Long> unknownOwners = new TreeMap<>();
   private final Set<String> pendingComparisons = new TreeSet<>();
@@ -92,11 +101,18 @@ public class RecordReplicator implements PayloadDelegate {
   public RecordReplicator(GossipNode node, Timing timing, long epoch, RecordListener listener) {
     this.node = node;
     this.timing = timing;
+    busyComparisons = new TokenBucket(1, BUSY_COMPARE_INTERVAL, node.timers().nanos());
     String self = node.members().self().name();
     table = new RecordTable(self, this::lives, listener, this::followChanged);
     own = new OwnRecords(self, epoch, table, this::broadcast);
     broadcasts = new RecordBroadcasts(node, table);
-    sync = new RecordSync(node, table, this::snapshot, this::ownDigest);
+    sync =
+        new RecordSync(
+            node,
+            table,
+            this::snapshot,
+            this::ownDigest,
+            topics -> topics.forEach(uncomparedTopics::remove));
   }
 
   private boolean lives(String owner) {
@@ -328,7 +344,8 @@ public class RecordReplicator implements PayloadDelegate {
       checkSoon();
     }
     long since = numberOf(root, topic);
-    if (stream == null || stream.epoch() < root.epoch()) {
+    // The comparison for a new topic fetches the streams of all its followers in one request.
+    if (!uncomparedTopics.contains(topic) && (stream == null || stream.epoch() < root.epoch())) {
       sync.need(topic, member, root.epoch(), since, null);
     }
   }
@@ -350,10 +367,12 @@ public class RecordReplicator implements PayloadDelegate {
         || peer == node.members().self()
         || pendingComparisons.size() >= MAX_PENDING_COMPARISONS
         || sync.compared(summary.from(), COMPARE_NANOS)
-        || summary.hash() == hash(summary.from())
-        || !pendingComparisons.add(summary.from())) {
+        || pendingComparisons.contains(summary.from())
+        || (hasBroadcasts() && !busyComparisons.tryTake(node.timers().nanos()))
+        || summary.hash() == hash(summary.from())) {
       return;
     }
+    pendingComparisons.add(summary.from());
     // Changes that are still under way would make the hashes differ, so the comparison waits.
     long wait = SECOND_NANOS / 2 + node.random().nextLong(SECOND_NANOS / 2);
     node.timers()
@@ -371,20 +390,10 @@ public class RecordReplicator implements PayloadDelegate {
     long hash = 0;
     for (String topic : table.topics()) {
       if (table.follows(member, topic)) {
-        for (RecordStream stream : table.streams(topic).values()) {
-          if (sync.known(stream.owner())) {
-            hash ^= hash(stream.digest());
-          }
-        }
+        hash ^= table.hash(topic, sync::known);
       }
     }
     return hash;
-  }
-
-  private static long hash(Digest digest) {
-    long place = 31L * digest.topic().hashCode() + digest.owner().hashCode();
-    long state = RecordStream.mix(digest.epoch() * 31 + digest.upTo()) ^ digest.hash();
-    return RecordStream.mix(RecordStream.mix(place) + state);
   }
 
   // Messages for packets.
@@ -429,16 +438,11 @@ public class RecordReplicator implements PayloadDelegate {
   public void merge(Bytes state) {
     try {
       if (RecordCodec.decode(state) instanceof Digests digests) {
-        compare(digests);
+        sync.compare(digests);
       }
     } catch (WireException e) {
       count(GossipCounter.BAD_PAYLOADS);
     }
-  }
-
-  private void compare(Digests theirs) {
-    sync.compare(theirs);
-    theirs.topics().forEach(uncomparedTopics::remove);
   }
 
   @Override
@@ -447,7 +451,7 @@ public class RecordReplicator implements PayloadDelegate {
       return switch (RecordCodec.decode(payload)) {
         case Digests digests -> {
           Digests ours = sync.digests(digests.topics());
-          compare(digests);
+          sync.compare(digests);
           yield RecordCodec.encode(ours);
         }
         case Pull pull -> RecordCodec.encode(answer(pull));
@@ -497,6 +501,7 @@ public class RecordReplicator implements PayloadDelegate {
 
   @Override
   public void changed(GossipPeer peer, Liveness before) {
+    table.forgetHashes();
     boolean lived = before == Liveness.ALIVE || before == Liveness.SUSPECT;
     if (peer.lives() && !lived) {
       table.show(peer.name());

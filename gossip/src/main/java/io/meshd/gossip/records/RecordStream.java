@@ -58,6 +58,9 @@ final class RecordStream {
     /** A record changed; null for a value when it is gone. */
     void changed(String key, @Nullable Bytes value);
 
+    /** The stream's digest may be another one from now on. */
+    default void digestChanged() {}
+
     /** All records of the owner are known, for the first time. */
     default void complete() {}
   }
@@ -85,7 +88,7 @@ final class RecordStream {
   }
 
   Outcome apply(Delta delta) {
-    digest = null;
+    forgetDigest();
     if (delta.epoch() < epoch) {
       return Outcome.OLDER_RUN;
     }
@@ -137,7 +140,7 @@ final class RecordStream {
   }
 
   private void advance() {
-    digest = null; // the listener may have asked for it in the middle of the change
+    forgetDigest(); // the listener may have asked for it in the middle of the change
     while (upTo != UNKNOWN && !beyondGap.isEmpty() && beyondGap.firstEntry().getValue() <= upTo) {
       upTo = Math.max(upTo, beyondGap.pollFirstEntry().getKey());
     }
@@ -162,7 +165,7 @@ final class RecordStream {
 
   /** Applies a snapshot; false when it builds on records that are missing here. */
   boolean apply(Snapshot snapshot) {
-    digest = null;
+    forgetDigest();
     if (snapshot.epoch() < epoch || (snapshot.epoch() == epoch && snapshot.upTo() < upTo)) {
       return true;
     }
@@ -257,6 +260,11 @@ final class RecordStream {
       digest = known;
     }
     return known;
+  }
+
+  private void forgetDigest() {
+    digest = null;
+    listener.digestChanged();
   }
 
   private Digest makeDigest() {

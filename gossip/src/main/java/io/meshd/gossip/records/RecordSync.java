@@ -3,6 +3,7 @@ package io.meshd.gossip.records;
 import io.meshd.gossip.membership.GossipPeer;
 import io.meshd.gossip.protocol.GossipCounter;
 import io.meshd.gossip.protocol.GossipNode;
+import io.meshd.gossip.protocol.TokenBucket;
 import io.meshd.gossip.records.RecordMessage.Digests;
 import io.meshd.gossip.records.RecordMessage.Pull;
 import io.meshd.gossip.records.RecordMessage.Snapshot;
@@ -11,6 +12,7 @@ import io.meshd.gossip.records.RecordMessage.Want;
 import io.meshd.gossip.wire.Bytes;
 import io.meshd.gossip.wire.PushPull.Liveness;
 import io.meshd.gossip.wire.WireException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -30,6 +32,11 @@ final class RecordSync {
   /** Wait before a pull, since the missing change may only have been overtaken by a later one. */
   private static final long PULL_DELAY_NANOS = 50_000_000;
 
+  /** Pulls that wait only so long. While gaps keep coming, gossip gets more time to fill them. */
+  private static final int QUICK_PULLS = 4;
+
+  private static final Duration QUICK_PULL_INTERVAL = Duration.ofSeconds(2);
+
   private static final long RETRY_NANOS = 500_000_000;
   private static final long MEMBER_EXCHANGE_NANOS = 5_000_000_000L;
   private static final int MAX_REQUESTS = 16;
@@ -40,12 +47,14 @@ final class RecordSync {
   private final RecordTable table;
   private final Consumer<Snapshot> received;
   private final Consumer<Digest> ownDigest;
+  private final Consumer<List<String>> topicsCompared;
   private final Map<StreamKey, Need> needs = new LinkedHashMap<>();
   private final Set<String> pendingRequests = new HashSet<>();
 
   /** When records were last compared, by member. */
   private final Map<String, Long> compared = new TreeMap<>();
 
+  private final TokenBucket quickPulls;
   private boolean scheduled;
 
   /** When full state was last exchanged because of unknown owners; null for never. */
@@ -72,13 +81,20 @@ final class RecordSync {
    *
    * @param received applies a snapshot
    * @param ownDigest receives other members' digests of this node's own records
+   * @param topicsCompared receives the topics of each comparison, whichever side began it
    */
   RecordSync(
-      GossipNode node, RecordTable table, Consumer<Snapshot> received, Consumer<Digest> ownDigest) {
+      GossipNode node,
+      RecordTable table,
+      Consumer<Snapshot> received,
+      Consumer<Digest> ownDigest,
+      Consumer<List<String>> topicsCompared) {
+    this.topicsCompared = topicsCompared;
     this.node = node;
     this.table = table;
     this.received = received;
     this.ownDigest = ownDigest;
+    this.quickPulls = new TokenBucket(QUICK_PULLS, QUICK_PULL_INTERVAL, node.timers().nanos());
   }
 
   /**
@@ -97,7 +113,9 @@ final class RecordSync {
     if (source != null) {
       need.source = source;
     }
-    schedule(PULL_DELAY_NANOS);
+    if (!scheduled) {
+      schedule(quickPulls.tryTake(node.timers().nanos()) ? PULL_DELAY_NANOS : RETRY_NANOS);
+    }
   }
 
   private void schedule(long nanos) {
@@ -264,6 +282,7 @@ final class RecordSync {
   /** Notes needs for all that the other member has and this node has not. */
   void compare(Digests theirs) {
     compared.put(theirs.from(), node.timers().nanos());
+    topicsCompared.accept(theirs.topics());
     String self = node.members().self().name();
     boolean unknownOwners = false;
     for (Digest digest : theirs.digests()) {

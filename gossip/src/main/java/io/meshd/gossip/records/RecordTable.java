@@ -3,6 +3,7 @@ package io.meshd.gossip.records;
 import io.meshd.gossip.wire.Bytes;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -25,6 +26,9 @@ final class RecordTable {
   private final RecordListener listener;
   private final FollowListener followListener;
   private final Map<String, Map<String, RecordStream>> topics = new TreeMap<>();
+
+  /** Results of {@link #hash} by topic, until something there changes: each probe carries one. */
+  private final Map<String, Long> hashes = new HashMap<>();
 
   /** Receives which topics members start and stop following, dead members included. */
   interface FollowListener {
@@ -59,6 +63,7 @@ final class RecordTable {
 
   void follow(String topic) {
     topics.put(topic, new TreeMap<>());
+    hashes.remove(topic);
   }
 
   void unfollow(String topic) {
@@ -68,6 +73,7 @@ final class RecordTable {
         stream.end(stream.epoch(), Long.MAX_VALUE);
       }
       topics.remove(topic);
+      hashes.remove(topic);
     }
   }
 
@@ -94,6 +100,7 @@ final class RecordTable {
 
   /** The stream of an owner, created if there is none; the topic must be followed. */
   RecordStream stream(String topic, String owner, long epoch, long upTo) {
+    hashes.remove(topic);
     return streams(topic)
         .computeIfAbsent(
             owner, o -> new RecordStream(topic, owner, epoch, upTo, streamListener(topic, owner)));
@@ -104,6 +111,11 @@ final class RecordTable {
       @Override
       public void changed(String key, @Nullable Bytes value) {
         RecordTable.this.changed(topic, owner, key, value);
+      }
+
+      @Override
+      public void digestChanged() {
+        hashes.remove(topic);
       }
 
       @Override
@@ -155,6 +167,37 @@ final class RecordTable {
   /** Removes all streams of an owner. */
   void drop(String owner) {
     topics.values().forEach(streams -> streams.remove(owner));
+    forgetHashes();
+  }
+
+  /**
+   * One number for the digests of a followed topic.
+   *
+   * @param known the owners that count; call {@link #forgetHashes} when they change
+   */
+  long hash(String topic, Predicate<String> known) {
+    Long kept = hashes.get(topic);
+    if (kept != null) {
+      return kept;
+    }
+    long hash = 0;
+    for (RecordStream stream : streams(topic).values()) {
+      if (known.test(stream.owner())) {
+        hash ^= hash(stream.digest());
+      }
+    }
+    hashes.put(topic, hash);
+    return hash;
+  }
+
+  private static long hash(Digest digest) {
+    long place = 31L * digest.topic().hashCode() + digest.owner().hashCode();
+    long state = RecordStream.mix(digest.epoch() * 31 + digest.upTo()) ^ digest.hash();
+    return RecordStream.mix(RecordStream.mix(place) + state);
+  }
+
+  void forgetHashes() {
+    hashes.clear();
   }
 
   private List<RecordStream> streamsOf(String owner) {

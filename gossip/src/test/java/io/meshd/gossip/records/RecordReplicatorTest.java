@@ -442,4 +442,23 @@ class RecordReplicatorTest {
             () -> cluster.member(4).node.members().peer("n10") != null, Duration.ofSeconds(5)));
     assertTrue(cluster.until(() -> cluster.agree("net"), Duration.ofSeconds(5)));
   }
+
+  @Test
+  void manyChangesInARowSharePacketsAndNeedFewStreams() {
+    RecordCluster cluster = RecordCluster.of(10, 31, "net");
+    long packets = cluster.sum(GossipCounter.PACKETS_SENT);
+    long pulls = cluster.sum(GossipCounter.PULLS);
+    int changes = 400;
+    for (int i = 0; i < changes; i++) {
+      cluster.member(i % 10).publish("net", "ep" + i, "v");
+      cluster.run(Duration.ofMillis(50));
+    }
+
+    assertTrue(cluster.until(() -> cluster.agree("net"), Duration.ofSeconds(2)));
+    // With a quick round for each change, every member would send three packets for it.
+    long sent = cluster.sum(GossipCounter.PACKETS_SENT) - packets;
+    assertTrue(sent < 15L * changes, sent + " packets");
+    long pulled = cluster.sum(GossipCounter.PULLS) - pulls;
+    assertTrue(pulled < changes / 4, pulled + " pulls");
+  }
 }
