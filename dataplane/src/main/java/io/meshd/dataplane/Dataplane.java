@@ -40,6 +40,9 @@ public interface Dataplane extends AutoCloseable {
   /** Stops reading the port's TAP and removes the device. */
   void detachTap(String port);
 
+  /** How many ports have lost their device or its namespace, because others deleted them. */
+  long lostPorts();
+
   /**
    * How long the kernel carries the frames of open flows without this process; zero if it carries
    * none.

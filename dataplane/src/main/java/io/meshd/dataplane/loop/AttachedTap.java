@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.util.Objects;
 
 /**
  * A TAP and the request that attached it.
@@ -19,6 +20,11 @@ record AttachedTap(
   /** Whether this TAP exists and is what the request asks for. */
   boolean serves(TapAttachment asked) {
     return attachment.equals(asked) && namespaceIsThere() && device.exists();
+  }
+
+  /** The folder of the namespace's file. */
+  Path folder() {
+    return Objects.requireNonNull(attachment.netns().toAbsolutePath().getParent());
   }
 
   /** The same device after others moved or renamed it. */

@@ -7,7 +7,6 @@ import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Tells in which folders files may have been removed since the last look, by the folders' times. So
@@ -40,8 +39,8 @@ final class ChangedFolders {
   }
 
   /** Whether a file in the folder may have been removed or replaced since the last look. */
-  boolean changed(@Nullable Path folder) {
-    return folder == null || folder.startsWith(PROC) || looked.computeIfAbsent(folder, this::read);
+  boolean changed(Path folder) {
+    return folder.startsWith(PROC) || looked.computeIfAbsent(folder, this::read);
   }
 
   private boolean read(Path folder) {

@@ -38,6 +38,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -48,7 +49,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -89,8 +89,16 @@ public final class LoopDataplane implements Dataplane {
   private final ChangedFolders namespaceFolders = new ChangedFolders();
   private final SealTable.Compiler sealTables;
   private ForwardingSpec spec = ForwardingSpec.EMPTY;
+
+  /** All VTEPs that the spec sends to. */
+  private Set<IpAddress> vteps = Set.of();
+
+  /** Null after a TAP was added, moved or released. */
+  private @Nullable Set<Path> namespaceParents;
+
   private ForwardingTables tables = ForwardingTables.EMPTY;
   private SealTable seals = SealTable.EMPTY;
+  private long lostPorts;
   private boolean warmedUp;
   private boolean applied;
   private boolean closed;
@@ -275,6 +283,7 @@ public final class LoopDataplane implements Dataplane {
       kept.drop(old.attachment());
       kept.keep(asked, old.device());
       taps.put(asked.port(), old.movedTo(asked, namespace));
+      namespaceParents = null;
       boolean newVeth = beside != null && flowCache.connect(asked.port());
       if (newVeth) {
         swapTables();
@@ -304,7 +313,8 @@ public final class LoopDataplane implements Dataplane {
     TapHandle handle = loopOf(slot).tap(device, slot, () -> gone(asked.port(), device));
     AttachedTap tap = new AttachedTap(asked, namespace, slot, device, handle);
     taps.put(asked.port(), tap);
-    warmUp(Set.of());
+    namespaceParents = null;
+    warmUp();
     return tap;
   }
 
@@ -312,7 +322,7 @@ public final class LoopDataplane implements Dataplane {
    * Starts the warm-up when frames can come: with the second TAP, or the first other node. A lone
    * node without tasks has only its own TAP.
    */
-  private void warmUp(Set<IpAddress> vteps) {
+  private void warmUp() {
     if (!warmedUp && (taps.size() > 1 || !vteps.isEmpty())) {
       warmedUp = true;
       Thread.ofPlatform().daemon().name("meshd-jit-warmup").start(JitWarmup::run);
@@ -352,6 +362,7 @@ public final class LoopDataplane implements Dataplane {
     AttachedTap tap = taps.get(port);
     if (tap != null && tap.device() == device) {
       LOG.info("device {} of port {} is gone", device.name(), port);
+      lostPorts++;
       if (flowCache.isWhole(port)) {
         release(tap);
       } else {
@@ -370,7 +381,7 @@ public final class LoopDataplane implements Dataplane {
     }
     forgetDeletedNamespaces();
     // Before the first tables the kernel goes on with those of the process before.
-    if (applied && flowCache.isUsed() && flowCache.renew(vteps())) {
+    if (applied && flowCache.isUsed() && flowCache.renew(vteps)) {
       swapTables();
       confirmPaths(); // the interface may have another MTU
     }
@@ -387,6 +398,9 @@ public final class LoopDataplane implements Dataplane {
   private void forgetDeletedNamespaces() {
     long start = System.nanoTime();
     namespaceFolders.look();
+    if (!flowCache.isUsed() && namespaceParents().stream().noneMatch(namespaceFolders::changed)) {
+      return;
+    }
     for (AttachedTap tap : List.copyOf(taps.values())) {
       if (removeIfGone(tap) && System.nanoTime() - start >= REMOVAL_NANOS) {
         namespaceFolders.forget();
@@ -395,16 +409,25 @@ public final class LoopDataplane implements Dataplane {
     }
   }
 
+  /** The folders that have the files of the ports' namespaces. */
+  private Set<Path> namespaceParents() {
+    if (namespaceParents == null) {
+      namespaceParents =
+          taps.values().stream().map(AttachedTap::folder).collect(Collectors.toSet());
+    }
+    return namespaceParents;
+  }
+
   private boolean removeIfGone(AttachedTap tap) {
     String port = tap.attachment().port();
-    Path folder = tap.attachment().netns().getParent();
-    if (namespaceFolders.changed(folder) && !tap.namespaceIsThere()) {
+    if (namespaceFolders.changed(tap.folder()) && !tap.namespaceIsThere()) {
       LOG.info("the network namespace of port {} is gone", port);
     } else if (!flowCache.isWhole(port)) {
       LOG.info("device {} of port {} is gone", tap.attachment().device(), port);
     } else {
       return false;
     }
+    lostPorts++;
     remove(tap);
     return true;
   }
@@ -412,11 +435,17 @@ public final class LoopDataplane implements Dataplane {
   /** Detaches a TAP, and closes its descriptor when no loop can use its number any more. */
   private void release(AttachedTap tap) {
     taps.remove(tap.attachment().port());
+    namespaceParents = null;
     kept.drop(tap.attachment());
     tap.handle().unregister();
     swapTables();
     slots.clear(tap.slot());
     tap.device().close();
+  }
+
+  @Override
+  public synchronized long lostPorts() {
+    return lostPorts;
   }
 
   @Override
@@ -427,6 +456,7 @@ public final class LoopDataplane implements Dataplane {
   @Override
   public synchronized void apply(ForwardingSpec spec) {
     this.spec = spec;
+    vteps = vtepsOf(spec);
     if (closed) {
       return;
     }
@@ -442,8 +472,7 @@ public final class LoopDataplane implements Dataplane {
   }
 
   private void swapTables() {
-    Set<IpAddress> vteps = vteps();
-    warmUp(vteps);
+    warmUp();
     underlay.add(vteps);
     if (applied) {
       flowCache.forgetOthers(spec, vteps);
@@ -467,7 +496,8 @@ public final class LoopDataplane implements Dataplane {
     if (applied) {
       moveFlowsToKernel();
     }
-    loops.getFirst().executor().execute(() -> timer.use(vteps));
+    Set<IpAddress> probed = vteps;
+    loops.getFirst().executor().execute(() -> timer.use(probed));
   }
 
   /** Not before the first {@link #apply}: until then the kernel uses the last process's tables. */
@@ -485,15 +515,13 @@ public final class LoopDataplane implements Dataplane {
     underlay.joinDatagrams(!flowCache.takesDatagrams());
   }
 
-  /** All VTEPs that the tables send to. */
-  private Set<IpAddress> vteps() {
-    return spec.networks().stream()
-        .flatMap(
-            network ->
-                Stream.concat(
-                    network.vteps().stream(),
-                    network.remotes().stream().map(ForwardingSpec.RemoteEndpoint::vtep)))
-        .collect(Collectors.toUnmodifiableSet());
+  private static Set<IpAddress> vtepsOf(ForwardingSpec spec) {
+    Set<IpAddress> all = new HashSet<>();
+    for (ForwardingSpec.Network network : spec.networks()) {
+      all.addAll(network.vteps());
+      network.remotes().forEach(remote -> all.add(remote.vtep()));
+    }
+    return Set.copyOf(all);
   }
 
   @Override
@@ -578,9 +606,9 @@ public final class LoopDataplane implements Dataplane {
   }
 
   private synchronized LoopCapture.Names names() {
-    Map<Integer, IpAddress> vteps = new HashMap<>();
-    vteps().forEach(vtep -> vteps.put(vtep.vtepKey(), vtep));
-    return new LoopCapture.Names(portsOfSlots()::get, key -> vtep(key, vteps));
+    Map<Integer, IpAddress> byKey = new HashMap<>();
+    vteps.forEach(vtep -> byKey.put(vtep.vtepKey(), vtep));
+    return new LoopCapture.Names(portsOfSlots()::get, key -> vtep(key, byKey));
   }
 
   /** Finds a VTEP by its key. An IPv4 key is the address itself, also outside the tables. */
