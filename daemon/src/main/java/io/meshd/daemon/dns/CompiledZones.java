@@ -3,7 +3,10 @@ package io.meshd.daemon.dns;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.KeptNetworks;
 import io.meshd.daemon.state.NetworkParts;
+import io.meshd.daemon.state.OwnTasks;
+import io.meshd.daemon.state.TaskRecord;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -14,11 +17,21 @@ import java.util.TreeMap;
  * Removed networks have theirs until their tasks have ended.
  */
 final class CompiledZones {
+  private final OwnTasks own;
   private final KeptNetworks removed = new KeptNetworks();
   private final NetworkParts parts = new NetworkParts();
   private final Map<String, Compiled> compiled = new HashMap<>();
 
   private record Compiled(ClusterState from, Zone zone) {}
+
+  CompiledZones(String nodeId) {
+    this.own = new OwnTasks(nodeId);
+  }
+
+  /** The tasks of the node, which are the zones' clients. */
+  List<TaskRecord> ownTasks(ClusterState state) {
+    return own.in(state);
+  }
 
   /** The next state, with the removed networks that ending tasks still ask on. */
   ClusterState withRemoved(ClusterState next) {

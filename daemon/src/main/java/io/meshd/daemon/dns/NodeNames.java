@@ -52,7 +52,7 @@ public final class NodeNames implements StateListener, AutoCloseable {
   // Used on the thread only.
   private @Nullable ClusterState compiled;
   private Set<String> compiledIsolated = Set.of();
-  private final CompiledZones zones = new CompiledZones();
+  private final CompiledZones zones;
   private volatile List<NetworkNames> names = List.of();
   private String lastProblem = "";
 
@@ -62,10 +62,12 @@ public final class NodeNames implements StateListener, AutoCloseable {
       HostTables tables,
       DescriptorKeeper keeper) {
     this.nodeId = nodeId;
+    this.zones = new CompiledZones(nodeId);
     this.tables = tables;
     this.resolvers = new NodeResolvers(ResolvConf.HOST);
     this.server = NameServer.open(PORT, nodeNamespaceThreads, resolvers, keeper);
-    this.thread = Thread.ofVirtual().name("names").unstarted(this::run);
+    // A virtual thread would keep one of the few carriers from the API's calls while it compiles.
+    this.thread = Thread.ofPlatform().daemon().name("names").unstarted(this::run);
   }
 
   /**

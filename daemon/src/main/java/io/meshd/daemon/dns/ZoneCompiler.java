@@ -59,7 +59,7 @@ final class ZoneCompiler {
 
   /** Sorted by network ID. */
   static List<NetworkNames> compile(ClusterState state, String nodeId) {
-    return compile(state, nodeId, new CompiledZones());
+    return compile(state, nodeId, new CompiledZones(nodeId));
   }
 
   /**
@@ -96,7 +96,7 @@ final class ZoneCompiler {
   }
 
   private List<NetworkNames> compile(CompiledZones compiled) {
-    Map<String, List<Attachment>> here = attachedHere();
+    Map<String, List<Attachment>> here = attachedHere(compiled.ownTasks(state));
     Map<String, Zone> zones = compiled.of(state, networks(here.values()));
     Map<String, Map<Integer, DnsClient>> clients = new TreeMap<>();
     here.forEach(
@@ -180,10 +180,10 @@ final class ZoneCompiler {
    * Attachments on this node, by task ID; for endpoints by namespace or container, so that several
    * endpoints in one namespace are one client.
    */
-  private Map<String, List<Attachment>> attachedHere() {
+  private Map<String, List<Attachment>> attachedHere(List<TaskRecord> ownTasks) {
     Map<String, List<Attachment>> here = new TreeMap<>();
-    for (TaskRecord task : state.tasks().values()) {
-      if (task.nodeId().equals(nodeId) && !task.status().state().terminal()) {
+    for (TaskRecord task : ownTasks) {
+      if (!task.status().state().terminal()) {
         here.put(task.id(), task.attachments());
       }
     }

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.pcollections.PMap;
 
 /**
  * The state for one node's tables, names and ports: what the cluster agreed on, corrected by what
@@ -38,23 +39,19 @@ import org.jspecify.annotations.Nullable;
  * unhealthy: they keep their connections and get no new ones. Unchanged entries are the same
  * objects as in the state.
  */
-public final class LiveState {
+final class LiveState {
   private final ClusterState state;
   private final PeerFacts facts;
   private final String self;
 
-  private LiveState(ClusterState state, PeerFacts facts, String self) {
+  /** {@code self}: this node's ID. */
+  LiveState(ClusterState state, PeerFacts facts, String self) {
     this.state = state;
     this.facts = facts;
     this.self = self;
   }
 
-  /** {@code self}: this node's ID. */
-  public static ClusterState of(ClusterState state, PeerFacts facts, String self) {
-    return facts.equals(PeerFacts.NONE) ? state : new LiveState(state, facts, self).corrected();
-  }
-
-  private ClusterState corrected() {
+  PMap<String, NodeRecord> nodes() {
     var nodes = state.nodes();
     for (NodeRecord node : state.nodes().values()) {
       NodeState now = stateOf(node);
@@ -64,15 +61,18 @@ public final class LiveState {
         nodes = nodes.plus(node.id(), node.withStatus(now));
       }
     }
-    var tasks = state.tasks();
-    for (TaskRecord task : state.tasks().values()) {
-      if (!task.status().state().terminal()) {
-        TaskRecord now = isOtherNode(task.nodeId()) ? task(task) : own(task);
-        if (!now.equals(task)) {
-          tasks = tasks.plus(task.id(), now);
-        }
-      }
+    return nodes;
+  }
+
+  /** Corrects a task of the state. */
+  TaskRecord task(TaskRecord task) {
+    if (task.status().state().terminal()) {
+      return task;
     }
+    return isOtherNode(task.nodeId()) ? ofOtherNode(task) : own(task);
+  }
+
+  PMap<String, EndpointRecord> endpoints() {
     var endpoints = state.endpoints();
     for (EndpointRecord endpoint : state.endpoints().values()) {
       Attachment attachment = endpoint.attachment();
@@ -81,7 +81,7 @@ public final class LiveState {
         endpoints = endpoints.minus(endpoint.id());
       }
     }
-    return state.with(nodes, tasks, endpoints);
+    return endpoints;
   }
 
   private NodeState stateOf(NodeRecord node) {
@@ -106,7 +106,7 @@ public final class LiveState {
         : task;
   }
 
-  private TaskRecord task(TaskRecord task) {
+  private TaskRecord ofOtherNode(TaskRecord task) {
     List<Attachment> there = new ArrayList<>();
     Presence announced = null;
     boolean hasAnnouncement = false;

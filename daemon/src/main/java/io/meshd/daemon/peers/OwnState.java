@@ -1,16 +1,37 @@
 package io.meshd.daemon.peers;
 
+import com.google.common.collect.Sets;
+import io.meshd.daemon.peers.PeerFacts.Announcer;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.NodePart;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.RecordGroups;
+import io.meshd.daemon.state.RecordMap;
+import io.meshd.daemon.state.TaskRecord;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import org.pcollections.PMap;
 
 /**
  * Makes of each version of the state what one node acts on: its part ({@link NodePart}), corrected
- * by what other nodes announce ({@link LiveState}). While neither changes, the results have the
- * same maps. Not thread-safe.
+ * by what other nodes announce ({@link LiveState}). Only tasks that a change or an announcement
+ * touches are corrected again. A record that comes out as before stays the same object, and so does
+ * a map of such records: what was compiled from them stays. Not thread-safe.
  */
+@SuppressWarnings("ReferenceEquality") // versions of the state and of the facts share what is same
 final class OwnState {
   private final String self;
   private final NodePart parts;
+  private final RecordGroups<TaskRecord> tasksByAnnouncer =
+      new RecordGroups<>(
+          task ->
+              task.attachments().stream()
+                  .map(at -> new Announcer(task.nodeId(), at.networkId()).key())
+                  .toList());
+
+  // The last call's input and result.
   private ClusterState part = ClusterState.empty();
   private PeerFacts facts = PeerFacts.NONE;
   private ClusterState corrected = part;
@@ -21,16 +42,60 @@ final class OwnState {
     this.parts = new NodePart(self);
   }
 
-  @SuppressWarnings("ReferenceEquality") // each announcement makes new facts
-  ClusterState of(ClusterState whole, PeerFacts announced) {
-    ClusterState now = parts.of(whole);
-    if (announced == facts && now.hasSameRecords(part)) {
-      corrected = corrected.at(now.version());
-    } else {
-      corrected = LiveState.of(now, announced, self);
+  ClusterState of(ClusterState whole, PeerFacts newFacts) {
+    ClusterState newPart = parts.of(whole);
+    LiveState live = new LiveState(newPart, newFacts, self);
+    boolean sameNodes =
+        newPart.nodes() == part.nodes()
+            && newFacts.nodes() == facts.nodes()
+            && newFacts.unattended().equals(facts.unattended());
+
+    PMap<String, NodeRecord> nodes =
+        sameNodes ? corrected.nodes() : reuse(corrected.nodes(), live.nodes());
+    PMap<String, TaskRecord> tasks = corrected.tasks();
+    for (String id : touchedTasks(newPart, newFacts, sameNodes)) {
+      TaskRecord task = newPart.tasks().get(id);
+      tasks = task == null ? tasks.minus(id) : put(tasks, id, live.task(task));
     }
-    part = now;
-    facts = announced;
+    PMap<String, EndpointRecord> endpoints =
+        sameNodes && newFacts == facts && newPart.endpoints() == part.endpoints()
+            ? corrected.endpoints()
+            : reuse(corrected.endpoints(), live.endpoints());
+
+    part = newPart;
+    facts = newFacts;
+    corrected = newPart.with(nodes, tasks, endpoints);
     return corrected;
+  }
+
+  /** IDs of the tasks that may come out differently than in the last call, removed ones too. */
+  private Set<String> touchedTasks(ClusterState newPart, PeerFacts newFacts, boolean sameNodes) {
+    Set<String> touched = new HashSet<>();
+    RecordMap.changes(part.tasks(), newPart.tasks(), (id, _, _) -> touched.add(id));
+    if (!sameNodes) {
+      touched.addAll(newPart.tasks().keySet());
+      return touched;
+    }
+    touched.addAll(Sets.symmetricDifference(facts.draining(), newFacts.draining()));
+    RecordMap.changes(
+        facts.announced(),
+        newFacts.announced(),
+        (announcer, _, _) ->
+            tasksByAnnouncer.of(newPart.tasks(), announcer).forEach(t -> touched.add(t.id())));
+    return touched;
+  }
+
+  /** A map that equals {@code next}, and shares with {@code last} all that is equal in both. */
+  private static <V> PMap<String, V> reuse(PMap<String, V> last, PMap<String, V> next) {
+    PMap<String, V> map = last.minusAll(Sets.difference(last.keySet(), next.keySet()));
+    for (Map.Entry<String, V> each : next.entrySet()) {
+      map = put(map, each.getKey(), each.getValue());
+    }
+    return map;
+  }
+
+  private static <V> PMap<String, V> put(PMap<String, V> map, String id, V record) {
+    V old = map.get(id);
+    return record == old || record.equals(old) ? map : map.plus(id, record);
   }
 }

@@ -8,23 +8,22 @@ import org.jspecify.annotations.Nullable;
  * What the nodes announced about themselves. Immutable.
  *
  * @param nodes by node ID; has no entry for nodes not heard of since this daemon started
- * @param announced endpoints by ID; has no entry until a node's complete list for a network is
- *     known
+ * @param announced endpoints by {@link Announcer#key} and by their IDs; has no entry until a node's
+ *     complete list for a network is known
  * @param unattended IDs of nodes whose kernel carries frames without a daemon. What they do not
  *     announce is there all the same
  * @param draining IDs of this node's own tasks that it announced for existing connections only
  */
 public record PeerFacts(
     Map<String, Life> nodes,
-    Map<Announcer, ? extends Map<String, Presence>> announced,
+    Map<String, Map<String, Presence>> announced,
     Set<String> unattended,
     Set<String> draining) {
 
   public static final PeerFacts NONE = new PeerFacts(Map.of(), Map.of());
 
   /** Makes facts without unattended nodes and draining tasks. */
-  public PeerFacts(
-      Map<String, Life> nodes, Map<Announcer, ? extends Map<String, Presence>> announced) {
+  public PeerFacts(Map<String, Life> nodes, Map<String, Map<String, Presence>> announced) {
     this(nodes, announced, Set.of(), Set.of());
   }
 
@@ -38,10 +37,14 @@ public record PeerFacts(
   }
 
   /** Identifies a node's announcements on a network. */
-  public record Announcer(String node, String network) {}
+  public record Announcer(String node, String network) {
+    public String key() {
+      return node + " " + network;
+    }
+  }
 
   /** All endpoints of a node on a network; null while the list is incomplete. */
   @Nullable Map<String, Presence> announced(String nodeId, String networkId) {
-    return announced.get(new Announcer(nodeId, networkId));
+    return announced.get(new Announcer(nodeId, networkId).key());
   }
 }

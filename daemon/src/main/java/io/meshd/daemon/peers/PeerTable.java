@@ -4,13 +4,14 @@ import io.meshd.daemon.peers.PeerFacts.Announcer;
 import io.meshd.daemon.peers.PeerFacts.Life;
 import io.meshd.daemon.peers.PresenceCodec.Backend;
 import io.meshd.daemon.peers.PresenceCodec.Place;
+import io.meshd.daemon.state.RecordMap;
 import io.meshd.gossip.GossipListener;
 import io.meshd.gossip.MemberStatus;
 import io.meshd.gossip.wire.Bytes;
 import io.meshd.gossip.wire.PushPull.Liveness;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -32,10 +33,15 @@ final class PeerTable implements GossipListener {
   // Guarded by this.
   private final Map<Key, Place> places = new HashMap<>();
   private final Map<Key, Backend> backends = new HashMap<>();
-  private final Set<Announcer> complete = new HashSet<>();
+
+  /** The endpoints of each announcer whose complete list is known. */
+  private final Map<Announcer, PMap<String, Presence>> complete = new HashMap<>();
+
   private Set<String> draining = Set.of();
   private PMap<String, Life> nodes = HashTreePMap.empty();
-  private PMap<Announcer, PMap<String, Presence>> announced = HashTreePMap.empty();
+
+  /** The same as {@link #complete}, in the form of the facts. */
+  private PMap<String, Map<String, Presence>> announced = RecordMap.empty();
 
   private final Map<String, String> rings = new ConcurrentHashMap<>();
   private final LongAdder unreadable = new LongAdder();
@@ -126,10 +132,10 @@ final class PeerTable implements GossipListener {
   private void forget(Predicate<Announcer> gone) {
     places.keySet().removeIf(key -> gone.test(key.announcer));
     backends.keySet().removeIf(key -> gone.test(key.announcer));
-    complete.removeIf(gone);
-    for (Announcer announcer : Set.copyOf(announced.keySet())) {
+    for (Announcer announcer : List.copyOf(complete.keySet())) {
       if (gone.test(announcer)) {
-        announced = announced.minus(announcer);
+        complete.remove(announcer);
+        announced = announced.minus(announcer.key());
       }
     }
     publish();
@@ -158,15 +164,19 @@ final class PeerTable implements GossipListener {
         unreadable.increment();
       }
     }
-    if (complete.contains(key.announcer)) {
-      PMap<String, Presence> all = announced.getOrDefault(key.announcer, HashTreePMap.empty());
+    PMap<String, Presence> all = complete.get(key.announcer);
+    if (all != null) {
       Presence presence = presence(key);
-      announced =
-          announced.plus(
-              key.announcer,
-              presence == null ? all.minus(key.endpoint) : all.plus(key.endpoint, presence));
-      publish();
+      announce(
+          key.announcer,
+          presence == null ? all.minus(key.endpoint) : all.plus(key.endpoint, presence));
     }
+  }
+
+  private void announce(Announcer announcer, PMap<String, Presence> endpoints) {
+    complete.put(announcer, endpoints);
+    announced = announced.plus(announcer.key(), endpoints);
+    publish();
   }
 
   private @Nullable Presence presence(Key key) {
@@ -180,16 +190,15 @@ final class PeerTable implements GossipListener {
   @Override
   public synchronized void complete(String topic, String owner) {
     Announcer owned = new Announcer(owner, topic);
-    if (complete.add(owned)) {
-      PMap<String, Presence> all = HashTreePMap.empty();
+    if (!complete.containsKey(owned)) {
+      PMap<String, Presence> all = RecordMap.empty();
       for (Key key : places.keySet()) {
         Presence presence = key.announcer.equals(owned) ? presence(key) : null;
         if (presence != null) {
           all = all.plus(key.endpoint, presence);
         }
       }
-      announced = announced.plus(owned, all);
-      publish();
+      announce(owned, all);
     }
   }
 

@@ -2,6 +2,7 @@ package io.meshd.daemon.peers;
 
 import io.meshd.api.Mesh;
 import io.meshd.daemon.peers.PeerFacts.Life;
+import io.meshd.daemon.state.ChangePace;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.StateListener;
@@ -23,6 +24,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -34,8 +36,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * This node's part in gossip. Passes its part of each version of the state, corrected by what other
- * nodes announce ({@link OwnState}), to one listener, and again after each announcement. Announces
- * what this node has.
+ * nodes announce ({@link OwnState}), to one listener, and again after each announcement, at a
+ * {@link ChangePace}. Announces what this node has.
  *
  * <p>Sends nothing before the first {@link #announce}, because the first announcement replaces what
  * the others know from the last run. Also sends nothing until the state has keys: gossip is never
@@ -224,9 +226,12 @@ public final class Peers implements StateListener, AutoCloseable {
   }
 
   private void run() {
+    ChangePace pace = new ChangePace(System.nanoTime());
     try {
       for (; ; ) {
-        ClusterState state = next();
+        awaitChange();
+        Thread.sleep(pace.next(System.nanoTime()));
+        ClusterState state = takeNewest();
         try {
           listener.onState(own.of(state, table.facts()));
         } catch (RuntimeException e) {
@@ -238,12 +243,15 @@ public final class Peers implements StateListener, AutoCloseable {
     }
   }
 
-  private synchronized ClusterState next() throws InterruptedException {
+  private synchronized void awaitChange() throws InterruptedException {
     while (!changed || newest == null) {
       wait();
     }
+  }
+
+  private synchronized ClusterState takeNewest() {
     changed = false;
-    return newest;
+    return Objects.requireNonNull(newest);
   }
 
   /**

@@ -6,6 +6,7 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.NetworkParts;
 import io.meshd.daemon.state.NodeAddress;
+import io.meshd.daemon.state.OwnTasks;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.dataplane.ForwardingSpec;
 import java.util.HashMap;
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class CompiledNetworks {
   private final String nodeId;
+  private final OwnTasks own;
   private final NetworkParts parts = new NetworkParts();
   private final Map<String, Compiled> compiled = new HashMap<>();
   private Map<String, Set<ReplyRoutes.Port>> preserved = Map.of();
@@ -38,6 +40,7 @@ final class CompiledNetworks {
 
   CompiledNetworks(String nodeId) {
     this.nodeId = nodeId;
+    this.own = new OwnTasks(nodeId);
   }
 
   /** See {@link ForwardingCompiler#compile(ClusterState, String, Predicate, PreservedPorts)}. */
@@ -56,12 +59,12 @@ final class CompiledNetworks {
           Compiled last = compiled.get(id);
           if (last == null || !last.from.hasSameRecords(part) || !last.here.equals(tasks)) {
             count++;
-            compiled.put(
-                id,
-                new Compiled(
-                    part,
-                    tasks,
-                    ForwardingCompiler.compile(part, id, nodeId, hasPlaceHere, ports)));
+            var network = ForwardingCompiler.compile(part, id, nodeId, hasPlaceHere, ports);
+            // An equal network stays the same object, which later comparisons see at once.
+            if (last != null && Objects.equals(last.network, network)) {
+              network = last.network;
+            }
+            compiled.put(id, new Compiled(part, tasks, network));
           }
         });
     return new ForwardingSpec(
@@ -80,8 +83,8 @@ final class CompiledNetworks {
   /** The networks that the node may be on, in order, with its own tasks there. */
   private Map<String, Set<String>> here(ClusterState state, Predicate<TaskRecord> hasPlaceHere) {
     Map<String, Set<String>> here = new TreeMap<>();
-    for (TaskRecord task : state.tasks().values()) {
-      if (task.nodeId().equals(nodeId) && hasPlaceHere.test(task)) {
+    for (TaskRecord task : own.in(state)) {
+      if (hasPlaceHere.test(task)) {
         for (Attachment at : task.attachments()) {
           here.computeIfAbsent(at.networkId(), id -> new HashSet<>()).add(task.id());
         }

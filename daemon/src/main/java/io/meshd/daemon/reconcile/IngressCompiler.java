@@ -91,6 +91,9 @@ final class IngressCompiler {
 
   /** IDs of the tasks and endpoints whose open connections are lost, as their nodes are down. */
   static Set<String> lost(ClusterState state) {
+    if (state.nodes().values().stream().noneMatch(node -> node.status() == NodeState.DOWN)) {
+      return Set.of();
+    }
     IngressCompiler compiler = new IngressCompiler(state, "", List.of());
     Set<String> lost = new HashSet<>();
     for (TaskRecord task : state.tasks().values()) {

@@ -42,15 +42,22 @@ final class NodeTaps {
     this.netns = netns;
   }
 
-  /** Attaches the devices of all networks and sets their addresses. */
-  void attach(ForwardingSpec spec, ClusterState state) throws IOException {
+  /**
+   * Attaches the devices of all networks and sets their addresses.
+   *
+   * @param checkDevices whether to look if somebody has deleted a device that was attached
+   */
+  void attach(ForwardingSpec spec, ClusterState state, boolean checkDevices) throws IOException {
     ErrorList problems = new ErrorList();
     IpChanges changes = new IpChanges();
     Map<String, NodePort> done = new HashMap<>();
     for (ForwardingSpec.Network network : spec.networks()) {
+      NodePort port = Objects.requireNonNull(network.nodePort());
+      if (!checkDevices && port.equals(configured.get(network.id()))) {
+        continue;
+      }
       problems.attempt(
           () -> {
-            NodePort port = Objects.requireNonNull(network.nodePort());
             String device = OverlayNetwork.nodeDevice(network.id());
             if (dataplane.attachTap(new TapAttachment(port.port(), netns, device))) {
               configured.remove(network.id()); // a new device has no addresses

@@ -40,6 +40,9 @@ final class PreservedPorts {
         }
       }
     }
+    if (seen.isEmpty()) {
+      return;
+    }
     // Tasks from before an update may have other target ports, and drain long after it.
     for (TaskRecord task : state.tasks().values()) {
       ServiceRecord service =

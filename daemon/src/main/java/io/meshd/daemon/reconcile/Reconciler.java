@@ -58,7 +58,7 @@ public final class Reconciler implements StateListener, AutoCloseable {
   /** Time between passes when nothing changes; repeats lost reports. */
   private static final long IDLE_MILLIS = 5_000;
 
-  /** Time between checks of the host's bridges and firewall. */
+  /** Time between checks of the host's bridges and firewall, and of all devices. */
   private static final long HOST_CHECK_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   private static final long LEAVE_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -69,7 +69,7 @@ public final class Reconciler implements StateListener, AutoCloseable {
   private final Consumer<Map<String, Map<String, Presence>>> announce;
   private final Consumer<ClusterState> keyed;
   private final NodePlumbing plumbing;
-  private final List<Cidr> bridges;
+
   private final TaskRuntime tasks;
   private final TaskPass taskPass;
   private final NodeTaps nodeTaps;
@@ -89,6 +89,7 @@ public final class Reconciler implements StateListener, AutoCloseable {
   private final PreservedPorts preservedPorts = new PreservedPorts();
   private final RemovedServices removedServices = new RemovedServices();
   private final CompiledNetworks networks;
+  private final CompiledPorts ports;
   private @Nullable ForwardingSpec applied;
   private @Nullable List<IngressPort> published;
   private Set<String> lostTasks = Set.of();
@@ -96,6 +97,10 @@ public final class Reconciler implements StateListener, AutoCloseable {
   private final NewestState served = new NewestState();
   private String lastProblem = "";
   private long hostCheckedNanos = System.nanoTime();
+  private long devicesCheckedNanos = System.nanoTime();
+
+  /** {@link Dataplane#lostPorts} before the last check of the devices. */
+  private long lostPorts;
 
   private volatile PassStatus status = new PassStatus(0, 0, 0, 0);
 
@@ -126,8 +131,11 @@ public final class Reconciler implements StateListener, AutoCloseable {
     this.announce = announce;
     this.keyed = keyed;
     this.plumbing = plumbing;
-    this.bridges =
-        List.of(Cidr.parse(plumbing.subnets().gateway()), Cidr.parse(plumbing.subnets().local()));
+    this.ports =
+        new CompiledPorts(
+            nodeId,
+            List.of(
+                Cidr.parse(plumbing.subnets().gateway()), Cidr.parse(plumbing.subnets().local())));
     this.tasks = tasks;
     ReplyPaths replyPaths = new ReplyPaths(preservedPorts);
     this.taskPass = new TaskPass(nodeId, dataplane, tasks, reports, replyPaths);
@@ -254,7 +262,11 @@ public final class Reconciler implements StateListener, AutoCloseable {
   private boolean pass(ClusterState state) {
     ErrorList problems = new ErrorList();
     try {
-      boolean stale = seen.isStale(state);
+      boolean stale = seen.isStale(state, taskPass.own(state));
+      long began = System.nanoTime();
+      // A check asks the kernel several times for each device, so most passes make none.
+      long lost = dataplane.lostPorts();
+      boolean checkDevices = lost != lostPorts || began - devicesCheckedNanos >= HOST_CHECK_NANOS;
       taskPass.stop(state, stale);
       preservedPorts.update(state, System.nanoTime());
       ClusterState forwarded = removedServices.keep(state);
@@ -264,8 +276,8 @@ public final class Reconciler implements StateListener, AutoCloseable {
         applied = spec;
       }
       keyed.accept(state);
-      problems.attempt(() -> nodeTaps.attach(spec, forwarded));
-      problems.attempt(() -> taskPass.connect(state, stale));
+      problems.attempt(() -> nodeTaps.attach(spec, forwarded, checkDevices));
+      problems.attempt(() -> taskPass.connect(state, stale, checkDevices));
       problems.attempt(() -> endpointTaps.attach(state, nodeId));
       announce.accept(presences(spec, state));
       taskPass.launch(state);
@@ -277,6 +289,11 @@ public final class Reconciler implements StateListener, AutoCloseable {
       taskPass.repeatReports(state, stale);
       problems.attempt(() -> taskPass.restartUnheard(state, stale, this::wake));
       problems.throwIfAny();
+      if (checkDevices) {
+        // Only now: a check that failed somewhere is repeated by the next pass.
+        devicesCheckedNanos = began;
+        lostPorts = lost;
+      }
       complete(state);
       lastProblem = "";
       return true;
@@ -331,7 +348,7 @@ public final class Reconciler implements StateListener, AutoCloseable {
   }
 
   private void publish(ClusterState state) {
-    List<IngressPort> compiled = IngressCompiler.compile(state, nodeId, bridges);
+    List<IngressPort> compiled = ports.compile(state);
     Set<String> lost = IngressCompiler.lost(state);
     if (!compiled.equals(published) || !lost.equals(lostTasks)) {
       ingress.accept(compiled, lost);

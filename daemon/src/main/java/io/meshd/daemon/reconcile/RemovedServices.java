@@ -4,6 +4,7 @@ import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.KeptNetworks;
 import io.meshd.daemon.state.PayloadStore;
+import io.meshd.daemon.state.RecordMap;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
@@ -27,8 +28,7 @@ final class RemovedServices {
   /** The state, with the removed services and networks that ending tasks still need. */
   ClusterState keep(ClusterState newest) {
     ClusterState state = networks.keep(newest);
-    boolean complete = state.services().keySet().containsAll(last.services().keySet());
-    last = complete ? state : withRemoved(state);
+    last = RecordMap.removesAny(last.services(), state.services()) ? withRemoved(state) : state;
     return last;
   }
 

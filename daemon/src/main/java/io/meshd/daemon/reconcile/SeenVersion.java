@@ -1,12 +1,15 @@
 package io.meshd.daemon.reconcile;
 
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.TaskRecord;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,6 +28,9 @@ final class SeenVersion {
   /** Whether the file has the version. */
   private boolean written = true;
 
+  /** The node's tasks in the version that was written last. */
+  private @Nullable List<TaskRecord> writtenTasks;
+
   SeenVersion(Path file) throws IOException {
     this.file = file;
     try {
@@ -40,17 +46,22 @@ final class SeenVersion {
 
   /**
    * True for a version older than the newest one seen; otherwise records the version. If that fails
-   * on the disk, the next call tries again: only a restarted daemon needs the file.
+   * on the disk, the next call tries again: only a restarted daemon needs the file. Versions in
+   * which the node's tasks are the same are not written, as each of them would do after a restart.
+   *
+   * @param own the node's tasks in that state
    */
-  boolean isStale(ClusterState state) {
+  boolean isStale(ClusterState state, List<TaskRecord> own) {
     String id = state.cluster() == null ? "" : state.cluster().id();
     boolean known = id.equals(clusterId);
     if (known && state.version() < version) {
       return true;
     }
-    if (!known || state.version() > version || !written) {
-      clusterId = id;
-      version = state.version();
+    boolean news = !known || (state.version() > version && !own.equals(writtenTasks));
+    clusterId = id;
+    version = state.version();
+    if (news || !written) {
+      writtenTasks = own;
       write();
     }
     return false;

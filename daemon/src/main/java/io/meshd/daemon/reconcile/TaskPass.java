@@ -5,6 +5,7 @@ import io.meshd.daemon.peers.Presence;
 import io.meshd.daemon.peers.Presence.Answers;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.OwnTasks;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
@@ -23,7 +24,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 
 /** The steps of a reconcile pass that concern this node's tasks, in the order in which they run. */
 final class TaskPass {
@@ -32,27 +32,18 @@ final class TaskPass {
 
   private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(2);
 
-  /**
-   * Time between two checks of a connected task's devices, which somebody may have deleted. A check
-   * asks the kernel several times, and a start on any node causes several passes on all. It adds to
-   * the time for which a deleted device is missing: after a pass without a check, the next pass may
-   * come only when the node has been idle for a while.
-   */
-  private static final long DEVICE_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
-
   private final String nodeId;
   private final Dataplane dataplane;
   private final TaskRuntime tasks;
   private final TaskReports reports;
   private final ReplyPaths replyPaths;
+  private final OwnTasks own;
 
   /** Tasks whose TAPs were attached and addressed in this run of the daemon. */
   private final Set<String> connected = new HashSet<>();
 
   /** Tasks whose reply routes are installed. Only these are announced as backends. */
   private final Set<String> repliesRouted = new HashSet<>();
-
-  private long devicesCheckedNanos = System.nanoTime();
 
   TaskPass(
       String nodeId,
@@ -61,10 +52,16 @@ final class TaskPass {
       TaskReports reports,
       ReplyPaths replyPaths) {
     this.nodeId = nodeId;
+    this.own = new OwnTasks(nodeId);
     this.dataplane = dataplane;
     this.tasks = tasks;
     this.reports = reports;
     this.replyPaths = replyPaths;
+  }
+
+  /** This node's tasks in the state; the same list while none of them changes. */
+  List<TaskRecord> own(ClusterState state) {
+    return own.in(state);
   }
 
   /** 1. Begins to stop tasks that should no longer run here; does not wait for them. */
@@ -126,21 +123,19 @@ final class TaskPass {
     return connected.contains(id) || tasks.isDraining(id);
   }
 
-  /** 2. Makes the namespaces of new tasks and the interfaces of all tasks. */
-  void connect(ClusterState state, boolean stale) throws IOException {
-    long now = System.nanoTime();
-    boolean checkDevices = now - devicesCheckedNanos >= DEVICE_CHECK_NANOS;
+  /**
+   * 2. Makes the namespaces of new tasks and the interfaces of all tasks.
+   *
+   * @param checkDevices whether to look if somebody has deleted a device of a connected task
+   */
+  void connect(ClusterState state, boolean stale, boolean checkDevices) throws IOException {
     ErrorList problems = new ErrorList();
-    for (TaskRecord record : state.tasks().values()) {
-      boolean stays = record.reachable() || (record.draining() && tasks.isDraining(record.id()));
-      if (record.nodeId().equals(nodeId) && stays) {
+    for (TaskRecord record : own(state)) {
+      if (record.reachable() || (record.draining() && tasks.isDraining(record.id()))) {
         problems.attempt(() -> connect(record, state, stale, checkDevices));
       }
     }
     problems.throwIfAny();
-    if (checkDevices) {
-      devicesCheckedNanos = now; // a check that failed somewhere is repeated by the next pass
-    }
   }
 
   private void connect(TaskRecord record, ClusterState state, boolean stale, boolean checkDevices)
@@ -245,8 +240,8 @@ final class TaskPass {
 
   /** Collects what the other nodes should know of this node's tasks, by network and task. */
   void presences(ClusterState state, Map<String, Map<String, Presence>> into) {
-    for (TaskRecord record : state.tasks().values()) {
-      if (!record.nodeId().equals(nodeId) || !hasPlaceHere(record)) {
+    for (TaskRecord record : own(state)) {
+      if (!hasPlaceHere(record)) {
         continue;
       }
       TaskStatus status = tasks.status(record.id());
@@ -314,14 +309,13 @@ final class TaskPass {
       }
     }
     if (!stale) {
-      state.tasks().values().stream().filter(this::neverStarted).forEach(this::reportNeverStarted);
+      own(state).stream().filter(this::neverStarted).forEach(this::reportNeverStarted);
     }
   }
 
   /** Whether the task was to end before this node heard of it: no other node can report that. */
   private boolean neverStarted(TaskRecord record) {
-    return record.nodeId().equals(nodeId)
-        && !record.reachable()
+    return !record.reachable()
         && !record.status().state().terminal()
         && tasks.task(record.id()) == null;
   }

@@ -73,21 +73,6 @@ public record ClusterState(
         && payloads == other.payloads;
   }
 
-  /** The same records as another version, in which none of them changed. */
-  public ClusterState at(long otherVersion) {
-    return new ClusterState(
-        otherVersion,
-        cluster,
-        nodes,
-        networks,
-        services,
-        tasks,
-        endpoints,
-        nodeAddresses,
-        allocation,
-        payloads);
-  }
-
   /** This version with the key rings of an earlier one, which a removed node receives last. */
   public ClusterState withKeysOf(ClusterState earlier) {
     return earlier.cluster == null

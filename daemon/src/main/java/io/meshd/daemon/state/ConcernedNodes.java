@@ -11,15 +11,7 @@ import org.jspecify.annotations.Nullable;
  * published ports and the cluster itself are like concerns every node. Not thread-safe.
  */
 public final class ConcernedNodes {
-  private final NodeGroups groups;
-
-  public ConcernedNodes() {
-    this(new NodeGroups());
-  }
-
-  ConcernedNodes(NodeGroups groups) {
-    this.groups = groups;
-  }
+  private final NodeGroups groups = new NodeGroups();
 
   /** The IDs of the nodes that a change from {@code old} to {@code next} concerns; null for all. */
   public @Nullable Set<String> of(ClusterState old, ClusterState next) {

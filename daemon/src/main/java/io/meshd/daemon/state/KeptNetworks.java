@@ -20,8 +20,7 @@ public final class KeptNetworks {
 
   /** The state, with the removed networks that ending tasks still need. */
   public ClusterState keep(ClusterState state) {
-    boolean complete = state.networks().keySet().containsAll(last.networks().keySet());
-    last = complete ? state : withRemoved(state);
+    last = RecordMap.removesAny(last.networks(), state.networks()) ? withRemoved(state) : state;
     return last;
   }
 

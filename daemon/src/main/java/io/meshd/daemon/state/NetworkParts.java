@@ -1,8 +1,10 @@
 package io.meshd.daemon.state;
 
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import org.pcollections.PMap;
 
 /**
  * Divides the state by networks, for what is compiled network by network. While nothing changes on
@@ -12,9 +14,15 @@ public final class NetworkParts {
   private final NodeGroups groups = new NodeGroups();
   private final Map<String, ClusterState> parts = new HashMap<>();
 
+  /** IDs of the networks whose parts are older than their records in {@link #followed}. */
+  private final Set<String> changed = new HashSet<>();
+
+  private ClusterState followed = ClusterState.empty();
+
   /** Forgets all networks but these. */
   public void retain(Set<String> networkIds) {
     parts.keySet().retainAll(networkIds);
+    changed.retainAll(networkIds);
   }
 
   /**
@@ -22,7 +30,60 @@ public final class NetworkParts {
    * there, and all nodes and networks.
    */
   public ClusterState of(ClusterState state, String networkId) {
-    ClusterState last = parts.getOrDefault(networkId, ClusterState.empty());
+    follow(state);
+    ClusterState last = parts.get(networkId);
+    ClusterState part =
+        changed.remove(networkId) || last == null
+            ? select(state, networkId, last == null ? ClusterState.empty() : last)
+            : part(state, last.services(), last.tasks(), last.endpoints(), last.nodeAddresses());
+    parts.put(networkId, part);
+    return part;
+  }
+
+  /** Notes the networks whose parts differ between the last state and this one. */
+  private void follow(ClusterState state) {
+    ClusterState old = followed;
+    followed = state;
+    if (state.hasSameRecords(old)) {
+      return;
+    }
+    Set<String> services = new HashSet<>();
+    RecordMap.eachChanged(
+        old.services(),
+        state.services(),
+        service -> {
+          services.add(service.id());
+          changed.addAll(NodeGroups.networks(service));
+        });
+    RecordMap.eachChanged(
+        old.tasks(),
+        state.tasks(),
+        task -> {
+          services.add(task.serviceId());
+          changed.addAll(NodeGroups.networks(task));
+        });
+    // A service and all its tasks are in the part of each network that one of them is on.
+    for (String id : services) {
+      ServiceRecord service = state.services().get(id);
+      if (service != null) {
+        changed.addAll(NodeGroups.networks(service));
+      }
+      groups
+          .tasksByService
+          .of(state.tasks(), id)
+          .forEach(task -> changed.addAll(NodeGroups.networks(task)));
+    }
+    RecordMap.eachChanged(
+        old.endpoints(),
+        state.endpoints(),
+        endpoint -> changed.add(endpoint.attachment().networkId()));
+    RecordMap.eachChanged(
+        old.nodeAddresses(),
+        state.nodeAddresses(),
+        address -> changed.add(address.attachment().networkId()));
+  }
+
+  private ClusterState select(ClusterState state, String networkId, ClusterState last) {
 
     Selection<ServiceRecord> services = new Selection<>(ServiceRecord::id);
     services.add(groups.servicesByNetwork.of(state.services(), networkId));
@@ -38,19 +99,30 @@ public final class NetworkParts {
     Selection<NodeAddress> addresses = new Selection<>(NodeAddress::key);
     addresses.add(groups.addressesByNetwork.of(state.nodeAddresses(), networkId));
 
-    ClusterState part =
-        new ClusterState(
-            state.version(),
-            state.cluster(),
-            state.nodes(),
-            state.networks(),
-            services.from(last.services()),
-            tasks.from(last.tasks()),
-            endpoints.from(last.endpoints()),
-            addresses.from(last.nodeAddresses()),
-            Allocation.EMPTY,
-            PayloadStore.EMPTY);
-    parts.put(networkId, part);
-    return part;
+    return part(
+        state,
+        services.from(last.services()),
+        tasks.from(last.tasks()),
+        endpoints.from(last.endpoints()),
+        addresses.from(last.nodeAddresses()));
+  }
+
+  private static ClusterState part(
+      ClusterState state,
+      PMap<String, ServiceRecord> services,
+      PMap<String, TaskRecord> tasks,
+      PMap<String, EndpointRecord> endpoints,
+      PMap<String, NodeAddress> addresses) {
+    return new ClusterState(
+        state.version(),
+        state.cluster(),
+        state.nodes(),
+        state.networks(),
+        services,
+        tasks,
+        endpoints,
+        addresses,
+        Allocation.EMPTY,
+        PayloadStore.EMPTY);
   }
 }

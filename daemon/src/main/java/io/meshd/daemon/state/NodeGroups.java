@@ -5,21 +5,13 @@ import java.util.List;
 
 /** The records of the state by node, network and service, to find what a node has to do with. */
 final class NodeGroups {
-  /** The group of records that every node has to do with. */
-  static final String EVERY_NODE = "";
 
   final RecordGroups<TaskRecord> tasksByNode = new RecordGroups<>(task -> List.of(task.nodeId()));
   final RecordGroups<TaskRecord> tasksByNetwork = new RecordGroups<>(NodeGroups::networks);
   final RecordGroups<TaskRecord> tasksByService =
       new RecordGroups<>(task -> List.of(task.serviceId()));
-  final RecordGroups<TaskRecord> tasksOfEveryNode =
-      new RecordGroups<>(task -> lacksNetwork(task) ? List.of(EVERY_NODE) : List.of());
 
   final RecordGroups<ServiceRecord> servicesByNetwork = new RecordGroups<>(NodeGroups::networks);
-  final RecordGroups<ServiceRecord> servicesOfEveryNode =
-      new RecordGroups<>(
-          service ->
-              ServiceSpecs.publishesIngress(service.ports()) ? List.of(EVERY_NODE) : List.of());
 
   final RecordGroups<EndpointRecord> endpointsByNode =
       new RecordGroups<>(endpoint -> List.of(endpoint.nodeId()));

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.PMap;
 
@@ -78,7 +79,7 @@ public final class RecordMap<V> extends AbstractMap<String, V> implements PMap<S
     this.size = size;
   }
 
-  static <V> RecordMap<V> empty() {
+  public static <V> RecordMap<V> empty() {
     return new RecordMap<>(EMPTY, 0);
   }
 
@@ -89,6 +90,28 @@ public final class RecordMap<V> extends AbstractMap<String, V> implements PMap<S
   /** Visits the records that are not the same object in both versions, in no certain order. */
   public static <V> void changes(Map<String, V> old, Map<String, V> next, Difference<V> visitor) {
     RecordMap.<V>changes(of(old).root, of(next).root, 0, visitor);
+  }
+
+  /** Visits the old and the new form of each record that differs between two versions. */
+  public static <V> void eachChanged(Map<String, V> old, Map<String, V> next, Consumer<V> visitor) {
+    changes(
+        old,
+        next,
+        (_, before, now) -> {
+          if (before != null) {
+            visitor.accept(before);
+          }
+          if (now != null) {
+            visitor.accept(now);
+          }
+        });
+  }
+
+  /** Whether a key of the old version is missing in the next one. */
+  public static <V> boolean removesAny(Map<String, V> old, Map<String, V> next) {
+    boolean[] removed = {false};
+    changes(old, next, (_, _, now) -> removed[0] |= now == null);
+    return removed[0];
   }
 
   // Versions share what did not change.

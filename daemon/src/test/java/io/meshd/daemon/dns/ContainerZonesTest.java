@@ -61,7 +61,7 @@ class ContainerZonesTest {
 
   private String askOutside(Set<String> isolated) {
     List<NetworkNames> names =
-        ZoneCompiler.compile(cluster.state(), "n1", new CompiledZones(), isolated);
+        ZoneCompiler.compile(cluster.state(), "n1", new CompiledZones("n1"), isolated);
     DnsClient client = names.getFirst().clients().values().iterator().next();
     return TestQuery.of("example.com", DnsRecordType.A).ask(client).code();
   }

@@ -9,11 +9,12 @@ import java.util.TreeMap;
 /** A node's names without a server. */
 public final class SimulatedNames {
   private final String nodeId;
-  private final CompiledZones zones = new CompiledZones();
+  private final CompiledZones zones;
   private List<NetworkNames> names = List.of();
 
   public SimulatedNames(String nodeId) {
     this.nodeId = nodeId;
+    this.zones = new CompiledZones(nodeId);
   }
 
   /** Compiles the names that the node serves. */

@@ -308,7 +308,7 @@ class ZoneCompilerTest {
   /** As by {@code stack rm}, which removes the services and then their network. */
   @Test
   void endingTasksKeepTheirNamesWithoutTheirNetwork() {
-    CompiledZones zones = new CompiledZones();
+    CompiledZones zones = new CompiledZones("n1");
     NetworkRecord other = cluster.network("other");
     int address =
         ReverseNames.ipv4(

@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.meshd.daemon.peers.LiveState;
 import io.meshd.daemon.peers.PeerFacts;
 import io.meshd.daemon.peers.PeerFacts.Announcer;
 import io.meshd.daemon.peers.PeerFacts.Life;
 import io.meshd.daemon.peers.Presence;
 import io.meshd.daemon.peers.Presence.Answers;
+import io.meshd.daemon.peers.WholeLiveState;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.TaskRecord;
@@ -41,9 +41,9 @@ class LiveStateTest {
   }
 
   private ClusterState live(Map<String, Presence> announced) {
-    return LiveState.of(
+    return WholeLiveState.of(
         cluster.state(),
-        new PeerFacts(Map.of("n2", Life.ALIVE), Map.of(new Announcer("n2", net), announced)),
+        new PeerFacts(Map.of("n2", Life.ALIVE), Map.of(new Announcer("n2", net).key(), announced)),
         "n1");
   }
 
@@ -53,9 +53,10 @@ class LiveStateTest {
 
   @Test
   void stateIsUnchangedBeforeAnyAnnouncement() {
-    assertSame(cluster.state(), LiveState.of(cluster.state(), PeerFacts.NONE, "n1"));
+    assertTrue(
+        cluster.state().hasSameRecords(WholeLiveState.of(cluster.state(), PeerFacts.NONE, "n1")));
     ClusterState live =
-        LiveState.of(cluster.state(), new PeerFacts(Map.of("n2", Life.ALIVE), Map.of()), "n1");
+        WholeLiveState.of(cluster.state(), new PeerFacts(Map.of("n2", Life.ALIVE), Map.of()), "n1");
     assertSame(cluster.state().tasks(), live.tasks());
     assertSame(cluster.state().nodes(), live.nodes());
   }
@@ -86,7 +87,7 @@ class LiveStateTest {
     PeerFacts suspected = new PeerFacts(Map.of("n2", Life.SUSPECTED), Map.of());
     for (NodeState said : List.of(NodeState.READY, NodeState.DOWN)) {
       cluster.nodeStatus("n2", said);
-      ClusterState live = LiveState.of(cluster.state(), suspected, "n1");
+      ClusterState live = WholeLiveState.of(cluster.state(), suspected, "n1");
       assertEquals(said, requireNonNull(live.nodes().get("n2")).status());
     }
   }
@@ -96,7 +97,7 @@ class LiveStateTest {
     cluster.nodeStatus("n2", NodeState.DISCONNECTED);
     for (Life life : Life.values()) {
       ClusterState live =
-          LiveState.of(cluster.state(), new PeerFacts(Map.of("n2", life), Map.of()), "n1");
+          WholeLiveState.of(cluster.state(), new PeerFacts(Map.of("n2", life), Map.of()), "n1");
       assertEquals(
           NodeState.DISCONNECTED, requireNonNull(live.nodes().get("n2")).status(), life.toString());
     }
@@ -175,23 +176,24 @@ class LiveStateTest {
   @Test
   void nodeStatusFollowsGossip() {
     PeerFacts gone = new PeerFacts(Map.of("n1", Life.GONE, "n2", Life.GONE), Map.of());
-    ClusterState live = LiveState.of(cluster.state(), gone, "n1");
+    ClusterState live = WholeLiveState.of(cluster.state(), gone, "n1");
     assertEquals(NodeState.DOWN, requireNonNull(live.nodes().get("n2")).status());
     assertEquals(
         NodeState.READY, requireNonNull(live.nodes().get("n1")).status(), "not of ourselves");
     cluster.nodeStatus("n2", NodeState.DOWN);
-    live = LiveState.of(cluster.state(), new PeerFacts(Map.of("n2", Life.ALIVE), Map.of()), "n1");
+    live =
+        WholeLiveState.of(cluster.state(), new PeerFacts(Map.of("n2", Life.ALIVE), Map.of()), "n1");
     assertEquals(NodeState.READY, requireNonNull(live.nodes().get("n2")).status());
   }
 
   @Test
   void unattendedNodeKeepsItsEndpointsAndNothingElse() {
-    Announcer hidden = new Announcer("n2", net);
+    String hidden = new Announcer("n2", net).key();
     for (Life life : List.of(Life.SUSPECTED, Life.GONE)) {
       cluster.nodeStatus("n2", life == Life.GONE ? NodeState.READY : NodeState.DOWN);
       PeerFacts facts =
           new PeerFacts(Map.of("n2", life), Map.of(hidden, Map.of()), Set.of("n2"), Set.of());
-      ClusterState live = LiveState.of(cluster.state(), facts, "n1");
+      ClusterState live = WholeLiveState.of(cluster.state(), facts, "n1");
       assertTrue(requireNonNull(live.nodes().get("n2")).unattended());
       assertEquals(1, task(live, task).attachments().size());
       assertFalse(requireNonNull(live.nodes().get("n2")).up());
@@ -202,7 +204,7 @@ class LiveStateTest {
   @Test
   void ownTaskThatWasAnnouncedAsDrainingGetsNoNewConnections() {
     PeerFacts facts = new PeerFacts(Map.of(), Map.of(), Set.of(), Set.of(task));
-    TaskRecord own = task(LiveState.of(cluster.state(), facts, "n2"), task);
+    TaskRecord own = task(WholeLiveState.of(cluster.state(), facts, "n2"), task);
     assertFalse(own.serving());
     assertTrue(own.draining());
   }
@@ -210,9 +212,9 @@ class LiveStateTest {
   @Test
   void ownTasksAreNotCorrected() {
     ClusterState live =
-        LiveState.of(
+        WholeLiveState.of(
             cluster.state(),
-            new PeerFacts(Map.of(), Map.of(new Announcer("n2", net), Map.of())),
+            new PeerFacts(Map.of(), Map.of(new Announcer("n2", net).key(), Map.of())),
             "n2");
     assertSame(cluster.state().tasks(), live.tasks());
   }

@@ -35,6 +35,7 @@ class NodePartTest {
     String node = "n1";
     NodePart part = new NodePart(node);
     CompiledNetworks compiled = new CompiledNetworks(node);
+    CompiledPorts ports = new CompiledPorts(node, List.of());
     SimulatedNames zones = new SimulatedNames(node);
     int smaller = 0;
     for (int i = 0; i < COMMANDS; i++) {
@@ -45,9 +46,7 @@ class NodePartTest {
       assertEquals(
           ForwardingCompiler.compile(whole, node, TaskRecord::reachable),
           compiled.compile(own, TaskRecord::reachable, PreservedPorts.of(own)));
-      assertEquals(
-          IngressCompiler.compile(whole, node, List.of()),
-          IngressCompiler.compile(own, node, List.of()));
+      assertEquals(IngressCompiler.compile(whole, node, List.of()), ports.compile(own));
       Set<String> names = new HashSet<>();
       whole.services().values().forEach(service -> names.add(service.name()));
       whole.tasks().values().forEach(task -> names.add(task.name()));

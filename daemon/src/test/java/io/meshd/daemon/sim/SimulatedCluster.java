@@ -78,7 +78,7 @@ final class SimulatedCluster {
     }
 
     void goBack(long version) {
-      state = base.at(version);
+      state = atVersion(base, version);
       node.onState(state);
     }
 
@@ -368,5 +368,19 @@ final class SimulatedCluster {
 
   ClusterState state() {
     return machine.state();
+  }
+
+  private static ClusterState atVersion(ClusterState state, long version) {
+    return new ClusterState(
+        version,
+        state.cluster(),
+        state.nodes(),
+        state.networks(),
+        state.services(),
+        state.tasks(),
+        state.endpoints(),
+        state.nodeAddresses(),
+        state.allocation(),
+        state.payloads());
   }
 }
