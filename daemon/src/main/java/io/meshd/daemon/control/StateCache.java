@@ -69,7 +69,8 @@ public final class StateCache implements AutoCloseable {
     boolean lastIsWritten = unwritten == null;
     unwritten = state;
     if (writer == null && !closed) {
-      writer = Thread.ofVirtual().name("state-cache").start(this::run);
+      // A virtual thread would keep one of the few carriers from the API's calls while it encodes.
+      writer = Thread.ofPlatform().daemon().name("state-cache").start(this::run);
     }
     if (lastIsWritten) {
       notifyAll(); // otherwise the writer pauses after a write, and goes on by itself

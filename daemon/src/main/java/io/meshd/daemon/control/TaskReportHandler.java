@@ -3,6 +3,7 @@ package io.meshd.daemon.control;
 import io.meshd.daemon.command.Proposer;
 import io.meshd.daemon.command.RaftProposer;
 import io.meshd.daemon.http.ApiException;
+import io.meshd.daemon.state.ChangePace;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.Outcome;
@@ -30,6 +31,7 @@ public final class TaskReportHandler {
 
   private final Supplier<@Nullable Proposer> proposer;
   private final List<Pending> pending = new ArrayList<>();
+  private final ChangePace pace = new ChangePace(System.nanoTime());
   private boolean sending;
 
   private record Pending(Command.Report report, CompletableFuture<Outcome> outcome) {}
@@ -101,6 +103,7 @@ public final class TaskReportHandler {
     while (true) {
       LockSupport.parkNanos(GATHERING.toNanos());
       List<Pending> batch;
+      Duration pause;
       synchronized (this) {
         if (pending.isEmpty()) {
           sending = false;
@@ -109,9 +112,11 @@ public final class TaskReportHandler {
         List<Pending> head = pending.subList(0, Math.min(pending.size(), MAX_PER_COMMAND));
         batch = List.copyOf(head);
         head.clear();
+        pause = pending.isEmpty() ? pace.next(System.nanoTime()) : Duration.ZERO;
       }
       Outcome outcome = propose(batch.stream().map(Pending::report).toList());
       batch.forEach(one -> one.outcome.complete(outcome));
+      LockSupport.parkNanos(pause.toNanos());
     }
   }
 

@@ -3,6 +3,7 @@ package io.meshd.daemon.control;
 import io.meshd.daemon.command.RaftProposer;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
+import io.meshd.daemon.state.ChangePace;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.ConcernedNodes;
 import io.meshd.dataplane.sys.AlignedSleep;
@@ -18,7 +19,8 @@ import org.slf4j.LoggerFactory;
  * second. What does not concern a node ({@link ConcernedNodes}) is gathered until its next beat.
  *
  * <p>The first change is sent at once. Under load, the changes of {@link #COALESCE} are sent in one
- * delta, and a node that reads slowly gets one delta for all it has missed.
+ * delta, later those of a round of {@link ChangePace}, and a node that reads slowly gets one delta
+ * for all it has missed.
  */
 final class WatchStreams {
   private static final Logger LOG = LoggerFactory.getLogger(WatchStreams.class);
@@ -56,6 +58,7 @@ final class WatchStreams {
     try (OutputStream out = exchange.stream(200, "application/x-ndjson")) {
       out.write(position.first(base));
       long lastLeaderNanos = System.nanoTime();
+      ChangePace pace = new ChangePace(lastLeaderNanos);
       while (position.isMember()
           && System.nanoTime() - lastLeaderNanos < LEADERLESS_LIMIT.toNanos()) {
         var _ = feed.awaitNews(nodeId, position.version(), untilBeat());
@@ -66,7 +69,7 @@ final class WatchStreams {
         boolean changed = now.version() != position.version();
         out.write(position.next(now));
         if (changed) {
-          Thread.sleep(COALESCE);
+          Thread.sleep(COALESCE.plus(pace.next(System.nanoTime())));
         }
       }
     } catch (IOException e) {

@@ -2,6 +2,7 @@ package io.meshd.daemon.orchestrate;
 
 import io.meshd.daemon.command.Ids;
 import io.meshd.daemon.command.Proposer;
+import io.meshd.daemon.state.ChangePace;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.Outcome;
@@ -110,6 +111,7 @@ public final class Orchestrator {
   }
 
   private void run() {
+    ChangePace pace = new ChangePace(System.nanoTime());
     try {
       while (!Thread.currentThread().isInterrupted()) {
         long began = System.nanoTime();
@@ -121,6 +123,8 @@ public final class Orchestrator {
         } else if (decision.commands().isEmpty()) {
           await(state.version(), decision.wakeAt());
           Thread.sleep(INTERVAL.minusNanos(System.nanoTime() - began));
+        } else {
+          Thread.sleep(pace.next(System.nanoTime()));
         }
       }
     } catch (InterruptedException e) {
