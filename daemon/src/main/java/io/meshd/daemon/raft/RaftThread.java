@@ -23,12 +23,17 @@ final class RaftThread implements ThreadContext {
   private static final Duration ALONE_INTERVAL = Duration.ofSeconds(1);
 
   private final ThreadContext thread;
+  private final Runnable afterPeriodic;
   private final ScheduledThreadPoolExecutor timers;
   private final Set<Periodic> tasks = ConcurrentHashMap.newKeySet();
   private volatile boolean alone;
 
-  /** {@code thread}: Atomix' own. */
-  RaftThread(ThreadContext thread) {
+  /**
+   * @param thread Atomix' own
+   * @param afterPeriodic runs after each periodic task
+   */
+  RaftThread(ThreadContext thread, Runnable afterPeriodic) {
+    this.afterPeriodic = afterPeriodic;
     this.thread = thread;
     this.timers = timersOf(thread);
     // Makes the thread forget a cancelled task at once, and not wake when it would have been due. A
@@ -78,6 +83,7 @@ final class RaftThread implements ThreadContext {
     private void run() {
       plan();
       task.run();
+      afterPeriodic.run();
     }
 
     synchronized void plan() {

@@ -163,7 +163,7 @@ final class SealedContext extends RaftContext {
   public RaftThread getThreadContext() {
     RaftThread now = thread;
     if (now == null) {
-      now = new RaftThread(super.getThreadContext());
+      now = new RaftThread(super.getThreadContext(), () -> HeartbeatFutures.dropUnused(this));
       thread = now;
     }
     return now;

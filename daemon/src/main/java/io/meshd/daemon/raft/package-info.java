@@ -26,7 +26,7 @@
  *   <li>A leader's threads update a session one at a time (SynchronizedSessions). Otherwise all its
  *       commands may wait for two seconds.
  *   <li>Timing uses the monotonic clock, and a leader keeps contacting a silent member at every
- *       heartbeat.
+ *       heartbeat. It sends each heartbeat once (HeartbeatFutures).
  * </ul>
  *
  * <p>Reads do not use Atomix' queries. LeaderReads takes the leader's commit index, has a majority

@@ -13,7 +13,8 @@ import org.junit.jupiter.api.Test;
 class RaftThreadTest {
   private static final Duration INTERVAL = Duration.ofMillis(10);
 
-  private final RaftThread thread = new RaftThread(new SingleThreadContext("raft-thread-test"));
+  private final RaftThread thread =
+      new RaftThread(new SingleThreadContext("raft-thread-test"), () -> {});
   private final List<Long> runs = new CopyOnWriteArrayList<>();
 
   @AfterEach

@@ -250,4 +250,32 @@ final class SeveralManagersTest {
       assertEquals(List.of(name), managers.log("n3").members());
     }
   }
+
+  /** A slow machine only makes the heartbeats take longer. */
+  @Test
+  void idleLeaderSendsEachHeartbeatOnce() throws Exception {
+    try (ManagerGroup managers = new ManagerGroup(root).begin("n1", "n2", "n3")) {
+      managers.propose("n1", "a");
+      int count = 30;
+      CountDownLatch appends = new CountDownLatch(count);
+      long began = System.nanoTime();
+      managers.network.refuse(
+          (to, subject) -> {
+            if (to.equals("n2") && subject.endsWith("/append")) {
+              appends.countDown();
+            }
+            return false;
+          });
+
+      appends.await();
+
+      // Some appends carry the sessions' keep-alive entries.
+      Duration least =
+          AtomixLog.Settings.of(root, managers.keysOf("n1"))
+              .heartbeat()
+              .multipliedBy(count * 2 / 3);
+      Duration took = Duration.ofNanos(System.nanoTime() - began);
+      assertTrue(took.compareTo(least) > 0, count + " appends in " + took);
+    }
+  }
 }
