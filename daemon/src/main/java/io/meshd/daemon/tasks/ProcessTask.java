@@ -35,6 +35,17 @@ final class ProcessTask extends ManagedTask {
   /** Whether this daemon has started the shim, which writes its first file a little later. */
   private boolean launched;
 
+  /** The shim's process ID, if this daemon is its parent. */
+  private @Nullable Integer shim;
+
+  /** The task's first process, once the shim has named it. */
+  private volatile @Nullable ProcessIdentity known;
+
+  /**
+   * {@link TaskFiles#replacements} at the last look at the task's mounts; used by {@link #check}.
+   */
+  private int remountedAt = -1;
+
   private int failedChecks;
   private boolean awaitingReadiness;
   private boolean finishing;
@@ -122,7 +133,7 @@ final class ProcessTask extends ManagedTask {
     launchedAt = System.nanoTime();
     try {
       Path group = cgroup != null && cgroup.make() ? cgroup.path() : null;
-      launcher.launch(stored(), folder, interfaces.netns(task()), group);
+      shim = launcher.launch(stored(), folder, interfaces.netns(task()), group);
     } catch (IOException e) {
       change(stored().to(Phase.FAILED, "starting", NOT_STARTED + messageOf(e)));
     }
@@ -136,7 +147,7 @@ final class ProcessTask extends ManagedTask {
     try {
       // Read the exit code first: the shim writes it last, so with it the pid is there too.
       Integer exit = folder.exit();
-      ProcessIdentity process = folder.process();
+      ProcessIdentity process = process();
       if (stored().phase() == Phase.STARTING && process != null) {
         onProcess(process.pid());
       }
@@ -200,11 +211,25 @@ final class ProcessTask extends ManagedTask {
     }
   }
 
+  private @Nullable ProcessIdentity process() throws IOException {
+    ProcessIdentity process = known;
+    if (process == null) {
+      process = folder.process();
+      known = process;
+    }
+    return process;
+  }
+
   private void remountFiles() throws IOException {
-    ProcessIdentity process = folder.process();
+    int replacements = launcher.files().replacements();
+    if (replacements == remountedAt) {
+      return;
+    }
+    ProcessIdentity process = process();
     // After a power failure another process may have this PID, and its /etc may be the node's own.
     if (stored().runs() && process != null && process.alive()) {
       launcher.files().remount(folder.etc().toAbsolutePath(), process.pid());
+      remountedAt = replacements;
     }
   }
 
@@ -212,7 +237,7 @@ final class ProcessTask extends ManagedTask {
     if (finishing || (stored().phase() != Phase.STARTING && stored().phase() != Phase.RUNNING)) {
       return;
     }
-    ProcessIdentity process = folder.process();
+    ProcessIdentity process = process();
     boolean alive =
         process != null ? process.alive() : System.nanoTime() - launchedAt < START_NANOS;
     failedChecks = alive ? 0 : failedChecks + 1;
@@ -328,6 +353,9 @@ final class ProcessTask extends ManagedTask {
 
   @Override
   protected void beforeEndIsReported() {
+    if (shim != null) {
+      TaskNamespaces.reap(shim);
+    }
     try {
       hostPorts.release(task().id());
     } catch (IOException e) {

@@ -13,6 +13,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 
 /**
@@ -28,13 +29,17 @@ final class TaskFiles {
 
   private static final List<String> NAMES = List.of("resolv.conf", "hosts", "hostname");
 
+  private static final List<Path> NODE_FILES = NAMES.stream().map(TaskFiles::ofNode).toList();
+
   /** Stands for the node's address in a line of the hosts file, as in Docker. */
   private static final Pattern HOST_GATEWAY = Pattern.compile("^\\s*host-gateway(?=\\s)");
 
   private final NodeBridges.Subnets subnets;
 
   /** Identities of the node's files when {@link #nodeFilesReplaced} last looked. */
-  private List<String> nodeFiles = List.of();
+  private List<Object> nodeFiles = List.of();
+
+  private final AtomicInteger replacements = new AtomicInteger();
 
   /** {@code subnets}: the bridges', whose gateways answer DNS for tasks without name servers. */
   TaskFiles(NodeBridges.Subnets subnets) {
@@ -96,18 +101,29 @@ final class TaskFiles {
 
   /** Whether one of the node's files was replaced since the last call, and with it its mounts. */
   boolean nodeFilesReplaced() {
-    List<String> before = nodeFiles;
-    nodeFiles = NAMES.stream().map(name -> identity(ofNode(name))).toList();
-    return !nodeFiles.equals(before);
+    List<Object> before = nodeFiles;
+    nodeFiles = NODE_FILES.stream().map(TaskFiles::identity).toList();
+    boolean replaced = !nodeFiles.equals(before);
+    if (replaced) {
+      replacements.incrementAndGet();
+    }
+    return replaced;
+  }
+
+  /** How often {@link #nodeFilesReplaced} was true. */
+  int replacements() {
+    return replacements.get();
   }
 
   private static Path ofNode(String name) {
     return Path.of("/etc", name);
   }
 
-  private static String identity(Path file) {
+  /** The inode with its time: a file that was replaced twice may have its first inode again. */
+  private static Object identity(Path file) {
     try {
-      return String.valueOf(Files.readAttributes(file, BasicFileAttributes.class).fileKey());
+      BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
+      return List.of(attributes.fileKey(), attributes.creationTime());
     } catch (IOException _) {
       return ""; // being replaced, or there is none
     }

@@ -52,9 +52,10 @@ final class TaskLauncher {
   /**
    * Starts a task and returns at once; the shim reports through the task's folder.
    *
+   * @return the shim's process ID
    * @throws IOException in Docker's words when the command cannot be started
    */
-  void launch(StoredTask stored, TaskFolder folder, Path netns, @Nullable Path cgroup)
+  int launch(StoredTask stored, TaskFolder folder, Path netns, @Nullable Path cgroup)
       throws IOException {
     DesiredTask task = stored.task();
     RunAs user = RunAs.of(task.user());
@@ -88,6 +89,7 @@ final class TaskLauncher {
     command.addAll(environment.prefix());
     command.addAll(user.prefix());
     command.addAll(task.command());
-    TaskNamespaces.start(netns, folder.etc().toAbsolutePath(), environment.portable(), command);
+    return TaskNamespaces.start(
+        netns, folder.etc().toAbsolutePath(), environment.portable(), command);
   }
 }

@@ -24,25 +24,29 @@ final class TaskNamespaces {
    * @param etc the files that it sees instead of the node's, see {@link TaskFiles#bind}
    * @param environment NAME=VALUE
    * @param command the path of the program, then its arguments
+   * @return its process ID, for {@link #reap}
    */
-  static void start(Path netns, Path etc, List<String> environment, List<String> command)
+  static int start(Path netns, Path etc, List<String> environment, List<String> command)
       throws IOException {
-    int process =
-        Netns.callIo(
-            netns,
-            () -> {
-              Errno.check(
-                  Libc.unshare(Libc.CLONE_NEWNS | Libc.CLONE_NEWUTS), "cannot make namespaces");
-              // Mounts of the node still come into the task, none of the task's goes out of it.
-              Errno.check(
-                  Libc.mount("none", "/", Libc.MS_REC | Libc.MS_SLAVE),
-                  "cannot separate the task's mounts from the node's");
-              TaskFiles.bind(etc);
-              return Errno.check(
-                  Spawn.child(new int[0], environment, command),
-                  "cannot start " + command.getFirst());
-            });
-    // Until its parent has waited for it, an ended process stays as a zombie.
+    return Netns.callIo(
+        netns,
+        () -> {
+          Errno.check(Libc.unshare(Libc.CLONE_NEWNS | Libc.CLONE_NEWUTS), "cannot make namespaces");
+          // Mounts of the node still come into the task, none of the task's goes out of it.
+          Errno.check(
+              Libc.mount("none", "/", Libc.MS_REC | Libc.MS_SLAVE),
+              "cannot separate the task's mounts from the node's");
+          TaskFiles.bind(etc);
+          return Errno.check(
+              Spawn.child(new int[0], environment, command), "cannot start " + command.getFirst());
+        });
+  }
+
+  /**
+   * Waits on another thread for the end of a program of {@link #start}: until then it stays as a
+   * zombie. To be called when that end is near, as a waiting thread takes 100 KB.
+   */
+  static void reap(int process) {
     Thread.ofPlatform().daemon().name("task-reaper").start(() -> Libc.waitpid(process));
   }
 

@@ -1,5 +1,6 @@
 package io.meshd.daemon.tasks;
 
+import static java.util.Objects.requireNonNull;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -375,5 +376,16 @@ class TaskSupervisorTest {
               }
             })
         .toList();
+  }
+
+  @Test
+  void shimOfEndedTaskIsNoZombie() throws Exception {
+    String id = node.start(TaskNode.task("sleep", "1000"));
+    int pid = requireNonNull(node.awaitPhase(id, Phase.RUNNING).pid());
+    long shim = ProcessHandle.of(pid).flatMap(ProcessHandle::parent).orElseThrow().pid();
+
+    node.tasks.stop(id);
+
+    await().atMost(Duration.ofSeconds(60)).until(() -> !Files.exists(Path.of("/proc/" + shim)));
   }
 }
