@@ -42,12 +42,14 @@ public final class NftTable {
   private static final int DELETE_TABLE = 0xa02;
   private static final int NEW_CHAIN = 0xa03;
   private static final int NEW_RULE = 0xa06;
+  private static final int GET_GENERATION = 0xa10;
 
   /** Names the subsystem of a batch. */
   private static final byte[] BATCH = {0, 0, 0, 10};
 
   private static final byte[] IPV4 = {Libc.AF_INET, 0, 0, 0};
 
+  private static final int GENERATION = 1;
   private static final int TABLE = 1;
   private static final int TABLE_FLAGS = 2;
   private static final int CHAIN_NAME = 3;
@@ -80,6 +82,23 @@ public final class NftTable {
 
   public NftTable(String name) {
     this.name = name;
+  }
+
+  /**
+   * Reads the number that the kernel raises at each change of any nftables table in a namespace.
+   *
+   * @param netns null for the daemon's own
+   */
+  public static int generation(@Nullable Path netns) throws IOException {
+    return NetlinkSocket.call(
+        netns,
+        NetlinkSocket.NETFILTER,
+        "cannot read the state of nftables",
+        socket ->
+            ByteBuffer.wrap(
+                    NetlinkAttributes.after(IPV4.length, socket.get(GET_GENERATION, IPV4))
+                        .bytes(GENERATION))
+                .getInt());
   }
 
   /**

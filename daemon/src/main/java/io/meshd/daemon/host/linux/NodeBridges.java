@@ -4,11 +4,13 @@ import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.meshd.api.Json;
 import io.meshd.daemon.host.disk.DurableFiles;
+import io.meshd.dataplane.sys.NftTable;
 import io.meshd.ipam.Cidr;
 import io.meshd.ipam.Ipv4;
 import io.meshd.ipam.Mac;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -56,6 +58,9 @@ public final class NodeBridges {
 
   /** All filter rules of iptables, if those for the bridges were complete; else empty. */
   private String acceptingRules = "";
+
+  /** The generation of nftables at the last check of all rules that succeeded. */
+  private @Nullable Integer checkedGeneration;
 
   /** The bridges' subnets, such as 172.17.0.0/16. */
   @JsonIgnoreProperties(ignoreUnknown = true)
@@ -112,13 +117,31 @@ public final class NodeBridges {
 
   /**
    * Repeats the firewall rules that are missing. Call it from time to time: a reload of the host's
-   * firewall removes rules, and dockerd may start after this daemon.
+   * firewall removes rules, and dockerd may start after this daemon. Starts no program while the
+   * kernel says that no rule has changed.
    */
   public void restoreRules() throws IOException {
+    Integer generation = NftTable.generation(hostNetns);
+    boolean changed = !generation.equals(checkedGeneration);
     ErrorList errors = new ErrorList();
-    errors.attempt(tables::restore);
-    errors.attempt(this::ensureAccepted);
+    if (changed) {
+      errors.attempt(tables::restore);
+    }
+    if (changed || hasLegacyTables()) {
+      errors.attempt(this::ensureAccepted);
+    }
     errors.throwIfAny();
+    checkedGeneration = generation;
+  }
+
+  /** Whether iptables-legacy may have rules here, whose changes nftables does not count. */
+  private boolean hasLegacyTables() {
+    Path names = Path.of("/proc/thread-self/net/ip_tables_names");
+    try {
+      return !NetworkNamespaces.call(hostNetns, () -> Files.readString(names)).isBlank();
+    } catch (IOException e) {
+      return !(e instanceof NoSuchFileException); // the file comes with the kernel's module
+    }
   }
 
   /**
