@@ -2,6 +2,7 @@ package io.meshd.cli;
 
 import io.meshd.api.Paths;
 import io.meshd.api.Version;
+import io.meshd.api.http.UnixHttp;
 import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.command.Session;
 import io.meshd.cli.command.Terminals;
@@ -61,6 +62,7 @@ public final class Meshctl {
   }
 
   public static void main(String[] args) {
+
     int code = runOnStandardOutput(new FileInputStream(FileDescriptor.in), List.of(args));
     // Not exit: it would first set up the JDK's logging, which has nothing to say here. Commands
     // that have something to do at the end have done it.
@@ -69,6 +71,7 @@ public final class Meshctl {
 
   /** Runs one command line, whose output is that of this process, and returns its exit code. */
   static int runOnStandardOutput(InputStream in, List<String> args) {
+    Thread.ofPlatform().daemon().start(UnixHttp::prepare);
     PrintStream out =
         new PrintStream(
             new BufferedOutputStream(new StandardStream(FileDescriptor.out, 1), 8192),
@@ -154,14 +157,18 @@ public final class Meshctl {
     String path = "meshctl " + words;
     Arguments rule = command.rule();
     String usage = (path + " " + rule.usage()).strip();
-    CommandLine line = line(command);
-    boolean asksHelp = args.size() == 1 && (args.contains("--help") || args.contains("-h"));
-    if (!asksHelp) {
-      read(line, args, rule.interspersed(), command, path, usage);
-    }
-    if (asksHelp || command.wantsHelp()) {
-      out.print(HelpText.command(usage, line.getCommandSpec()));
-      return 0;
+    if (args.stream().noneMatch(arg -> arg.startsWith("-"))) {
+      command.useArguments(args); // picocli's model of the flags takes longer than most commands
+    } else {
+      CommandLine line = line(command);
+      boolean asksHelp = args.size() == 1 && (args.contains("--help") || args.contains("-h"));
+      if (!asksHelp) {
+        read(line, args, rule.interspersed(), command, path, usage);
+      }
+      if (asksHelp || command.wantsHelp()) {
+        out.print(HelpText.command(usage, line.getCommandSpec()));
+        return 0;
+      }
     }
     checkArguments(rule, command.arguments().size(), path, usage);
     command.bind(new Session(new ApiClient(host(globals)), in, out, err, terminal));

@@ -56,6 +56,11 @@ public abstract class CliCommand {
     this.session = session;
   }
 
+  /** Takes a command line without flags, which picocli need not read. */
+  public final void useArguments(List<String> words) {
+    arguments = new ArrayList<>(words);
+  }
+
   public final boolean wantsHelp() {
     return help;
   }

@@ -1,6 +1,7 @@
 package io.meshd.cli.format;
 
 import java.math.BigDecimal;
+import java.math.BigInteger;
 import java.math.MathContext;
 import java.math.RoundingMode;
 import java.time.Duration;
@@ -196,8 +197,8 @@ public final class HumanText {
         int leftEnd = digits(left, i);
         int rightEnd = digits(right, j);
         int order =
-            new BigDecimal(left.substring(i, leftEnd))
-                .compareTo(new BigDecimal(right.substring(j, rightEnd)));
+            new BigInteger(left.substring(i, leftEnd))
+                .compareTo(new BigInteger(right.substring(j, rightEnd)));
         if (order != 0) {
           return order;
         }
