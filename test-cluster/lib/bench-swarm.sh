@@ -1,22 +1,12 @@
 # Docker's swarm mode and meshd, asked by the same calls of Docker's API. For the benchmarks beside Docker Swarm,
 # after lib.sh.
+. "$TC/lib/bench-costs.sh"
 
 # ask NODE METHOD PATH [JSON]: of the peer's API on that node
 ask() {
   find_holder "$1"
   curl -sS --fail-with-body -X "$2" -H 'Content-Type: application/json' -d "${4:-}" --unix-socket "/proc/$REPLY/root$api" "http://docker/v1.41$3"
 }
-
-# spent NODE PROGRAM: milliseconds of processor that its process has taken
-spent() {
-  local stat
-  read -r stat <"/proc/$(host_pid "$1" "$2")/stat"
-  stat=${stat##*) }
-  # shellcheck disable=SC2086
-  set -- $stat
-  echo $(((${12} + ${13}) * 1000 / $(getconf CLK_TCK)))
-}
-resident() { awk '/^VmRSS:/ {print int($2 / 1024)}' "/proc/$(host_pid "$1" "$2")/status"; }
 
 # begin swarm|meshd [NODES]: a cluster whose first node is its only manager (default 3), each with a Docker Engine
 begin() {

@@ -1,0 +1,56 @@
+# What programs on the nodes cost, and how soon services are created. For the benchmarks, after lib.sh.
+
+# spent NODE [PROGRAM]: milliseconds of processor that the program (default meshd) has taken
+spent() {
+  local stat
+  read -r stat <"/proc/$(host_pid "$1" "${2:-meshd}")/stat"
+  stat=${stat##*) }
+  # shellcheck disable=SC2086
+  set -- $stat
+  echo $(((${12} + ${13}) * 1000 / $(getconf CLK_TCK)))
+}
+
+# spent_by PROGRAM: the same on all nodes together
+spent_by() {
+  local node sum=0
+  for node in $(nodes); do sum=$((sum + $(spent "$node" "$1"))); done
+  echo $sum
+}
+
+# spent_in_all: the same for everything on the nodes, tasks and their start included
+spent_in_all() { cat "$(cgroup_root)"/n[0-9]*/cpu.stat | awk '/^usage_usec/ {s += $2} END {printf "%d\n", s / 1000}'; }
+
+# percent MILLISECONDS SECONDS: of one processor
+percent() { awk "BEGIN {printf \"%.2f\n\", $1 / $2 / 10}"; }
+
+# resident NODE [PROGRAM]: MiB of memory
+resident() { awk '/^VmRSS:/ {print int($2 / 1024)}' "/proc/$(host_pid "$1" "${2:-meshd}")/status"; }
+
+now() { echo "${EPOCHREALTIME/./}"; }
+
+# since TIME: seconds since a time that `now` printed
+since() { awk "BEGIN {printf \"%.1f\n\", ($(now) - $1) / 1e6}"; }
+
+# median_and_p99: of the seconds on standard input, one a line, in milliseconds
+median_and_p99() {
+  sort -g | awk '{t[NR] = $1} END {printf "%.1f %.1f\n", t[int((NR + 1) / 2)] * 1000, t[int(NR * 0.99 + 0.5)] * 1000}'
+}
+
+# create_services SOCKET [CURL-OPTION...]: creates a service on n1 for each line of JSON on standard input, one
+# after the other on one connection, as `docker stack deploy` does. Prints the seconds until each answer.
+create_services() {
+  local spec next=
+  find_holder n1
+  while read -r spec; do
+    printf '%s\n' $next "unix-socket /proc/$REPLY/root$1" 'url http://docker/v1.41/services/create' fail-with-body \
+      'header "Content-Type: application/json"' 'output /dev/null' 'write-out "%{time_total}\n"' "data \"${spec//\"/\\\"}\""
+    next=next
+  done | curl -sS --fail-early "${@:2}" --config -
+}
+
+# process_service NAME REPLICAS [FIELD]: the line of JSON for a service of sleeping processes, with a further field
+# of its TaskTemplate
+process_service() {
+  printf '{"Name":"%s","Mode":{"Replicated":{"Replicas":%d}},"TaskTemplate":{"Runtime":"process",%s%s}}\n' \
+    "$1" "$2" "${3:+$3,}" '"ContainerSpec":{"Command":["sleep","1000000"]}'
+}
