@@ -4,9 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.testcluster.docs.DocPages.Block;
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -14,8 +16,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -138,15 +138,8 @@ class DocumentationTest {
 
   @Test
   void everyClassNamedInPageExists() throws IOException {
-    Set<String> classes;
-    try (Stream<Path> files = Files.walk(DocPages.ROOT)) {
-      classes =
-          files
-              .map(file -> file.getFileName().toString())
-              .filter(name -> name.endsWith(".java"))
-              .map(name -> name.replace(".java", ""))
-              .collect(Collectors.toSet());
-    }
+    Set<String> classes = new HashSet<>();
+    addClasses(DocPages.ROOT, classes);
     List<String> missing = new ArrayList<>();
     for (String page : DocPages.all()) {
       String text = String.join("\n", DocPages.lines(page));
@@ -173,5 +166,19 @@ class DocumentationTest {
                         .replaceAll("[^\\w\\- ]", "")
                         .replace(' ', '-'))
         .toList();
+  }
+
+  /** Skips the folders of builds and of running clusters, whose files come and go meanwhile. */
+  private static void addClasses(Path folder, Set<String> classes) throws IOException {
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(folder)) {
+      for (Path file : files) {
+        String name = file.getFileName().toString();
+        if (name.endsWith(".java")) {
+          classes.add(name.replace(".java", ""));
+        } else if (!name.startsWith(".") && !name.equals("target") && Files.isDirectory(file)) {
+          addClasses(file, classes);
+        }
+      }
+    }
   }
 }
