@@ -62,7 +62,6 @@ public final class Meshctl {
   }
 
   public static void main(String[] args) {
-
     int code = runOnStandardOutput(new FileInputStream(FileDescriptor.in), List.of(args));
     // Not exit: it would first set up the JDK's logging, which has nothing to say here. Commands
     // that have something to do at the end have done it.

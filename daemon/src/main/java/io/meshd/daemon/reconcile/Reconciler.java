@@ -69,7 +69,6 @@ public final class Reconciler implements StateListener, AutoCloseable {
   private final Consumer<Map<String, Map<String, Presence>>> announce;
   private final Consumer<ClusterState> keyed;
   private final NodePlumbing plumbing;
-
   private final TaskRuntime tasks;
   private final TaskPass taskPass;
   private final NodeTaps nodeTaps;

@@ -46,8 +46,8 @@ final class SeenVersion {
 
   /**
    * True for a version older than the newest one seen; otherwise records the version. If that fails
-   * on the disk, the next call tries again: only a restarted daemon needs the file. Versions in
-   * which the node's tasks are the same are not written, as each of them would do after a restart.
+   * on the disk, the next call tries again: only a restarted daemon needs the file. A version is
+   * written only if the node's tasks have changed: a restarted daemon needs nothing else of it.
    *
    * @param own the node's tasks in that state
    */

@@ -55,7 +55,7 @@ public class RecordReplicator implements PayloadDelegate {
 
   /**
    * Shortest time between two such comparisons with any members while changes are gossiped: hashes
-   * differ all the time then, and a comparison costs as much as a hundred packets.
+   * differ all the time then, and a comparison costs far more than a packet.
    */
   private static final Duration BUSY_COMPARE_INTERVAL = Duration.ofSeconds(5);
 

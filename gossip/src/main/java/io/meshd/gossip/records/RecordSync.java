@@ -32,7 +32,10 @@ final class RecordSync {
   /** Wait before a pull, since the missing change may only have been overtaken by a later one. */
   private static final long PULL_DELAY_NANOS = 50_000_000;
 
-  /** Pulls that wait only so long. While gaps keep coming, gossip gets more time to fill them. */
+  /**
+   * Pulls that wait only for {@link #PULL_DELAY_NANOS}. While gaps keep coming, pulls wait as long
+   * as a retry, so that gossip can fill most gaps first.
+   */
   private static final int QUICK_PULLS = 4;
 
   private static final Duration QUICK_PULL_INTERVAL = Duration.ofSeconds(2);
