@@ -21,7 +21,7 @@ final class CongestedWire {
   static void check(String node, String taskA, String ipA, String taskB, String ipB)
       throws Exception {
     for (String family : List.of("ip", "ip6")) {
-      // For `ip6 ecn set ce`, nft writes the header's second byte alone, which Linux 7.3 refuses.
+      // Linux 7.3 ignores `ip6 ecn set ce`, which writes one byte, so this rule writes two.
       String set = family.equals("ip") ? "ip ecn set ce" : "@nh,0,16 set @nh,0,16 | 0x30";
       String mark = "udp dport 4789 %s ecn != not-ect %s;".formatted(family, set);
       TestNamespaces.in(

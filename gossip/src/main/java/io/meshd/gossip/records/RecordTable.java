@@ -171,7 +171,7 @@ final class RecordTable {
   }
 
   /**
-   * One number for the digests of a followed topic.
+   * Combines the digests of a followed topic into the hash that members compare.
    *
    * @param known the owners that count; call {@link #forgetHashes} when they change
    */
