@@ -51,6 +51,10 @@ class UpgradeTest {
   private static final int PORT = 8080;
   private static final List<String> NODES = List.of("n1", "n2", "n3");
 
+  /** What the released build says when it has waited too long for another node. */
+  private static final List<String> GAVE_UP =
+      List.of("no answer", "request timed out", "does not have a leader");
+
   /** API paths that show everything that users make. */
   private static final List<String> API_PATHS =
       List.of("/swarm", "/networks", "/services", "/nodes", "/tasks", "/mesh/v1/endpoints");
@@ -75,29 +79,36 @@ class UpgradeTest {
     for (String node : NODES) {
       cluster.script("lib/released", node).orFail();
     }
-    released("n1", "swarm", "init", "--advertise-addr", Cluster.address("n1"));
-    String token = released("n1", "swarm", "join-token", "-q", "manager");
-    for (String node : List.of("n2", "n3")) {
-      String own = Cluster.address(node);
-      String first = Cluster.address("n1") + ":2377";
-      // On a busy machine the released build gives up before the manager answers.
-      await()
-          .atMost(Duration.ofMinutes(10))
-          .until(
-              () -> joins(node, "swarm", "join", "--advertise-addr", own, "--token", token, first));
-    }
+    await().atMost(Duration.ofMinutes(20)).until(this::swarmForms);
   }
 
-  /** Returns false if the join has to be repeated. */
-  private boolean joins(String node, String... join) throws Exception {
+  /**
+   * Makes all nodes managers of one swarm. On a busy machine the released build gives up a join
+   * before the manager answers, and the manager may admit the node all the same. So all nodes leave
+   * then, and this returns false.
+   */
+  private boolean swarmForms() throws Exception {
+    List<String> members = new ArrayList<>();
     try {
-      released(node, join);
+      released("n1", "swarm", "init", "--advertise-addr", Cluster.address("n1"));
+      members.add("n1");
+      String token = released("n1", "swarm", "join-token", "-q", "manager");
+      String first = Cluster.address("n1") + ":2377";
+      for (String node : List.of("n2", "n3")) {
+        String own = Cluster.address(node);
+        released(node, "swarm", "join", "--advertise-addr", own, "--token", token, first);
+        members.add(node);
+      }
       return true;
     } catch (AssertionError e) {
-      if (String.valueOf(e.getMessage()).contains("no answer")) {
-        return false;
+      if (GAVE_UP.stream().noneMatch(String.valueOf(e.getMessage())::contains)) {
+        throw e;
       }
-      throw e;
+      System.out.println("the released nodes begin again: " + e.getMessage());
+      for (String node : members.reversed()) {
+        released(node, "swarm", "leave", "--force");
+      }
+      return false;
     }
   }
 
