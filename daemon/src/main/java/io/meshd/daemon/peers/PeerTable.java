@@ -28,6 +28,7 @@ import org.pcollections.PMap;
 final class PeerTable implements GossipListener {
   private final String self;
   private final Runnable changed;
+  private final Runnable lifeChanged;
   private final SilentNodes silent = new SilentNodes(this::publish);
 
   // Guarded by this.
@@ -53,8 +54,10 @@ final class PeerTable implements GossipListener {
   /**
    * @param self this node's ID
    * @param changed called on the gossip thread after each change; must be quick
+   * @param lifeChanged called too when the change is gossip's verdict on a node
    */
-  PeerTable(String self, Runnable changed) {
+  PeerTable(String self, Runnable changed, Runnable lifeChanged) {
+    this.lifeChanged = lifeChanged;
     this.self = self;
     this.changed = changed;
   }
@@ -98,6 +101,7 @@ final class PeerTable implements GossipListener {
         deaths.increment();
       }
       publish();
+      lifeChanged.run();
     }
     if (member.state() == Liveness.LEFT) {
       // If the node returns, it starts without endpoints.

@@ -5,6 +5,7 @@ import io.meshd.daemon.peers.PeerFacts.Life;
 import io.meshd.daemon.state.ChangePace;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.gossip.Gossip;
 import io.meshd.gossip.GossipConfig;
@@ -24,7 +25,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
 /**
  * This node's part in gossip. Passes its part of each version of the state, corrected by what other
  * nodes announce ({@link OwnState}), to one listener, and again after each announcement, at a
- * {@link ChangePace}. Announces what this node has.
+ * {@link ChangePace}, but at once when a node fails or returns. Announces what this node has.
  *
  * <p>Sends nothing before the first {@link #announce}, because the first announcement replaces what
  * the others know from the last run. Also sends nothing until the state has keys: gossip is never
@@ -66,6 +66,7 @@ public final class Peers implements StateListener, AutoCloseable {
   private final OwnState own;
 
   private final Gossip gossip;
+  private final RoundSignal rounds;
   private final Thread thread;
 
   /**
@@ -76,7 +77,6 @@ public final class Peers implements StateListener, AutoCloseable {
 
   // Guarded by this.
   private @Nullable ClusterState newest;
-  private boolean changed;
   private List<String> keys = List.of();
   private String rings = "";
 
@@ -106,7 +106,9 @@ public final class Peers implements StateListener, AutoCloseable {
     this.vtep = vtep;
     this.listener = listener;
     this.own = new OwnState(self);
-    this.table = new PeerTable(self, this::wake);
+    ChangePace pace = new ChangePace(System.nanoTime());
+    this.rounds = new RoundSignal(() -> pace.next(System.nanoTime()));
+    this.table = new PeerTable(self, rounds::change, rounds::urgentChange);
     gossip =
         Gossip.open(
             new GossipConfig(
@@ -134,7 +136,8 @@ public final class Peers implements StateListener, AutoCloseable {
     synchronized (this) {
       before = newest;
     }
-    if (before == null || before.nodes() != state.nodes()) {
+    boolean otherNodes = before == null || before.nodes() != state.nodes();
+    if (otherNodes) {
       seeds =
           state.nodes().values().stream()
               .filter(node -> !node.id().equals(self))
@@ -145,7 +148,22 @@ public final class Peers implements StateListener, AutoCloseable {
       newest = state;
       useKeys(state.cluster());
     }
-    wake();
+    if (otherNodes && before != null && hasOtherStatus(before, state)) {
+      rounds.urgentChange();
+    } else {
+      rounds.change();
+    }
+  }
+
+  /** Whether a node of both states has another status in the second. */
+  private static boolean hasOtherStatus(ClusterState before, ClusterState state) {
+    for (NodeRecord node : state.nodes().values()) {
+      NodeRecord former = before.nodes().get(node.id());
+      if (former != null && former.status() != node.status()) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private synchronized void useKeys(@Nullable ClusterRecord cluster) {
@@ -220,22 +238,13 @@ public final class Peers implements StateListener, AutoCloseable {
     }
   }
 
-  private synchronized void wake() {
-    changed = true;
-    notifyAll();
-  }
-
   private void run() {
-    ChangePace pace = new ChangePace(System.nanoTime());
     try {
       for (; ; ) {
-        awaitChange();
-        Thread.sleep(pace.next(System.nanoTime()));
-        ClusterState state = takeNewest();
-        try {
-          listener.onState(own.of(state, table.facts()));
-        } catch (RuntimeException e) {
-          LOG.error("version {} cannot be passed on", state.version(), e);
+        rounds.await();
+        ClusterState state = wholeState();
+        if (state != null) {
+          passOn(state);
         }
       }
     } catch (InterruptedException e) {
@@ -243,15 +252,12 @@ public final class Peers implements StateListener, AutoCloseable {
     }
   }
 
-  private synchronized void awaitChange() throws InterruptedException {
-    while (!changed || newest == null) {
-      wait();
+  private void passOn(ClusterState state) {
+    try {
+      listener.onState(own.of(state, table.facts()));
+    } catch (RuntimeException e) {
+      LOG.error("version {} cannot be passed on", state.version(), e);
     }
-  }
-
-  private synchronized ClusterState takeNewest() {
-    changed = false;
-    return Objects.requireNonNull(newest);
   }
 
   /**

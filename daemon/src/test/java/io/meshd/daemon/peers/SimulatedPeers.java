@@ -10,7 +10,7 @@ public final class SimulatedPeers {
   private final OwnState own;
 
   public SimulatedPeers(String self) {
-    this.table = new PeerTable(self, () -> {});
+    this.table = new PeerTable(self, () -> {}, () -> {});
     this.own = new OwnState(self);
   }
 
