@@ -10,20 +10,20 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 
 /**
- * Cuts a large frame of its own and joins it again, until HotSpot's first compiler has compiled
- * that work. Uncompiled it takes a hundred times as long, which would delay a node's first frames.
- * The last compiler follows as soon as there is traffic; most nodes that start have none yet.
+ * Cuts a frame of its own and joins it again, until HotSpot's first compiler has compiled that
+ * work. Uncompiled it takes a hundred times as long, which would delay a node's first frames. The
+ * last compiler follows as soon as there is traffic; most nodes that start have none yet.
  */
 public final class JitWarmup {
-  /** Segment size of TCP with timestamps at MTU 1450, as on tasks' interfaces; UDP fits too. */
-  static final int SEGMENT_SIZE = 1378;
+  /** Much less than on a wire: the compiler counts calls, and bytes only make each take longer. */
+  static final int SEGMENT_SIZE = 42;
 
   static final int SEGMENTS = 44;
   private static final int TCP_HEADER = 32;
   private static final int PAYLOAD = SEGMENTS * SEGMENT_SIZE;
   private static final long CUT = 64 * 1024;
 
-  private static final int ROUNDS = 50;
+  private static final int ROUNDS = 14;
 
   /** Rounds per run of the rarer protocols, so that no branch of theirs counts as never taken. */
   private static final int ROUNDS_PER_RARE_RUN = 8;
