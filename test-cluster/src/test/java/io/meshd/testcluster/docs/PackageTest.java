@@ -84,7 +84,8 @@ class PackageTest {
   @Test
   @Order(2)
   void installationStartsAndEnablesDaemon() {
-    run("dpkg -i /root/meshd.deb");
+    String said = run("dpkg -i /root/meshd.deb 2>&1");
+    assertFalse(said.contains("without all of its caches"), said);
     assertEquals("meshd version " + Version.TEXT, run("meshd --version"));
     assertEquals("meshctl version " + Version.TEXT, run("meshctl --version"));
     assertTrue(run("meshctl version").contains(Version.TEXT));
@@ -95,6 +96,16 @@ class PackageTest {
         "StatusText=answers on /run/meshd/meshd.sock", run("systemctl show meshd -p StatusText"));
     run("test -s /var/cache/meshd/meshd.aot && test -s /var/cache/meshd/meshctl.aot");
     run("test -s /usr/share/man/man1/meshctl-service-create.1.gz");
+    assertControlPlaneIsCompiledWithoutCounters();
+  }
+
+  /** The JVM would also start with a cache that lacks the training's notes, and say nothing. */
+  private void assertControlPlaneIsCompiledWithoutCounters() {
+    String first =
+        run(
+            "MESHD_OPTS='-Xbatch -XX:+PrintCompilation' meshd --check"
+                + " | grep -m1 ' java.util.HashMap::putVal '");
+    assertTrue(first.matches(".* b +1 +java.*"), "compiled at level 1: " + first);
   }
 
   @Test
