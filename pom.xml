@@ -50,8 +50,9 @@
     <jvm.flags>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:CompileCommand=quiet -XX:CompileCommand=dontinline,io.meshd.dataplane.sys.Libc*::*</jvm.flags>
     <!-- Test classes that run at once, each in a JVM of its own: more where they wait most of their time. -->
     <test.forks>1</test.forks>
-    <!-- Of those JVMs. They live for a minute: the second compiler takes the processors, and gives little back. -->
-    <test.flags>-XX:TieredStopAtLevel=1</test.flags>
+    <!-- Of those JVMs. They live for a minute: the second compiler and the threads of the usual collector take the
+         processors, and give little back. -->
+    <test.flags>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</test.flags>
     <!-- The folder of their temporary files. -->
     <test.files>${java.io.tmpdir}</test.files>
     <!-- test-cluster/verify runs the tests of nodes (module test-cluster) beside all others. -->

@@ -14,7 +14,7 @@
   <properties>
     <test.forks>2</test.forks>
     <!-- What allocates nothing does so once the second compiler has been there. -->
-    <test.flags/>
+    <test.flags>-XX:+UseSerialGC</test.flags>
   </properties>
   <dependencies>
     <dependency><groupId>io.netty</groupId><artifactId>netty-transport-classes-epoll</artifactId></dependency>
