@@ -16,6 +16,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -96,16 +98,17 @@ class PackageTest {
         "StatusText=answers on /run/meshd/meshd.sock", run("systemctl show meshd -p StatusText"));
     run("test -s /var/cache/meshd/meshd.aot && test -s /var/cache/meshd/meshctl.aot");
     run("test -s /usr/share/man/man1/meshctl-service-create.1.gz");
-    assertControlPlaneIsCompiledWithoutCounters();
+    // The JVM would also start with a cache that lacks the training's notes, and say nothing.
+    String compiled = run("MESHD_OPTS='-Xbatch -XX:+PrintCompilation' meshd --check");
+    assertEquals("1", firstLevel(compiled, "java.util.HashMap::putVal"), "without counters");
+    assertEquals(
+        "3", firstLevel(compiled, "jdk.internal.util.Preconditions::checkIndex"), "with counters");
   }
 
-  /** The JVM would also start with a cache that lacks the training's notes, and say nothing. */
-  private void assertControlPlaneIsCompiledWithoutCounters() {
-    String first =
-        run(
-            "MESHD_OPTS='-Xbatch -XX:+PrintCompilation' meshd --check"
-                + " | grep -m1 ' java.util.HashMap::putVal '");
-    assertTrue(first.matches(".* b +1 +java.*"), "compiled at level 1: " + first);
+  /** The level at which the JVM compiled a method first, by the output of PrintCompilation. */
+  private static String firstLevel(String compiled, String method) {
+    Matcher line = Pattern.compile(" ([1-4]) +" + Pattern.quote(method) + " ").matcher(compiled);
+    return line.find() ? line.group(1) : "never";
   }
 
   @Test
