@@ -51,7 +51,7 @@ class UpgradeTest {
   private static final int PORT = 8080;
   private static final List<String> NODES = List.of("n1", "n2", "n3");
 
-  /** What the released build says when it has waited too long for another node. */
+  /** Parts of the errors with which a released daemon times out; the test then tries again. */
   private static final List<String> GAVE_UP =
       List.of("no answer", "request timed out", "does not have a leader");
 
