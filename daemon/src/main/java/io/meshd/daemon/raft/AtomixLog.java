@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -412,15 +413,9 @@ public final class AtomixLog implements ReplicatedLog {
     }
     boolean snapshot = raft.getSnapshotStore().getCurrentSnapshot() != null;
     await(
-        CompletableFuture.runAsync(
-            () -> raft.transition(raft.getCluster().getMember().getType()),
-            raft.getThreadContext()),
+        CompletableFuture.runAsync(this::takeFirstRole, raft.getThreadContext()),
         "the Raft server did not start");
     if (isAlone()) {
-      // The empty task runs after the election, when LeaderReads knows of it.
-      await(
-          raft.anoint().thenRunAsync(() -> {}, raft.getThreadContext()),
-          "the Raft server did not lead");
       await(catchUp(), "the Raft log was not caught up");
       if (haltReason.isDone()) {
         return;
@@ -430,6 +425,17 @@ public final class AtomixLog implements ReplicatedLog {
         throw new DamagedLogException(
             "the Raft snapshot in " + settings.directory() + " cannot be used: it is cut short");
       }
+    }
+  }
+
+  /**
+   * Makes this member a follower, or the leader if it is alone. Both steps are one task of the Raft
+   * thread, so that the election timer cannot fire between them.
+   */
+  private void takeFirstRole() {
+    raft.transition(raft.getCluster().getMember().getType());
+    if (isAlone() && !raft.isLeader()) {
+      raft.transition(RaftServer.Role.CANDIDATE);
     }
   }
 
@@ -491,8 +497,11 @@ public final class AtomixLog implements ReplicatedLog {
       var _ =
           CompletableFuture.anyOf(future, haltReason)
               .get(START_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
-    } catch (ExecutionException | TimeoutException e) {
-      throw new IOException(failure, e);
+    } catch (ExecutionException e) {
+      throw new IOException(
+          failure + ": " + Objects.requireNonNullElse(e.getCause(), e).getMessage(), e);
+    } catch (TimeoutException e) {
+      throw new IOException(failure + " within " + START_LIMIT.toSeconds() + " s", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException(failure, e);

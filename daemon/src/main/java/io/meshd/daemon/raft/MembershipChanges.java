@@ -53,7 +53,7 @@ final class MembershipChanges {
         TAKE_OVER,
         _ ->
             disk.hasRoom()
-                ? raft.anoint().thenApply(_ -> new byte[0])
+                ? takeOver().thenApply(_ -> new byte[0])
                 : CompletableFuture.failedFuture(new IOException(disk.message())));
     messages.serveBytes(
         TAKEN_OUT,
@@ -61,6 +61,16 @@ final class MembershipChanges {
           removedMembers.markSelfRemoved();
           return CompletableFuture.completedFuture(new byte[0]);
         });
+  }
+
+  /** Atomix fails if this member wins an election at this moment: it then asks itself to yield. */
+  private CompletableFuture<Void> takeOver() {
+    return raft.anoint()
+        .exceptionallyCompose(
+            error ->
+                raft.isLeader()
+                    ? CompletableFuture.completedFuture(null)
+                    : CompletableFuture.failedFuture(error));
   }
 
   CompletableFuture<Void> remove(String member) {

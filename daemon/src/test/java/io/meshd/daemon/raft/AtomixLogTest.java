@@ -82,6 +82,25 @@ final class AtomixLogTest {
     }
   }
 
+  /** On a busy machine the election timer fires while the member starts. */
+  @Test
+  void singleMemberStartsWhenItsElectionTimerComesFirst() throws Exception {
+    for (int start = 0; start < 20; start++) {
+      AtomixLog.Settings quickElection =
+          new AtomixLog.Settings(
+              directory.resolve("log" + start),
+              KEYS,
+              1 << 20,
+              1 << 18,
+              Duration.ofMillis(2),
+              Duration.ofMillis(1),
+              Duration.ofSeconds(10));
+      try (AtomixLog log = open(quickElection, new ListMachine())) {
+        assertEquals("1", propose(log, "a"));
+      }
+    }
+  }
+
   @Test
   void tellsListenersThatItLeads() throws Exception {
     try (AtomixLog log = open()) {
