@@ -27,10 +27,14 @@ public final class Drain {
 
   public static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
+  /** Time between two counts of the connections, which are slow. */
+  private static final Duration COUNT_INTERVAL = Duration.ofMillis(500);
+
   private final long limitNanos;
   private final long startNanos;
   private long accepted = -1;
   private long newestNanos;
+  private long nextCountNanos;
 
   /**
    * @param goneNanos time since the draining began, perhaps under an earlier daemon
@@ -62,6 +66,14 @@ public final class Drain {
         elapsedNanos - newestNanos >= QUIET.toNanos() || elapsedNanos >= LONGEST_QUIET.toNanos();
     return sockets.servesNobody()
         || elapsedNanos >= limitNanos
-        || (quiet && sockets.connections() == 0);
+        || (quiet && hasNoConnection(elapsedNanos, sockets));
+  }
+
+  private boolean hasNoConnection(long elapsedNanos, TaskSockets sockets) {
+    if (elapsedNanos < nextCountNanos) {
+      return false;
+    }
+    nextCountNanos = elapsedNanos + COUNT_INTERVAL.toNanos();
+    return sockets.connections().getAsInt() == 0;
   }
 }

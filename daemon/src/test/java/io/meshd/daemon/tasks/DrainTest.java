@@ -13,13 +13,14 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class DrainTest {
   private static final long SECOND = Duration.ofSeconds(1).toNanos();
 
   private static TaskSockets sockets(int connections, long accepted) {
-    return new TaskSockets(Set.of(80), Set.of(), connections, accepted);
+    return new TaskSockets(Set.of(80), Set.of(), () -> connections, accepted);
   }
 
   private static Drain drain() {
@@ -54,9 +55,21 @@ class DrainTest {
   }
 
   @Test
+  void countsConnectionsTwicePerSecondOnceTaskIsQuiet() {
+    AtomicInteger counts = new AtomicInteger();
+    TaskSockets busy = new TaskSockets(Set.of(80), Set.of(), counts::incrementAndGet, 7);
+    Drain drain = drain();
+    for (int tenth = 0; tenth < 30; tenth++) {
+      assertFalse(drain.over(SECOND * tenth / 10, busy));
+    }
+    assertEquals(4, counts.get());
+    assertTrue(drain.over(3 * SECOND, sockets(0, 7)));
+  }
+
+  @Test
   void taskWithoutSocketsIsNotDrained() {
-    assertTrue(drain().over(0, new TaskSockets(Set.of(), Set.of(), 0, 0)));
-    assertFalse(drain().over(0, new TaskSockets(Set.of(), Set.of(53), 0, 0)));
+    assertTrue(drain().over(0, new TaskSockets(Set.of(), Set.of(), () -> 0, 0)));
+    assertFalse(drain().over(0, new TaskSockets(Set.of(), Set.of(53), () -> 0, 0)));
   }
 
   @Test
@@ -68,6 +81,7 @@ class DrainTest {
         DatagramSocket datagrams = new DatagramSocket(0);
         Socket client = new Socket()) {
       TaskSockets before = TaskSockets.of(self);
+      int connections = before.connections().getAsInt();
       client.connect(new InetSocketAddress(loopback, open.getLocalPort()));
       TaskSockets sockets = TaskSockets.of(self);
       assertTrue(sockets.accepted() > before.accepted());
@@ -75,7 +89,7 @@ class DrainTest {
       assertFalse(sockets.listening().contains(own.getLocalPort()), "loopback is nobody's way in");
       assertTrue(sockets.datagrams().contains(datagrams.getLocalPort()));
       assertFalse(sockets.servesNobody());
-      assertEquals(before.connections(), sockets.connections(), "over loopback");
+      assertEquals(connections, sockets.connections().getAsInt(), "over loopback");
     }
     assertThrows(IOException.class, () -> TaskSockets.of(Long.MAX_VALUE));
   }

@@ -21,6 +21,7 @@ public final class NetlinkSocket implements AutoCloseable {
   /** Netlink families. */
   public static final int ROUTE = 0;
 
+  public static final int SOCK_DIAG = 4;
   public static final int NETFILTER = 12;
 
   // Flags of a request.

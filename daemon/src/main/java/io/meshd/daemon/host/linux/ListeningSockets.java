@@ -4,22 +4,13 @@ import io.meshd.ipam.Ipv6;
 import java.io.IOException;
 import java.net.Inet6Address;
 import java.net.InetAddress;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Listening TCP and unconnected UDP sockets of a namespace, by {@code /proc/net} (proc(5)). */
+/** Listening TCP and unconnected UDP sockets of a namespace. */
 public record ListeningSockets(List<Server> servers) {
-  private static final int TCP_LISTEN = 0x0a;
-
-  /** An unconnected UDP socket has the state TCP_CLOSE (net/ipv4/udp.c). */
-  private static final int UDP_UNCONNECTED = 0x07;
-
   /**
    * @param protocol tcp or udp
    * @param address that the socket is bound to; 0.0.0.0 or :: for all of its family, and :: mostly
@@ -49,43 +40,13 @@ public record ListeningSockets(List<Server> servers) {
   /** The listening sockets of the calling thread's network namespace. */
   public static ListeningSockets ofThisThread() throws IOException {
     List<Server> servers = new ArrayList<>();
-    for (String family : List.of("", "6")) {
-      servers.addAll(read("tcp", family, TCP_LISTEN));
-      servers.addAll(read("udp", family, UDP_UNCONNECTED));
+    SocketTable table = SocketTable.ofThisThread();
+    for (String protocol : List.of("tcp", "udp")) {
+      for (SocketTable.Entry entry : table.servers(protocol)) {
+        servers.add(new Server(protocol, entry.address(), entry.port()));
+      }
     }
     return new ListeningSockets(List.copyOf(servers));
-  }
-
-  private static List<Server> read(String protocol, String family, int state) throws IOException {
-    try (Stream<String> lines =
-        Files.lines(Path.of("/proc/thread-self/net/" + protocol + family))) {
-      return lines
-          .skip(1)
-          .map(line -> line.strip().split(" +", 5))
-          .filter(fields -> Integer.parseInt(fields[3], 16) == state)
-          .map(fields -> server(protocol, fields[1]))
-          .toList();
-    } catch (NoSuchFileException _) {
-      return List.of(); // a kernel without IPv6
-    }
-  }
-
-  /** Parses {@code 0100007F:0050}: an address in 32-bit little-endian words, and a port. */
-  private static Server server(String protocol, String local) {
-    int colon = local.indexOf(':');
-    byte[] listed = HexFormat.of().parseHex(local, 0, colon);
-    byte[] address = new byte[listed.length];
-    for (int i = 0; i < listed.length; i++) {
-      address[i] = listed[i ^ 3];
-    }
-    try {
-      return new Server(
-          protocol,
-          InetAddress.getByAddress(address),
-          Integer.parseInt(local.substring(colon + 1), 16));
-    } catch (IOException e) {
-      throw new IllegalArgumentException("no address: " + local, e);
-    }
   }
 
   /** Part of the answer of {@link #missing} about a server that listens only on loopback. */

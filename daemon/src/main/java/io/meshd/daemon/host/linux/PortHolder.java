@@ -13,16 +13,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The process that holds a port in the calling thread's network namespace, found by proc_pid_net(5)
- * and proc_pid_fd(5). A socket that is bound but does not listen is in no table and not found.
+ * The process that holds a port in the calling thread's network namespace, found by {@link
+ * SocketTable} and proc_pid_fd(5). A socket that is bound but does not listen is in no table and
+ * not found.
  *
  * @param pid process id
  * @param name its comm, at most 15 characters
  */
 public record PortHolder(long pid, String name) {
-  private static final String TCP_LISTEN = "0A";
-  private static final String UDP_UNCONNECTED = "07";
-
   /** {@code nginx (PID 812)}. */
   @Override
   public String toString() {
@@ -35,15 +33,7 @@ public record PortHolder(long pid, String name) {
    * @param protocol "tcp" or "udp"; both address families are searched
    */
   public static Optional<PortHolder> find(String protocol, int port) {
-    Set<String> listening = new HashSet<>();
-    Set<String> connected = new HashSet<>();
-    for (String family : List.of("", "6")) {
-      for (Entry entry : entries(Path.of("/proc/thread-self/net", protocol + family), port)) {
-        (entry.state.equals(TCP_LISTEN) ? listening : connected).add(entry.socket);
-      }
-    }
-    Set<String> wanted = listening.isEmpty() ? connected : listening;
-    return wanted.isEmpty() ? Optional.empty() : ownerOf(wanted);
+    return serving(protocol, null, port).or(() -> owner(table -> table.all(protocol), null, port));
   }
 
   /**
@@ -53,54 +43,35 @@ public record PortHolder(long pid, String name) {
    *     server
    */
   public static Optional<PortHolder> serving(String protocol, @Nullable String address, int port) {
+    return owner(table -> table.servers(protocol), address, port);
+  }
+
+  @FunctionalInterface
+  private interface Listing {
+    List<SocketTable.Entry> of(SocketTable table) throws IOException;
+  }
+
+  private static Optional<PortHolder> owner(Listing listing, @Nullable String address, int port) {
     Set<String> sockets = new HashSet<>();
-    String state = protocol.equals("udp") ? UDP_UNCONNECTED : TCP_LISTEN;
-    for (String family : List.of("", "6")) {
-      for (Entry entry : entries(Path.of("/proc/thread-self/net", protocol + family), port)) {
-        if (entry.state.equals(state) && (address == null || entry.serves(address))) {
-          sockets.add(entry.socket);
+    try {
+      for (SocketTable.Entry entry : listing.of(SocketTable.ofThisThread())) {
+        if (entry.port() == port && entry.inode() != 0 && isBoundTo(entry, address)) {
+          sockets.add("socket:[" + entry.inode() + "]");
         }
       }
+    } catch (IOException _) {
+      return Optional.empty(); // callers report the taken port without its holder
     }
     return sockets.isEmpty() ? Optional.empty() : ownerOf(sockets);
   }
 
-  /**
-   * @param address as in the table: 32-bit words in hex, each in the machine's byte order
-   * @param socket as the link of its descriptor reads
-   */
-  private record Entry(String address, String state, String socket) {
-    boolean serves(String wanted) {
-      if (address.chars().allMatch(c -> c == '0')) {
-        return true;
-      }
-      byte[] bytes = InetAddress.ofLiteral(wanted).getAddress();
-      StringBuilder hex = new StringBuilder();
-      for (int i = 0; i < bytes.length; i++) {
-        hex.append(String.format("%02X", bytes[i ^ 3]));
-      }
-      return address.endsWith(hex.toString());
-    }
+  private static boolean isBoundTo(SocketTable.Entry entry, @Nullable String address) {
+    return address == null
+        || entry.address().isAnyLocalAddress()
+        || entry.address().equals(InetAddress.ofLiteral(address));
   }
 
-  /** Lines: {@code sl local_address rem_address st tx:rx tr:tm retrnsmt uid timeout inode ...}. */
-  private static List<Entry> entries(Path table, int port) {
-    String suffix = String.format(":%04X", port);
-    List<Entry> entries = new ArrayList<>();
-    try {
-      for (String line : Files.readAllLines(table)) {
-        String[] field = line.strip().split("\\s+", -1);
-        if (field.length >= 10 && field[1].endsWith(suffix) && !field[9].equals("0")) {
-          String address = field[1].substring(0, field[1].length() - suffix.length());
-          entries.add(new Entry(address, field[3], "socket:[" + field[9] + "]"));
-        }
-      }
-    } catch (IOException e) {
-      // The kernel lacks this address family, so no socket of it holds the port.
-    }
-    return entries;
-  }
-
+  /** {@code sockets}: as the links of their descriptors read. */
   private static Optional<PortHolder> ownerOf(Set<String> sockets) {
     for (Path process : children(Path.of("/proc"))) {
       String pid = process.getFileName().toString();
