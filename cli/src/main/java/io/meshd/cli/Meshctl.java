@@ -2,7 +2,6 @@ package io.meshd.cli;
 
 import io.meshd.api.Paths;
 import io.meshd.api.Version;
-import io.meshd.api.http.UnixHttp;
 import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.command.Session;
 import io.meshd.cli.command.Terminals;
@@ -70,7 +69,7 @@ public final class Meshctl {
 
   /** Runs one command line, whose output is that of this process, and returns its exit code. */
   static int runOnStandardOutput(InputStream in, List<String> args) {
-    Thread.ofPlatform().daemon().start(UnixHttp::prepare);
+    ApiClient.prepare();
     PrintStream out =
         new PrintStream(
             new BufferedOutputStream(new StandardStream(FileDescriptor.out, 1), 8192),
