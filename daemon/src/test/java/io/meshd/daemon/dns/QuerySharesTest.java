@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -55,20 +57,22 @@ class QuerySharesTest {
     assertSame(refused, shares.take("greedy0", refused));
   }
 
-  /** Compares with a slow count by the same rules, with many clients that come and go. */
+  /** Compares with a count by the same rules, with many clients that come and go. */
   @Test
   void clientBelowEqualShareIsNeverRefused() {
     Random random = new Random(3);
     Map<Object, String> waiting = new HashMap<>();
+    Multiset<String> counts = HashMultiset.create();
     for (int round = 0; round < 50_000; round++) {
       String client = "asker" + (int) Math.abs(random.nextGaussian() * 6);
-      long count = waiting.values().stream().filter(client::equals).count();
-      long clients = waiting.values().stream().distinct().count();
+      int count = counts.count(client);
+      int clients = counts.elementSet().size();
       Object question = new Object();
       Object refused = shares.take(client, question);
       waiting.put(question, client);
+      counts.add(client);
       if (refused != null) {
-        waiting.remove(refused);
+        counts.remove(Objects.requireNonNull(waiting.remove(refused)));
       }
       if (count < QueryShares.MAX_TOTAL / (clients + 1) && count < QueryShares.MAX_PER_CLIENT) {
         assertTrue(!question.equals(refused), client + " with " + count + " of " + clients);
@@ -77,7 +81,9 @@ class QuerySharesTest {
       if (random.nextInt(10) == 0) {
         List<Object> all = new ArrayList<>(waiting.keySet());
         Object answered = all.get(random.nextInt(all.size()));
-        shares.free(Objects.requireNonNull(waiting.remove(answered)), answered);
+        String asker = Objects.requireNonNull(waiting.remove(answered));
+        counts.remove(asker);
+        shares.free(asker, answered);
       }
     }
     assertEquals(QueryShares.MAX_TOTAL, waiting.size(), 200);
