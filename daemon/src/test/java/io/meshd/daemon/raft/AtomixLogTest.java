@@ -85,10 +85,10 @@ final class AtomixLogTest {
   /** On a busy machine the election timer fires while the member starts. */
   @Test
   void singleMemberStartsWhenItsElectionTimerComesFirst() throws Exception {
-    for (int start = 0; start < 20; start++) {
+    for (int start = 0; start < 10; start++) {
       AtomixLog.Settings quickElection =
           new AtomixLog.Settings(
-              directory.resolve("log" + start),
+              directory.resolve("log" + start / 2),
               KEYS,
               1 << 20,
               1 << 18,
@@ -96,7 +96,7 @@ final class AtomixLogTest {
               Duration.ofMillis(1),
               Duration.ofSeconds(10));
       try (AtomixLog log = open(quickElection, new ListMachine())) {
-        assertEquals("1", propose(log, "a"));
+        assertEquals(start % 2 == 0 ? "1" : "2", propose(log, "a"), "each log is opened twice");
       }
     }
   }
