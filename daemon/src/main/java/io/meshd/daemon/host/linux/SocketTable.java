@@ -1,5 +1,6 @@
 package io.meshd.daemon.host.linux;
 
+import io.meshd.dataplane.sys.Libc;
 import io.meshd.dataplane.sys.NetlinkSocket;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -25,8 +26,6 @@ public final class SocketTable {
   private static final int LISTEN = 10;
 
   private static final int SOCK_DIAG_BY_FAMILY = 20;
-  private static final byte AF_INET = 2;
-  private static final byte AF_INET6 = 10;
   private static final byte IPPROTO_TCP = 6;
 
   /** Size of struct inet_diag_req_v2. */
@@ -80,7 +79,7 @@ public final class SocketTable {
         "cannot list TCP servers",
         socket -> {
           List<Entry> entries = new ArrayList<>();
-          for (byte family : new byte[] {AF_INET, AF_INET6}) {
+          for (byte family : new byte[] {Libc.AF_INET, Libc.AF_INET6}) {
             ByteBuffer request = ByteBuffer.allocate(REQUEST_BYTES).order(ByteOrder.nativeOrder());
             request.put(0, family).put(1, IPPROTO_TCP).putInt(4, 1 << LISTEN);
             socket.list(SOCK_DIAG_BY_FAMILY, answer -> entries.add(parse(answer)), request.array());
@@ -97,7 +96,7 @@ public final class SocketTable {
    * </pre>
    */
   private static Entry parse(ByteBuffer message) throws IOException {
-    byte[] address = new byte[message.get(0) == AF_INET ? 4 : 16];
+    byte[] address = new byte[message.get(0) == Libc.AF_INET ? 4 : 16];
     message.get(8, address);
     return new Entry(
         InetAddress.getByAddress(address),
