@@ -18,6 +18,8 @@ import java.lang.ref.Reference;
  * After the first call on a thread, only {@code setsockopt} and methods with a String parameter
  * allocate. Methods of the hot path take addresses, because slicing a segment would create an
  * object; callers keep the addresses in bounds.
+ *
+ * <p>This file is long because it is a flat list: a handle and a method for each call.
  */
 @SuppressWarnings("restricted") // FFM calls; other code goes through this class
 public final class Libc {

@@ -208,7 +208,7 @@ class ContainerTaskTest {
               try (OutputStream out = exchange.stream(200, "application/json")) {
                 do {
                   out.write("{\"status\":\"Downloading\"}\n".getBytes(StandardCharsets.UTF_8));
-                  Thread.sleep(10);
+                  Thread.sleep(10); // the pace of the pull's progress lines
                 } while (System.nanoTime() - begin < duration);
               }
             });

@@ -96,7 +96,7 @@ class ClusterCheckupTest {
                 (_, _) -> new Checkups.Time(clock.millis(), "", ""),
                 node -> {
                   most.accumulateAndGet(now.incrementAndGet(), Math::max);
-                  Thread.sleep(1);
+                  Thread.sleep(1); // lets calls overlap, if more may run at once
                   now.decrementAndGet();
                   return new Checkup(List.of(node.hostname()), List.of());
                 },

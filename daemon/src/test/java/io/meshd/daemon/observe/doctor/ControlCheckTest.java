@@ -97,7 +97,7 @@ class ControlCheckTest {
   void nodeThatAcceptsButDoesNotAnswerIsUnresponsive() throws Exception {
     CheckContext.Clocks hangs =
         (_, _) -> {
-          Thread.sleep(Duration.ofMinutes(5));
+          Thread.sleep(Duration.ofMinutes(5)); // a node that hangs
           throw new IOException("no answer");
         };
     NodeRecord node;
