@@ -10,14 +10,17 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
@@ -26,15 +29,16 @@ import java.util.concurrent.locks.LockSupport;
  *
  * <p>{@code answer PORT} echoes everything that it receives by TCP and UDP. {@code talk HOST PORT
  * CONNECTIONS PAUSE_MILLIS FILE} opens connections that send random bytes, compare the echo, pause
- * and begin again, and sends a datagram every 10 ms. It ends when the file {@code FILE.until}
- * exists, and then writes to FILE:
+ * and begin again. When all are open, it sends a datagram every 10 ms. It ends when the file {@code
+ * FILE.until} exists, and then writes to FILE:
  *
  * <pre>
  * N datagrams, L lost, E errors, longest silence T ms
  * N connections, B bytes, M broken, longest answer T ms
  * </pre>
  *
- * followed by the error of each broken connection. FILE exists and is empty while the program runs.
+ * followed by the error of each broken connection, and by the numbers of the lost datagrams. FILE
+ * exists and is empty from the first datagram's echo until the end.
  */
 public final class EchoPeer {
   private static final int MESSAGE_BYTES = 200;
@@ -49,9 +53,12 @@ public final class EchoPeer {
   private final Path stopFile;
   private final AtomicLong bytes = new AtomicLong();
   private final AtomicLong longestAnswer = new AtomicLong();
-  private final AtomicLong answered = new AtomicLong();
+
   private final AtomicLong errors = new AtomicLong();
   private final AtomicLong longestSilence = new AtomicLong();
+
+  /** The numbers of the datagrams that came back; read when the listener has ended. */
+  private final BitSet answered = new BitSet();
 
   private EchoPeer(InetSocketAddress server, Path file) {
     this.server = server;
@@ -103,67 +110,91 @@ public final class EchoPeer {
   private void run(int connections, int pauseMillis) throws IOException, InterruptedException {
     List<String> broken = Collections.synchronizedList(new ArrayList<>());
     List<Thread> threads = new ArrayList<>();
+    CountDownLatch opening = new CountDownLatch(connections);
     for (int i = 0; i < connections; i++) {
       SplittableRandom random = new SplittableRandom(i);
       threads.add(
           Thread.ofVirtual()
               .start(
                   () -> {
-                    try {
-                      exchange(random, pauseMillis);
+                    try (Socket socket = connect(opening)) {
+                      exchange(socket, random, pauseMillis);
                     } catch (IOException | InterruptedException e) {
                       broken.add(e.toString());
                     }
                   }));
     }
-    long sent = sendDatagrams();
+    opening.await();
+    int sent = sendDatagrams();
     for (Thread thread : threads) {
       thread.join();
     }
     List<String> report = new ArrayList<>();
     report.add(
         "%d datagrams, %d lost, %d errors, longest silence %d ms"
-            .formatted(sent, sent - answered.get(), errors.get(), millis(longestSilence)));
+            .formatted(sent, sent - answered.cardinality(), errors.get(), millis(longestSilence)));
     report.add(
         "%d connections, %d bytes, %d broken, longest answer %d ms"
             .formatted(connections, bytes.get(), broken.size(), millis(longestAnswer)));
     report.addAll(broken);
+    report.add("lost: " + lost(sent));
     Path written = file.resolveSibling(file.getFileName() + ".new");
     Files.write(written, report);
     Files.move(written, file, StandardCopyOption.ATOMIC_MOVE);
+  }
+
+  /** The numbers of the lost datagrams, as ranges. */
+  private List<String> lost(int sent) {
+    List<String> ranges = new ArrayList<>();
+    int first = answered.nextClearBit(0);
+    while (first < sent) {
+      int next = answered.nextSetBit(first);
+      int end = next < 0 ? sent : next;
+      ranges.add(first + "-" + (end - 1));
+      first = answered.nextClearBit(end);
+    }
+    return ranges;
   }
 
   private static long millis(AtomicLong nanos) {
     return nanos.get() / 1_000_000;
   }
 
-  private void exchange(SplittableRandom random, int pauseMillis)
+  /** Counts the latch down also if the connection fails. */
+  private Socket connect(CountDownLatch opening) throws IOException {
+    try {
+      Socket socket = new Socket();
+      socket.connect(server, TIMEOUT_MILLIS); // closes the socket if it fails
+      return socket;
+    } finally {
+      opening.countDown();
+    }
+  }
+
+  private void exchange(Socket socket, SplittableRandom random, int pauseMillis)
       throws IOException, InterruptedException {
-    try (Socket socket = new Socket()) {
-      socket.connect(server, TIMEOUT_MILLIS);
-      socket.setTcpNoDelay(true);
-      socket.setSoTimeout(TIMEOUT_MILLIS);
-      InputStream in = socket.getInputStream();
-      OutputStream out = socket.getOutputStream();
-      byte[] message = new byte[MESSAGE_BYTES];
-      while (!Files.exists(stopFile)) {
-        random.nextBytes(message);
-        long asked = System.nanoTime();
-        out.write(message);
-        byte[] answer = in.readNBytes(MESSAGE_BYTES);
-        if (!Arrays.equals(message, answer)) {
-          throw new IOException(answer.length + " bytes came back, and not what was sent");
-        }
-        longestAnswer.accumulateAndGet(System.nanoTime() - asked, Math::max);
-        bytes.addAndGet(MESSAGE_BYTES);
-        Thread.sleep(random.nextInt(2 * pauseMillis));
+    socket.setTcpNoDelay(true);
+    socket.setSoTimeout(TIMEOUT_MILLIS);
+    InputStream in = socket.getInputStream();
+    OutputStream out = socket.getOutputStream();
+    byte[] message = new byte[MESSAGE_BYTES];
+    while (!Files.exists(stopFile)) {
+      random.nextBytes(message);
+      long asked = System.nanoTime();
+      out.write(message);
+      byte[] answer = in.readNBytes(MESSAGE_BYTES);
+      if (!Arrays.equals(message, answer)) {
+        throw new IOException(answer.length + " bytes came back, and not what was sent");
       }
+      longestAnswer.accumulateAndGet(System.nanoTime() - asked, Math::max);
+      bytes.addAndGet(MESSAGE_BYTES);
+      Thread.sleep(random.nextInt(2 * pauseMillis));
     }
   }
 
   /** Sends datagrams until the test ends; returns their number after the last echoes. */
-  private long sendDatagrams() throws IOException, InterruptedException {
-    long sent = 0;
+  private int sendDatagrams() throws IOException, InterruptedException {
+    int sent = 0;
     try (DatagramSocket socket = new DatagramSocket()) {
       // A connected socket reports ICMP errors.
       socket.connect(server);
@@ -172,7 +203,9 @@ public final class EchoPeer {
       long next = System.nanoTime();
       while (!Files.exists(stopFile)) {
         try {
-          socket.send(new DatagramPacket(new byte[Long.BYTES], Long.BYTES));
+          socket.send(
+              new DatagramPacket(
+                  ByteBuffer.allocate(Integer.BYTES).putInt(sent).array(), Integer.BYTES));
         } catch (IOException _) {
           errors.incrementAndGet();
         }
@@ -192,11 +225,12 @@ public final class EchoPeer {
       try {
         socket.receive(packet);
         long now = System.nanoTime();
-        if (answered.getAndIncrement() == 0) {
+        if (answered.isEmpty()) {
           createReportFile();
         } else {
           longestSilence.accumulateAndGet(now - last, Math::max);
         }
+        answered.set(ByteBuffer.wrap(packet.getData()).getInt());
         last = now;
       } catch (SocketTimeoutException _) {
         if (Files.exists(stopFile)) {
