@@ -63,7 +63,8 @@ record Forwarding(SocketKeeper keeper, Dataplane dataplane) implements AutoClose
                   keeper,
                   config.flowCache() == MeshdConfig.FlowCache.KERNEL
                       ? DataplaneConfig.FLOW_CACHE_LEASE
-                      : Duration.ZERO));
+                      : Duration.ZERO,
+                  DataplaneConfig.HOLD));
     } catch (IOException e) {
       String lost = AdvertiseAddress.explainLost(local);
       throw lost == null ? e : new IOException(lost, e);

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param keeper holds the underlay's socket and the TAPs over a restart
  * @param flowCache how long the kernel carries frames of endpoints by itself while this process
  *     does not run; zero if it is to carry none at all
+ * @param hold how long a frame from another node waits for tables that know its sender
  */
 public record DataplaneConfig(
     IpAddress vtep,
@@ -31,13 +32,17 @@ public record DataplaneConfig(
     int flowCapacity,
     PathTiming paths,
     DescriptorKeeper keeper,
-    Duration flowCache) {
+    Duration flowCache,
+    Duration hold) {
 
   /** Flow capacity of a node by default. */
   public static final int DEFAULT_FLOWS = 1 << 20;
 
   /** By default; after that, an address may belong to somebody else. */
   public static final Duration FLOW_CACHE_LEASE = Duration.ofSeconds(30);
+
+  /** By default; as long as Linux holds a packet for a neighbour that does not answer. */
+  public static final Duration HOLD = Duration.ofSeconds(3);
 
   private static final int FEW_FLOWS = 1 << 14;
 
@@ -52,6 +57,7 @@ public record DataplaneConfig(
         FEW_FLOWS,
         PathTiming.DEFAULT,
         DescriptorKeeper.NONE,
-        Duration.ZERO);
+        Duration.ZERO,
+        HOLD);
   }
 }

@@ -115,14 +115,14 @@ class HostileFramesTest {
     send(vtep, vxlan(TestNode.VNI, good));
     assertCounted("tap.tx_frames", 1);
 
-    send(stranger, vxlan(TestNode.VNI, good));
-    assertCounted("dropped.unknown_vtep", 1);
     send(vtep, vxlan(99, good));
     assertCounted("dropped.unknown_vni", 1);
+    // These three first wait for tables that know their senders.
+    send(stranger, vxlan(TestNode.VNI, good));
     send(vtep, vxlan(TestNode.VNI, TestFrames.udp(TASK, TASK, PEER_IP, TASK_IP, 20)));
-    assertCounted("dropped.spoofed_inner_mac", 1);
     long behindAnother = 0x02420a000105L;
     send(vtep, vxlan(TestNode.VNI, TestFrames.udp(behindAnother, TASK, 0x0a000105, TASK_IP, 20)));
+    assertCounted("dropped.unknown_vtep", 1);
     assertCounted("dropped.spoofed_inner_mac", 2);
     send(vtep, vxlan(TestNode.VNI, TestFrames.udp(PEER, TASK, 0x0a000105, TASK_IP, 20)));
     assertCounted("dropped.spoofed_inner_ip", 1);

@@ -43,6 +43,7 @@ final class TestNode implements AutoCloseable {
   private final Path flowTable;
   private final PathTiming timing;
   private Duration lease;
+  private Duration hold = DataplaneConfig.HOLD;
   private DescriptorKeeper keeper = DescriptorKeeper.NONE;
   private Dataplane dataplane;
 
@@ -85,7 +86,7 @@ final class TestNode implements AutoCloseable {
         () ->
             LoopDataplane.open(
                 new DataplaneConfig(
-                    vtep, vtep, PORT, 2, flowTable, 1 << 14, timing, keeper, lease)));
+                    vtep, vtep, PORT, 2, flowTable, 1 << 14, timing, keeper, lease, hold)));
   }
 
   /** Joins two namespaces by a veth pair, u0 in each, over IPv4 or IPv6. */
@@ -284,6 +285,11 @@ final class TestNode implements AutoCloseable {
   /** Sets how long the kernel carries frames without a data plane, from the next restart on. */
   void lease(Duration time) {
     lease = time;
+  }
+
+  /** Sets how long frames of unknown senders wait, from the next restart on. */
+  void hold(Duration time) {
+    hold = time;
   }
 
   /** Keeps open descriptors over restarts, from the next one on. */

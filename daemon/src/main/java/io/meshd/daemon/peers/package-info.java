@@ -12,7 +12,7 @@
  *   <li>An endpoint counts only where the state gave its node that address.
  *   <li>A task runs when its node says so. It ends when its node or the state says so first.
  *   <li>A task that does not run yet counts as the state has it. Its node announces it just before
- *       the command starts, so its first packet passes.
+ *       the command starts. If its first packet is faster than the state, the switch holds it.
  *   <li>Endpoints of a dead node leave the tables, but are remembered in case it returns. For a
  *       node that never announced anything, the state counts.
  * </ul>

@@ -80,12 +80,24 @@ final class DataLoop {
    *
    * @param windows used by this loop only from here on, as is the prober
    */
-  UnderlayHandle underlay(UnderlayReceiver receiver, ReplayWindowStore windows, PathProber prober) {
+  UnderlayHandle underlay(
+      UnderlayReceiver receiver,
+      ReplayWindowStore windows,
+      PathProber prober,
+      EarlyDatagrams early) {
     Opener opening = new Opener(windows);
     opener = opening;
     FramesIn in =
         new FramesIn(
-            receiver, virtualSwitch, ports, framesOut, opening, prober, firstPaths, counters);
+            receiver,
+            virtualSwitch,
+            ports,
+            framesOut,
+            opening,
+            prober,
+            early,
+            firstPaths,
+            counters);
     framesIn = in;
     return new UnderlayHandle(
         eventLoop,
@@ -114,6 +126,9 @@ final class DataLoop {
           }
           virtualSwitch.use(tables);
           ports.use(taps);
+          if (framesIn != null) {
+            framesIn.retryHeld();
+          }
         });
   }
 
@@ -148,12 +163,12 @@ final class DataLoop {
 
   /** Creates the loop's periodic work, not started yet. */
   LoopTimer timer(LoadBalancer balancer, PathProber prober) {
-    return new LoopTimer(eventLoop, balancer, prober, this::countOverruns);
+    return new LoopTimer(eventLoop, balancer, prober, this::tickFramesIn);
   }
 
-  private void countOverruns() {
+  private void tickFramesIn() {
     if (framesIn != null) {
-      framesIn.countOverruns();
+      framesIn.tick();
     }
   }
 

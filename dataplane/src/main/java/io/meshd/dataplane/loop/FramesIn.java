@@ -1,5 +1,6 @@
 package io.meshd.dataplane.loop;
 
+import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.lb.AddressRewriter;
 import io.meshd.dataplane.offload.Coalescer;
 import io.meshd.dataplane.offload.MssClamp;
@@ -22,6 +23,9 @@ import io.meshd.dataplane.wire.PathProbe;
 import io.meshd.dataplane.wire.SealedHeader;
 import io.meshd.dataplane.wire.VxlanHeader;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Forwards frames from the underlay, in the order of the methods below:
@@ -32,6 +36,9 @@ import java.lang.foreign.MemorySegment;
  *   <li>{@link #deliverJoined} joins as many frames for one port as it can, and writes them at once
  *   <li>{@link #deliver} writes any other frame by itself
  * </ol>
+ *
+ * <p>A datagram from an unknown sender waits in {@link EarlyDatagrams}, and takes the way from step
+ * 2 again when the tables change or its time is over.
  *
  * <p>Used by the loop that owns the receiving socket.
  */
@@ -49,13 +56,20 @@ final class FramesIn {
   private final Opener opener;
   private final PathProber prober;
   private final Coalescer coalescer = new Coalescer();
+  private final EarlyDatagrams early;
   private final MemorySegment memory;
   private PathTable paths;
+
+  /** The number of the current message in its batch. */
+  private int message;
+
+  /** The held datagram that is being forwarded instead of a message; otherwise null. */
+  private EarlyDatagrams.@Nullable Datagram retried;
 
   /** The {@link Ecn} field of the message's outer headers. */
   private int ecn;
 
-  // The datagram that was counted and opened to join others, but did not join.
+  // A datagram that is counted and opened already: it was held, or was to join others and did not.
   private long openedAt = NOWHERE;
   private int openedLength;
 
@@ -71,8 +85,10 @@ final class FramesIn {
       FramesOut out,
       Opener opener,
       PathProber prober,
+      EarlyDatagrams early,
       PathTable paths,
       LoopCounters counters) {
+    this.early = early;
     this.out = out;
     this.opener = opener;
     this.prober = prober;
@@ -89,8 +105,17 @@ final class FramesIn {
     this.paths = paths;
   }
 
-  /** Counts datagrams that the kernel has dropped because this loop did not take them in time. */
-  void countOverruns() {
+  /** Forwards the held datagrams that new tables allow. */
+  void retryHeld() {
+    retry(early.takeAll());
+  }
+
+  /**
+   * Periodic work: drops datagrams that were held too long, and counts those that the kernel has
+   * dropped because this loop did not take them in time.
+   */
+  void tick() {
+    retry(early.takeExpired(System.nanoTime()));
     int lost = underlay.overruns();
     if (lost != 0) {
       counters.dropUnread(DropReason.UNDERLAY_OVERRUN, lost);
@@ -105,6 +130,7 @@ final class FramesIn {
   int receive() {
     int received = underlay.receive();
     for (int i = 0; i < received; i++) {
+      message = i;
       openedAt = NOWHERE;
       ecn = underlay.ecn(i);
       long at = underlay.at(i);
@@ -155,12 +181,18 @@ final class FramesIn {
       }
     }
     long frame = at + header;
+    int vni = VxlanHeader.vni(memory, at);
+    if (frameLength >= EthernetHeader.LENGTH) {
+      long mac = EthernetHeader.source(memory, frame);
+      if (virtualSwitch.lacksSender(vtep, vni, mac) && hold(mac, at, length, frameLength)) {
+        return at + length;
+      }
+    }
     if (Ecn.matters(ecn) && !decapsulateEcn(vtep, at, frame, frameLength)) {
       return at + length;
     }
     ForwardingDecision decision =
-        virtualSwitch.fromUnderlay(
-            vtep, VxlanHeader.vni(memory, at), sealed, memory, frame, frameLength);
+        virtualSwitch.fromUnderlay(vtep, vni, sealed, memory, frame, frameLength);
     if (decision.isInjected()) {
       out.inject(decision);
       out.flush();
@@ -176,6 +208,47 @@ final class FramesIn {
       deliver(decision, frame, frameLength, largestPacket(vtep, sealed));
     }
     return at + length;
+  }
+
+  /** Keeps a copy of the datagram for later; false if there is no room, or its time is over. */
+  private boolean hold(long sender, long at, int length, int frameLength) {
+    EarlyDatagrams.Datagram before = retried;
+    long now = System.nanoTime();
+    if (!early.hasRoom(sender, length) || (before != null && before.hasExpired(now))) {
+      return false;
+    }
+    if (before == null) {
+      counters.count(TrafficCounter.VXLAN_HELD, 1);
+    }
+    IpAddress vtep = before == null ? underlay.sourceAddress(message) : before.vtep();
+    long end = before == null ? early.endFrom(now) : before.endNanos();
+    byte[] bytes = memory.asSlice(at, length).toArray(ValueLayout.JAVA_BYTE);
+    early.add(new EarlyDatagrams.Datagram(vtep, sender, end, ecn, bytes, frameLength));
+    return true;
+  }
+
+  /** Forwards held datagrams from the place of the first message, which is free between batches. */
+  private void retry(List<EarlyDatagrams.Datagram> held) {
+    long at = underlay.at(0);
+    try {
+      for (EarlyDatagrams.Datagram datagram : held) {
+        retried = datagram;
+        int vtep = underlay.key(datagram.vtep());
+        int length = datagram.bytes().length;
+        MemorySegment.copy(datagram.bytes(), 0, memory, ValueLayout.JAVA_BYTE, at, length);
+        ecn = datagram.ecn();
+        openedAt = at;
+        openedLength =
+            datagram.frameLength() == EarlyDatagrams.SEALED
+                ? open(vtep, at, length)
+                : datagram.frameLength();
+        if (openedLength >= 0) {
+          forward(vtep, at, at + length, length);
+        }
+      }
+    } finally {
+      retried = null;
+    }
   }
 
   /** Copies a mark of the underlay's routers into the frame; false if that drops it. */
@@ -209,13 +282,15 @@ final class FramesIn {
   /**
    * Opens a sealed datagram in place.
    *
-   * @return the frame's length, or -1 if it was dropped
+   * @return the frame's length, or -1 if it was dropped or held
    */
   private int open(int vtep, long at, int length) {
     int vni = VxlanHeader.vni(memory, at);
     DropReason refusal = virtualSwitch.sealedRefusal(vtep, vni);
     if (refusal != null) {
-      counters.dropFrom(vtep, vni, refusal);
+      if (refusal != DropReason.UNKNOWN_VTEP || !hold(vtep, at, length, EarlyDatagrams.SEALED)) {
+        counters.dropFrom(vtep, vni, refusal);
+      }
       return -1;
     }
     int frame = opener.open(vtep, memory, at, length);

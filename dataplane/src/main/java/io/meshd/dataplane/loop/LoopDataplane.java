@@ -106,7 +106,7 @@ public final class LoopDataplane implements Dataplane {
   private boolean orphansRemoved;
 
   private LoopDataplane(
-      IpAddress vtep,
+      DataplaneConfig config,
       MultiThreadIoEventLoopGroup group,
       UdpUnderlay underlay,
       LoadBalancer balancer,
@@ -125,8 +125,9 @@ public final class LoopDataplane implements Dataplane {
     this.prober = prober;
     timer = loops.getFirst().timer(balancer, prober);
     capture = new LoopCapture(loops, this::names);
-    sealTables = new SealTable.Compiler(vtep);
-    receiving = loops.getFirst().underlay(underlay.receiver(), replayWindows, prober);
+    sealTables = new SealTable.Compiler(config.vtep());
+    EarlyDatagrams early = new EarlyDatagrams(config.hold());
+    receiving = loops.getFirst().underlay(underlay.receiver(), replayWindows, prober, early);
     portExchange = new PortExchange(underlay, flowCache, receiving);
     check = PeriodicCheck.startLast(this::everySecond);
   }
@@ -203,7 +204,7 @@ public final class LoopDataplane implements Dataplane {
               loops.getFirst().counters());
       LoopDataplane dataplane =
           new LoopDataplane(
-              config.vtep(),
+              config,
               group,
               underlay,
               balancer,
@@ -489,10 +490,12 @@ public final class LoopDataplane implements Dataplane {
     @Nullable TapDevice[] devices = new TapDevice[slots.length()];
     taps.values().forEach(tap -> devices[tap.slot()] = tap.device());
     List<Future<?>> done = new ArrayList<>();
-    for (DataLoop loop : loops) {
+    for (DataLoop loop : loops.subList(1, loops.size())) {
       done.add(loop.use(tables, seals, devices));
     }
     done.forEach(DrainingHandle::await);
+    // Last, because it then delivers the held frames, and the other loops get their answers.
+    DrainingHandle.await(loops.getFirst().use(tables, seals, devices));
     if (applied) {
       moveFlowsToKernel();
     }

@@ -13,8 +13,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs the periodic work of the first loop: it removes idle flows, probes what paths carry, and
- * counts datagrams that came too fast. The loop wakes only when something is due, about once a
- * second while there are no flows.
+ * runs {@link FramesIn#tick}. The loop wakes only when something is due, about once a second while
+ * there are no flows.
  *
  * <p>Used by its loop only.
  */
@@ -30,14 +30,14 @@ final class LoopTimer implements Runnable {
   private final EventLoop loop;
   private final LoadBalancer balancer;
   private final PathProber prober;
-  private final Runnable countOverruns;
+  private final Runnable framesInTick;
   private @Nullable Future<?> next;
 
-  LoopTimer(EventLoop loop, LoadBalancer balancer, PathProber prober, Runnable countOverruns) {
+  LoopTimer(EventLoop loop, LoadBalancer balancer, PathProber prober, Runnable framesInTick) {
     this.loop = loop;
     this.balancer = balancer;
     this.prober = prober;
-    this.countOverruns = countOverruns;
+    this.framesInTick = framesInTick;
   }
 
   @Override
@@ -45,7 +45,7 @@ final class LoopTimer implements Runnable {
     try {
       balancer.tick();
       prober.tick(System.nanoTime());
-      countOverruns.run();
+      framesInTick.run();
     } catch (RuntimeException | Error e) {
       LOG.error("periodic work of a data loop failed", e);
     }

@@ -3,10 +3,10 @@
  * io.meshd.dataplane.loop.FramesOut}) and back ({@link io.meshd.dataplane.loop.FramesIn}).
  *
  * <p>A loop processes each frame to completion: it reads a batch, lets the switch decide, delivers
- * or encapsulates, and flushes. It never waits and allocates nothing per frame. A loop that keeps
- * up runs before ordinary threads (RealtimePriority). A loop with little to do runs on the
- * processor that its frames come from (CpuAffinity), which a BPF program on the TAPs and the
- * underlay's socket reports.
+ * or encapsulates, and flushes. It never waits and allocates nothing per frame, except a copy of
+ * one that it holds (EarlyDatagrams). A loop that keeps up runs before ordinary threads
+ * (RealtimePriority). A loop with little to do runs on the processor that its frames come from
+ * (CpuAffinity), which a BPF program on the TAPs and the underlay's socket reports.
  *
  * <p>These change too little to be worth their code: a nice value or a shorter slice in place of
  * SCHED_RR, a shorter queue at the TAP, sending after each large frame. With one loop for all TAPs,

@@ -74,6 +74,12 @@ final class SourceCheck {
     return sealed ? DropReason.SEALED_ON_PLAIN : DropReason.NOT_SEALED;
   }
 
+  /** The entry with this MAC, if it is behind that VTEP; otherwise null. */
+  static @Nullable SwitchEntry behindVtep(NetworkTable network, int vtep, long mac) {
+    SwitchEntry entry = network.byMac(mac);
+    return entry != null && entry.vtep() == vtep ? entry : null;
+  }
+
   /** Why an IPv6 frame from VXLAN is refused; null if its source IP and MAC belong together. */
   static @Nullable DropReason ipv6Refusal(SwitchEntry sender, FrameView frame) {
     if (NeighborDiscovery.concerns(frame)) {

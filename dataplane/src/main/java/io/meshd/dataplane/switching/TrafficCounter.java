@@ -19,6 +19,7 @@ public enum TrafficCounter {
   TOO_BIG_ANSWERS("path.too_big_answers"),
   SEALED("vxlan.sealed"),
   OPENED("vxlan.opened"),
+  VXLAN_HELD("vxlan.held"),
   ARP_REPLIES("arp.replies"),
   ND_REPLIES("nd.replies"),
   VIRTUAL_ECHO_REPLIES("virtual.echo_replies"),

@@ -346,8 +346,8 @@ public final class VirtualSwitch {
         return drop(DropReason.INNER_UNSUPPORTED);
       }
     }
-    SwitchEntry sender = network.byMac(EthernetHeader.source(memory, at));
-    if (sender == null || sender.vtep() != vtep) {
+    SwitchEntry sender = SourceCheck.behindVtep(network, vtep, EthernetHeader.source(memory, at));
+    if (sender == null) {
       return drop(DropReason.SPOOFED_INNER_MAC);
     }
     if (frame.isArp()) {
@@ -389,6 +389,12 @@ public final class VirtualSwitch {
       case INJECT -> inject(network);
       case DROP -> drop(balancer.reason());
     };
+  }
+
+  /** Whether this node has the network, but its tables lack this source MAC behind this VTEP. */
+  public boolean lacksSender(int vtep, int vni, long mac) {
+    NetworkTable network = tables.network(vni);
+    return network != null && SourceCheck.behindVtep(network, vtep, mac) == null;
   }
 
   /** Why an encrypted frame from this VTEP need not be decrypted at all; null if it must be. */

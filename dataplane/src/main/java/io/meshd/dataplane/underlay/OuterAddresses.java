@@ -1,6 +1,7 @@
 package io.meshd.dataplane.underlay;
 
 import io.meshd.dataplane.IpAddress;
+import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.Ipv6Address;
 import io.meshd.dataplane.sys.MessageHeaders;
 import java.util.Collection;
@@ -94,6 +95,20 @@ final class OuterAddresses {
     return ipv6
         ? key(messages.sourceHigh(index), messages.sourceLow(index))
         : messages.source(index);
+  }
+
+  /** The sender's address, also if it is unknown. */
+  IpAddress sourceAddress(MessageHeaders messages, int index) {
+    return ipv6
+        ? new Ipv6Address(messages.sourceHigh(index), messages.sourceLow(index))
+        : new Ipv4Address(messages.source(index));
+  }
+
+  /** The key that {@link #source} returns for a message from this address. */
+  int key(IpAddress sender) {
+    return sender instanceof Ipv6Address address
+        ? key(address.high(), address.low())
+        : sender.vtepKey();
   }
 
   /** The key of an IPv6 address, or {@link #UNKNOWN}. All 128 bits are compared. */

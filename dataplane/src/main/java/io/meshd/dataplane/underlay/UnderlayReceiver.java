@@ -1,5 +1,6 @@
 package io.meshd.dataplane.underlay;
 
+import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.sys.Iovecs;
 import io.meshd.dataplane.sys.Libc;
 import io.meshd.dataplane.sys.MessageHeaders;
@@ -78,6 +79,16 @@ public final class UnderlayReceiver {
   /** The sender's key as a VTEP. */
   public int source(int message) {
     return addresses.source(messages, message);
+  }
+
+  /** The sender's address. Unlike its key, it stays valid when an unknown sender becomes known. */
+  public IpAddress sourceAddress(int message) {
+    return addresses.sourceAddress(messages, message);
+  }
+
+  /** The key that {@link #source} would now return for a message from this address. */
+  public int key(IpAddress sender) {
+    return addresses.key(sender);
   }
 
   /** Messages that the kernel has dropped since the last call, because the socket was full. */

@@ -25,6 +25,7 @@ final class CounterFamilies {
           counter("vxlan.{direction}_datagrams", "vxlan_datagrams", "VXLAN datagrams"),
           counter("vxlan.{direction}_batches", "vxlan_batches", "System calls for them"),
           counter("vxlan.{what=sealed|opened}", "vxlan_encrypted_datagrams", "Sealed and opened"),
+          counter("vxlan.held", "vxlan_held_datagrams", "Held until their sender was known"),
           counter("{protocol=arp|nd}.replies", "neighbour_replies", "Answers to ARP and ND"),
           counter("virtual.{kind}", "virtual_answers", "What virtual IPs answered themselves"),
           counter("preserved.{kind}", "preserved_frames", "Frames with clients' own addresses"),
