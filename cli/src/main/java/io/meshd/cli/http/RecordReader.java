@@ -1,6 +1,5 @@
 package io.meshd.cli.http;
 
-import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
@@ -11,7 +10,6 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
 import java.io.IOException;
-import java.lang.annotation.Annotation;
 import java.lang.reflect.Array;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.ParameterizedType;
@@ -22,7 +20,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,32 +34,56 @@ final class RecordReader {
   private final JsonParser in;
   private final Map<Class<?>, Shape> shapes = new HashMap<>();
 
-  /** A record's constructor, the types of its components, and their positions by JSON name. */
-  private record Shape(
-      Constructor<?> constructor, List<Type> types, Map<String, Integer> positions) {
-    /** Annotations that this reader heeds, or that matter only to a writer. */
-    private static final Set<Class<?>> KNOWN = Set.of(JsonProperty.class, JsonInclude.class);
+  /**
+   * A record's constructor, and the types and positions of its components.
+   *
+   * <p>Reading an annotation makes the JVM generate classes. But almost all JSON names are those of
+   * the components in other case, so the annotations are read only for a name that fits none.
+   */
+  private static final class Shape {
+    static final int NO_COMPONENT = -1;
 
-    static Shape of(Class<?> type) throws IOException, ReflectiveOperationException {
-      RecordComponent[] components = type.getRecordComponents();
+    private final RecordComponent[] components;
+    final Constructor<?> constructor;
+    final List<Type> types = new ArrayList<>();
+
+    /** By the JSON names that were asked for. */
+    private final Map<String, Integer> positions = new HashMap<>();
+
+    Shape(Class<?> type) throws ReflectiveOperationException {
+      components = type.getRecordComponents();
       Class<?>[] parameters = new Class<?>[components.length];
-      List<Type> types = new ArrayList<>();
-      Map<String, Integer> positions = new HashMap<>();
       for (int i = 0; i < components.length; i++) {
         parameters[i] = components[i].getType();
         types.add(components[i].getGenericType());
-        for (Annotation each : components[i].getAccessor().getAnnotations()) {
-          if (!KNOWN.contains(each.annotationType())
-              && each.annotationType().getName().startsWith("com.fasterxml.")) {
-            throw new UnknownValueException();
-          }
-        }
-        JsonProperty name = components[i].getAccessor().getAnnotation(JsonProperty.class);
-        positions.put(name == null ? components[i].getName() : name.value(), i);
       }
-      Constructor<?> constructor = type.getDeclaredConstructor(parameters);
+      constructor = type.getDeclaredConstructor(parameters);
       constructor.setAccessible(true);
-      return new Shape(constructor, types, positions);
+    }
+
+    /** The position of the component with this JSON name, or {@link #NO_COMPONENT}. */
+    int position(String name) {
+      Integer position = positions.get(name);
+      if (position == null) {
+        position = find(name);
+        positions.put(name, position);
+      }
+      return position;
+    }
+
+    private int find(String name) {
+      for (int i = 0; i < components.length; i++) {
+        if (components[i].getName().equalsIgnoreCase(name)) {
+          return i;
+        }
+      }
+      for (int i = 0; i < components.length; i++) {
+        JsonProperty property = components[i].getAccessor().getAnnotation(JsonProperty.class);
+        if (property != null && property.value().equals(name)) {
+          return i;
+        }
+      }
+      return NO_COMPONENT;
     }
   }
 
@@ -216,14 +237,14 @@ final class RecordReader {
   private Object instance(Class<?> type) throws IOException, ReflectiveOperationException {
     Shape shape = shapes.get(type);
     if (shape == null) {
-      shape = Shape.of(type);
+      shape = new Shape(type);
       shapes.put(type, shape);
     }
     @Nullable Object[] values = new Object[shape.types.size()];
     while (in.nextToken() != JsonToken.END_OBJECT) {
-      Integer position = shape.positions.get(in.currentName());
+      int position = shape.position(in.currentName());
       in.nextToken();
-      if (position == null) {
+      if (position == Shape.NO_COMPONENT) {
         in.skipChildren();
       } else {
         values[position] = value(shape.types.get(position));

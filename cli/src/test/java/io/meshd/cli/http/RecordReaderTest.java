@@ -2,10 +2,16 @@ package io.meshd.cli.http;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.meshd.api.Json;
 import io.meshd.api.Networks;
 import io.meshd.api.Nodes;
@@ -14,7 +20,10 @@ import io.meshd.api.Swarm;
 import io.meshd.api.Tasks;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.annotation.Annotation;
+import java.lang.reflect.RecordComponent;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -95,6 +104,46 @@ final class RecordReaderTest {
     JsonNode read = RecordReader.read(bytes(tree), JsonNode.class);
     assertEquals(Json.MAPPER.readTree(bytes(tree)), read);
     assertEquals(Json.MAPPER.readTree(bytes(tree)).toString(), String.valueOf(read));
+  }
+
+  /** The reader finds components by their own names, and heeds no other annotation of Jackson. */
+  @Test
+  void noRecordNeedsMoreThanTheReaderKnows() {
+    List<Class<?>> records =
+        new ClassFileImporter()
+            .importPackages("io.meshd.api", "io.meshd.cli").stream()
+                .filter(JavaClass::isRecord)
+                .<Class<?>>map(JavaClass::reflect)
+                .toList();
+    assertTrue(records.contains(Services.Service.class));
+    for (Class<?> type : records) {
+      for (RecordComponent component : type.getRecordComponents()) {
+        for (Annotation annotation : component.getAccessor().getAnnotations()) {
+          if (annotation instanceof JsonProperty property) {
+            assertNoOtherComponentIsNamed(property.value(), component);
+          } else if (!(annotation instanceof JsonInclude)) {
+            assertFalse(
+                annotation.annotationType().getName().startsWith("com.fasterxml."),
+                annotation + " in " + type);
+          }
+        }
+      }
+    }
+  }
+
+  private static void assertNoOtherComponentIsNamed(String name, RecordComponent component) {
+    for (RecordComponent other : component.getDeclaringRecord().getRecordComponents()) {
+      assertTrue(
+          other.getName().equals(component.getName()) || !other.getName().equalsIgnoreCase(name),
+          name + " in " + component.getDeclaringRecord());
+    }
+  }
+
+  @Test
+  void readsComponentWhoseJsonNameIsAnother() {
+    Swarm.UnlockKey read =
+        RecordReader.read(bytes("{\"New\": [1], \"UnlockKey\": \"k\"}"), Swarm.UnlockKey.class);
+    assertEquals(new Swarm.UnlockKey("k"), read);
   }
 
   @Test
