@@ -8,7 +8,6 @@ import java.io.InputStream;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +25,9 @@ public abstract class CliCommand {
   boolean help;
 
   private @Nullable Session session;
+
+  /** Returns which positional arguments the command takes. */
+  public abstract Arguments rule();
 
   /**
    * Does the work and returns the exit code.
@@ -45,11 +47,6 @@ public abstract class CliCommand {
   /** Returns what to do in place of {@link #unsupportedFlags}; empty if there is nothing. */
   public String insteadOfUnsupported() {
     return "";
-  }
-
-  /** Returns what the command says of its arguments, which every command does. */
-  public final Arguments rule() {
-    return Objects.requireNonNull(getClass().getAnnotation(Arguments.class));
   }
 
   public final void bind(Session session) {

@@ -24,7 +24,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 @Command(description = "Execute a command in a running task")
-@Arguments(usage = "[OPTIONS] CONTAINER COMMAND [ARG...]", min = 2, interspersed = false)
 public final class ContainerExec extends CliCommand {
   @Option(
       names = {"-i", "--interactive"},
@@ -58,6 +57,11 @@ public final class ContainerExec extends CliCommand {
       paramLabel = "string",
       description = "Username or UID (format: \"<name|uid>[:<group|gid>]\")")
   @Nullable String user;
+
+  @Override
+  public Arguments rule() {
+    return Arguments.atLeast(2, "[OPTIONS] CONTAINER COMMAND [ARG...]").afterOptions();
+  }
 
   @Override
   public Set<String> unsupportedFlags() {

@@ -24,7 +24,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(description = "List the tasks of this node")
-@Arguments(usage = "[OPTIONS]", max = 0)
 public final class ContainerList extends CliCommand {
   private static final int COMMAND_WIDTH = 20;
 
@@ -65,6 +64,11 @@ public final class ContainerList extends CliCommand {
   List<FilterSpec> filters = new ArrayList<>();
 
   @Mixin TableFlags table = new TableFlags();
+
+  @Override
+  public Arguments rule() {
+    return Arguments.ONLY_OPTIONS;
+  }
 
   @Override
   public Set<String> unsupportedFlags() {

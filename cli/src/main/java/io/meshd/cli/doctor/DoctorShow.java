@@ -20,7 +20,6 @@ import picocli.CommandLine.Option;
           + " with its mend. Nothing is changed; each published TCP port is connected to once. The"
           + " exit code is 0 where nothing is wrong, and 1 where there is a warning or an error."
     })
-@Arguments(usage = "[OPTIONS]", max = 0)
 public final class DoctorShow extends CliCommand {
   @Option(
       names = {"-a", "--all"},
@@ -31,6 +30,11 @@ public final class DoctorShow extends CliCommand {
 
   @Option(names = "--local", description = "Examine this node alone, which needs no manager")
   boolean local;
+
+  @Override
+  public Arguments rule() {
+    return Arguments.ONLY_OPTIONS;
+  }
 
   @Override
   public int run() {

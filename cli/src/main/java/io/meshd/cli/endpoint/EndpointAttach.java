@@ -9,7 +9,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(description = "Attach a network namespace to a network")
-@Arguments(usage = "[OPTIONS]", max = 0)
 public final class EndpointAttach extends CliCommand {
   @Mixin NamespaceFlags namespace = new NamespaceFlags();
 
@@ -27,6 +26,11 @@ public final class EndpointAttach extends CliCommand {
 
   @Option(names = "--ip", paramLabel = "string", description = "Address on the network")
   @Nullable String address;
+
+  @Override
+  public Arguments rule() {
+    return Arguments.ONLY_OPTIONS;
+  }
 
   @Override
   public int run() {

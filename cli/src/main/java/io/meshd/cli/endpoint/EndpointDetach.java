@@ -6,8 +6,12 @@ import io.meshd.cli.grammar.Arguments;
 import picocli.CommandLine.Command;
 
 @Command(description = "Detach an endpoint")
-@Arguments(usage = "ENDPOINT [ENDPOINT...]", min = 1)
 public final class EndpointDetach extends CliCommand {
+  @Override
+  public Arguments rule() {
+    return Arguments.atLeast(1, "ENDPOINT [ENDPOINT...]");
+  }
+
   @Override
   public int run() {
     return deleteEach(Paths.ENDPOINTS, "");

@@ -16,7 +16,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(description = "List attached endpoints")
-@Arguments(usage = "[OPTIONS]", max = 0)
 public final class EndpointList extends CliCommand {
   private static final Listing LISTING =
       new Listing(
@@ -33,6 +32,11 @@ public final class EndpointList extends CliCommand {
   boolean noTrunc;
 
   @Mixin TableFlags table = new TableFlags();
+
+  @Override
+  public Arguments rule() {
+    return Arguments.ONLY_OPTIONS;
+  }
 
   @Override
   public int run() {

@@ -22,7 +22,6 @@ import picocli.CommandLine.Option;
           + " the first is the one to join with. Whoever has it can join the gossip. The audit log"
           + " says who asked."
     })
-@Arguments(usage = "[OPTIONS]", max = 0)
 public final class GossipKeys extends CliCommand {
   private static final Listing LISTING =
       new Listing("{{.Digest}}\t{{.Use}}", "Digest=KEY DIGEST, Use");
@@ -33,6 +32,11 @@ public final class GossipKeys extends CliCommand {
 
   @Option(names = "--show", description = "Show the keys themselves (root only)")
   boolean show;
+
+  @Override
+  public Arguments rule() {
+    return Arguments.ONLY_OPTIONS;
+  }
 
   @Override
   public int run() {

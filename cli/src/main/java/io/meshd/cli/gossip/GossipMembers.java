@@ -14,7 +14,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 @Command(description = "List the members that this node knows by gossip")
-@Arguments(usage = "[OPTIONS]", max = 0)
 public final class GossipMembers extends CliCommand {
   private static final Listing LISTING =
       new Listing(
@@ -23,6 +22,11 @@ public final class GossipMembers extends CliCommand {
           "ID, Self=, Hostname, Address, State, Incarnation, Synced=LAST SYNC");
 
   @Mixin TableFlags table = new TableFlags();
+
+  @Override
+  public Arguments rule() {
+    return Arguments.ONLY_OPTIONS;
+  }
 
   @Override
   public int run() {

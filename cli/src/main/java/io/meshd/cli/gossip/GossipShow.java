@@ -17,7 +17,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 @Command(description = "Show how gossip does on this node")
-@Arguments(usage = "[OPTIONS]", max = 0)
 public final class GossipShow extends CliCommand {
   private static final Listing RECORDS =
       new Listing(
@@ -29,6 +28,11 @@ public final class GossipShow extends CliCommand {
       paramLabel = "string",
       description = "Format output: json (one object), or a Go template for each line of records")
   @Nullable String format;
+
+  @Override
+  public Arguments rule() {
+    return Arguments.ONLY_OPTIONS;
+  }
 
   @Override
   public int run() {

@@ -1,21 +1,35 @@
 package io.meshd.cli.grammar;
 
-import java.lang.annotation.ElementType;
-import java.lang.annotation.Retention;
-import java.lang.annotation.RetentionPolicy;
-import java.lang.annotation.Target;
+/**
+ * The positional arguments of a command. Not an annotation: reading the first annotation makes the
+ * JVM generate classes, which takes a fifth of the time of a short command.
+ *
+ * @param usage what follows the command's name in Docker's usage line, for example {@code [OPTIONS]
+ *     IMAGE [COMMAND] [ARG...]}
+ * @param interspersed whether options may follow a positional argument; if not, they end at the
+ *     first one
+ */
+public record Arguments(int min, int max, String usage, boolean interspersed) {
+  /** For a command that takes only options. */
+  public static final Arguments ONLY_OPTIONS = exactly(0, "[OPTIONS]");
 
-/** The positional arguments of a command, as Docker's usage line shows them. */
-@Retention(RetentionPolicy.RUNTIME)
-@Target(ElementType.TYPE)
-public @interface Arguments {
-  /** What follows {@code [OPTIONS]}, for example {@code IMAGE [COMMAND] [ARG...]}. */
-  String usage() default "";
+  /** For a command that takes nothing. */
+  public static final Arguments NONE = exactly(0, "");
 
-  int min() default 0;
+  public static Arguments exactly(int count, String usage) {
+    return between(count, count, usage);
+  }
 
-  int max() default Integer.MAX_VALUE;
+  public static Arguments atLeast(int min, String usage) {
+    return between(min, Integer.MAX_VALUE, usage);
+  }
 
-  /** Whether options may follow a positional argument; if not, they end at the first one. */
-  boolean interspersed() default true;
+  public static Arguments between(int min, int max, String usage) {
+    return new Arguments(min, max, usage, true);
+  }
+
+  /** Returns these arguments for a command whose options end at the first of them. */
+  public Arguments afterOptions() {
+    return new Arguments(min, max, usage, false);
+  }
 }

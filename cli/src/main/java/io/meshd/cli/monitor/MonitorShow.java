@@ -24,7 +24,6 @@ import picocli.CommandLine.Option;
           + " since the picture before. What the terminal has no room for is left out below and at the"
           + " right; with --once, or where the output is no terminal, one picture is printed whole."
     })
-@Arguments(usage = "[OPTIONS]", max = 0)
 public final class MonitorShow extends CliCommand {
   private static final long SECOND_MILLIS = 1100; // the daemon makes at most one overview a second
 
@@ -39,6 +38,11 @@ public final class MonitorShow extends CliCommand {
 
   @Option(names = "--once", description = "Print one picture and end")
   boolean once;
+
+  @Override
+  public Arguments rule() {
+    return Arguments.ONLY_OPTIONS;
+  }
 
   @Override
   public int run() {

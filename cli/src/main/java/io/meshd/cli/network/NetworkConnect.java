@@ -11,7 +11,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(description = "Connect a network namespace to a network")
-@Arguments(usage = "[OPTIONS] NETWORK [NAME]", min = 1, max = 2)
 public final class NetworkConnect extends CliCommand {
   @Mixin NamespaceFlags namespace = new NamespaceFlags();
 
@@ -20,6 +19,11 @@ public final class NetworkConnect extends CliCommand {
       paramLabel = "ip",
       description = "IPv4 address (e.g., \"172.30.100.104\")")
   @Nullable String address;
+
+  @Override
+  public Arguments rule() {
+    return Arguments.between(1, 2, "[OPTIONS] NETWORK [NAME]");
+  }
 
   @Override
   public Set<String> unsupportedFlags() {

@@ -14,7 +14,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 @Command(description = "Create a network")
-@Arguments(usage = "[OPTIONS] NETWORK", min = 1, max = 1)
 public final class NetworkCreate extends CliCommand {
   @Option(
       names = {"-d", "--driver"},
@@ -78,6 +77,11 @@ public final class NetworkCreate extends CliCommand {
       paramLabel = "map",
       description = "Auxiliary IPv4 or IPv6 addresses used by Network driver")
   List<KeyValue> auxiliary = new ArrayList<>();
+
+  @Override
+  public Arguments rule() {
+    return Arguments.exactly(1, "[OPTIONS] NETWORK");
+  }
 
   @Override
   public Set<String> unsupportedFlags() {

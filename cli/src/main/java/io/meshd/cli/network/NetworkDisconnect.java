@@ -12,8 +12,12 @@ import java.util.Set;
 import picocli.CommandLine.Command;
 
 @Command(description = "Disconnect an endpoint from a network")
-@Arguments(usage = "NETWORK ENDPOINT", min = 2, max = 2)
 public final class NetworkDisconnect extends CliCommand {
+  @Override
+  public Arguments rule() {
+    return Arguments.exactly(2, "NETWORK ENDPOINT");
+  }
+
   @Override
   public Set<String> unsupportedFlags() {
     return Set.of("f", "force");

@@ -11,7 +11,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(description = "Display detailed information on one or more networks")
-@Arguments(usage = "[OPTIONS] NETWORK [NETWORK...]", min = 1)
 public final class NetworkInspect extends CliCommand {
   @Mixin InspectFlags flags = new InspectFlags();
 
@@ -19,6 +18,11 @@ public final class NetworkInspect extends CliCommand {
       names = {"-v", "--verbose"},
       description = "Verbose output for diagnostics")
   boolean verbose;
+
+  @Override
+  public Arguments rule() {
+    return Arguments.atLeast(1, "[OPTIONS] NETWORK [NETWORK...]");
+  }
 
   @Override
   public int run() {

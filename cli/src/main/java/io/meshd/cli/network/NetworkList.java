@@ -18,7 +18,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(description = "List networks")
-@Arguments(usage = "[OPTIONS]", max = 0)
 public final class NetworkList extends CliCommand {
   private static final Listing LISTING =
       new Listing(
@@ -40,6 +39,11 @@ public final class NetworkList extends CliCommand {
   List<FilterSpec> filters = new ArrayList<>();
 
   @Mixin TableFlags table = new TableFlags();
+
+  @Override
+  public Arguments rule() {
+    return Arguments.ONLY_OPTIONS;
+  }
 
   @Override
   public int run() {

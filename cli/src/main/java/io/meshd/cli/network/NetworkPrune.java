@@ -12,7 +12,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 @Command(description = "Remove all unused networks")
-@Arguments(usage = "[OPTIONS]", max = 0)
 public final class NetworkPrune extends CliCommand {
   private static final String WARNING =
       "WARNING! This will remove all custom networks not used by at least one container.";
@@ -27,6 +26,11 @@ public final class NetworkPrune extends CliCommand {
       names = {"-f", "--force"},
       description = "Do not prompt for confirmation")
   boolean force;
+
+  @Override
+  public Arguments rule() {
+    return Arguments.ONLY_OPTIONS;
+  }
 
   @Override
   public int run() {

@@ -9,7 +9,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 @Command(description = "Remove one or more networks")
-@Arguments(usage = "[OPTIONS] NETWORK [NETWORK...]", min = 1)
 public final class NetworkRemove extends CliCommand {
   private static final String INGRESS_WARNING =
       "WARNING! Without a network for the routing mesh no service can publish a port in ingress"
@@ -19,6 +18,11 @@ public final class NetworkRemove extends CliCommand {
       names = {"-f", "--force"},
       description = "Do not error if the network does not exist")
   boolean force;
+
+  @Override
+  public Arguments rule() {
+    return Arguments.atLeast(1, "[OPTIONS] NETWORK [NETWORK...]");
+  }
 
   @Override
   public int run() {

@@ -5,8 +5,12 @@ import io.meshd.cli.grammar.Arguments;
 import picocli.CommandLine.Command;
 
 @Command(description = "Demote one or more nodes from manager in the swarm")
-@Arguments(usage = "NODE [NODE...]", min = 1)
 public final class NodeDemote extends CliCommand {
+  @Override
+  public Arguments rule() {
+    return Arguments.atLeast(1, "NODE [NODE...]");
+  }
+
   @Override
   public int run() {
     return forEachArgument(

@@ -8,9 +8,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 @Command(description = "Display detailed information on one or more nodes")
-@Arguments(usage = "[OPTIONS] self|NODE [NODE...]", min = 1)
 public final class NodeInspect extends CliCommand {
   @Mixin PrettyInspectFlags flags = new PrettyInspectFlags();
+
+  @Override
+  public Arguments rule() {
+    return Arguments.atLeast(1, "[OPTIONS] self|NODE [NODE...]");
+  }
 
   @Override
   public int run() {

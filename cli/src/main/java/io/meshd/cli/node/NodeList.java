@@ -18,7 +18,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 @Command(description = "List nodes in the swarm")
-@Arguments(usage = "[OPTIONS]", max = 0)
 public final class NodeList extends CliCommand {
   private static final Listing LISTING =
       new Listing(
@@ -28,6 +27,11 @@ public final class NodeList extends CliCommand {
               + "TLSStatus=TLS STATUS");
 
   @Mixin ListFlags flags = new ListFlags();
+
+  @Override
+  public Arguments rule() {
+    return Arguments.ONLY_OPTIONS;
+  }
 
   @Override
   public int run() {

@@ -5,8 +5,12 @@ import io.meshd.cli.grammar.Arguments;
 import picocli.CommandLine.Command;
 
 @Command(description = "Promote one or more nodes to manager in the swarm")
-@Arguments(usage = "NODE [NODE...]", min = 1)
 public final class NodePromote extends CliCommand {
+  @Override
+  public Arguments rule() {
+    return Arguments.atLeast(1, "NODE [NODE...]");
+  }
+
   @Override
   public int run() {
     return forEachArgument(

@@ -13,9 +13,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 @Command(description = "List tasks running on one or more nodes, defaults to current node")
-@Arguments(usage = "[OPTIONS] [NODE...]")
 public final class NodePs extends CliCommand {
   @Mixin TaskFlags flags = new TaskFlags();
+
+  @Override
+  public Arguments rule() {
+    return Arguments.atLeast(0, "[OPTIONS] [NODE...]");
+  }
 
   @Override
   public int run() {

@@ -7,12 +7,16 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 @Command(description = "Remove one or more nodes from the swarm")
-@Arguments(usage = "[OPTIONS] NODE [NODE...]", min = 1)
 public final class NodeRemove extends CliCommand {
   @Option(
       names = {"-f", "--force"},
       description = "Force remove a node from the swarm")
   boolean force;
+
+  @Override
+  public Arguments rule() {
+    return Arguments.atLeast(1, "[OPTIONS] NODE [NODE...]");
+  }
 
   @Override
   public int run() {

@@ -12,7 +12,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 @Command(description = "Update a node")
-@Arguments(usage = "[OPTIONS] NODE", min = 1, max = 1)
 public final class NodeUpdate extends CliCommand {
   @Option(
       names = "--label-add",
@@ -34,6 +33,11 @@ public final class NodeUpdate extends CliCommand {
       paramLabel = "string",
       description = "Role of the node (\"worker\", \"manager\")")
   @Nullable String role;
+
+  @Override
+  public Arguments rule() {
+    return Arguments.exactly(1, "[OPTIONS] NODE");
+  }
 
   @Override
   public int run() {

@@ -10,10 +10,14 @@ import java.util.Objects;
 import picocli.CommandLine.Command;
 
 @Command(description = "Display detailed information on one or more configs")
-@Arguments(usage = "[OPTIONS] CONFIG [CONFIG...]", min = 1)
 public final class ConfigInspect extends PayloadInspect {
   public ConfigInspect() {
     super(Paths.CONFIGS);
+  }
+
+  @Override
+  public Arguments rule() {
+    return Arguments.atLeast(1, "[OPTIONS] CONFIG [CONFIG...]");
   }
 
   @Override

@@ -5,12 +5,16 @@ import io.meshd.cli.grammar.Arguments;
 import picocli.CommandLine.Command;
 
 @Command(description = "List configs")
-@Arguments(usage = "[OPTIONS]", max = 0)
 public final class ConfigList extends PayloadList {
   public ConfigList() {
     super(
         Paths.CONFIGS,
         "{{.ID}}\t{{.Name}}\t{{.CreatedAt}}\t{{.UpdatedAt}}",
         "*config.configContext");
+  }
+
+  @Override
+  public Arguments rule() {
+    return Arguments.ONLY_OPTIONS;
   }
 }

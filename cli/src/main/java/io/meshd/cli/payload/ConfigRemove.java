@@ -6,8 +6,12 @@ import io.meshd.cli.grammar.Arguments;
 import picocli.CommandLine.Command;
 
 @Command(description = "Remove one or more configs")
-@Arguments(usage = "CONFIG [CONFIG...]", min = 1)
 public final class ConfigRemove extends CliCommand {
+  @Override
+  public Arguments rule() {
+    return Arguments.atLeast(1, "CONFIG [CONFIG...]");
+  }
+
   @Override
   public int run() {
     return deleteEach(Paths.CONFIGS, "");

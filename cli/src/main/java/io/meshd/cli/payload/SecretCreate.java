@@ -5,10 +5,14 @@ import io.meshd.cli.grammar.Arguments;
 import picocli.CommandLine.Command;
 
 @Command(description = "Create a secret from a file or STDIN as content")
-@Arguments(usage = "[OPTIONS] SECRET file|-", min = 2, max = 2)
 public final class SecretCreate extends PayloadCreate {
   public SecretCreate() {
     super(Paths.SECRETS);
+  }
+
+  @Override
+  public Arguments rule() {
+    return Arguments.exactly(2, "[OPTIONS] SECRET file|-");
   }
 
   @Override

@@ -7,10 +7,14 @@ import io.meshd.cli.grammar.Arguments;
 import picocli.CommandLine.Command;
 
 @Command(description = "Display detailed information on one or more secrets")
-@Arguments(usage = "[OPTIONS] SECRET [SECRET...]", min = 1)
 public final class SecretInspect extends PayloadInspect {
   public SecretInspect() {
     super(Paths.SECRETS);
+  }
+
+  @Override
+  public Arguments rule() {
+    return Arguments.atLeast(1, "[OPTIONS] SECRET [SECRET...]");
   }
 
   /** The driver is always empty: meshd has the content itself. */

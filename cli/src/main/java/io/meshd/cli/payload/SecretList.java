@@ -5,12 +5,16 @@ import io.meshd.cli.grammar.Arguments;
 import picocli.CommandLine.Command;
 
 @Command(description = "List secrets")
-@Arguments(usage = "[OPTIONS]", max = 0)
 public final class SecretList extends PayloadList {
   public SecretList() {
     super(
         Paths.SECRETS,
         "{{.ID}}\t{{.Name}}\t{{.Driver}}\t{{.CreatedAt}}\t{{.UpdatedAt}}",
         "*secret.secretContext");
+  }
+
+  @Override
+  public Arguments rule() {
+    return Arguments.ONLY_OPTIONS;
   }
 }

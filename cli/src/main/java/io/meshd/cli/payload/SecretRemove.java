@@ -6,8 +6,12 @@ import io.meshd.cli.grammar.Arguments;
 import picocli.CommandLine.Command;
 
 @Command(description = "Remove one or more secrets")
-@Arguments(usage = "SECRET [SECRET...]", min = 1)
 public final class SecretRemove extends CliCommand {
+  @Override
+  public Arguments rule() {
+    return Arguments.atLeast(1, "SECRET [SECRET...]");
+  }
+
   @Override
   public int run() {
     return deleteEach(Paths.SECRETS, "");

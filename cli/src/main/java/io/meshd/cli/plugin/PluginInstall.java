@@ -7,8 +7,12 @@ import picocli.CommandLine.Command;
 
 /** Installs the managed plugin, or enables one that is installed. */
 @Command(description = "Install the managed plugin in this node's Docker Engine")
-@Arguments(usage = "", max = 0)
 public final class PluginInstall extends CliCommand {
+  @Override
+  public Arguments rule() {
+    return Arguments.NONE;
+  }
+
   @Override
   public int run() {
     api().call("POST", Paths.ENGINE_PLUGIN, null);

@@ -7,8 +7,12 @@ import picocli.CommandLine.Command;
 
 /** Removes the managed plugin. The Engine refuses while a network uses it. */
 @Command(description = "Remove the managed plugin from this node's Docker Engine")
-@Arguments(usage = "", max = 0)
 public final class PluginRemove extends CliCommand {
+  @Override
+  public Arguments rule() {
+    return Arguments.NONE;
+  }
+
   @Override
   public int run() {
     api().call("DELETE", Paths.ENGINE_PLUGIN, null);

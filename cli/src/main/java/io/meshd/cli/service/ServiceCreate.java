@@ -25,7 +25,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(description = "Create a new service")
-@Arguments(usage = "[OPTIONS] IMAGE [COMMAND] [ARG...]", min = 1, interspersed = false)
 public final class ServiceCreate extends CliCommand {
   @Mixin ServiceFlags flags = new ServiceFlags();
 
@@ -102,6 +101,11 @@ public final class ServiceCreate extends CliCommand {
 
   @Option(names = "--generic-resource", paramLabel = "list", description = "User defined resources")
   List<KeyValue> genericResources = new ArrayList<>();
+
+  @Override
+  public Arguments rule() {
+    return Arguments.atLeast(1, "[OPTIONS] IMAGE [COMMAND] [ARG...]").afterOptions();
+  }
 
   @Override
   public Set<String> unsupportedFlags() {

@@ -13,9 +13,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 @Command(description = "Display detailed information on one or more services")
-@Arguments(usage = "[OPTIONS] SERVICE [SERVICE...]", min = 1)
 public final class ServiceInspect extends CliCommand {
   @Mixin PrettyInspectFlags flags = new PrettyInspectFlags();
+
+  @Override
+  public Arguments rule() {
+    return Arguments.atLeast(1, "[OPTIONS] SERVICE [SERVICE...]");
+  }
 
   @Override
   public int run() {

@@ -17,7 +17,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 @Command(description = "List services")
-@Arguments(usage = "[OPTIONS]", max = 0)
 public final class ServiceList extends CliCommand {
   private static final Listing LISTING =
       new Listing(
@@ -25,6 +24,11 @@ public final class ServiceList extends CliCommand {
           "ID, Name, Mode, Replicas, Image, Ports");
 
   @Mixin ListFlags flags = new ListFlags();
+
+  @Override
+  public Arguments rule() {
+    return Arguments.ONLY_OPTIONS;
+  }
 
   @Override
   public int run() {

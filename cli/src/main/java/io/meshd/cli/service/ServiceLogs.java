@@ -19,7 +19,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 @Command(description = "Fetch the logs of a service or task")
-@Arguments(usage = "[OPTIONS] SERVICE|TASK", min = 1, max = 1)
 public final class ServiceLogs extends CliCommand {
   private static final String RAW_STREAM = "application/vnd.docker.raw-stream";
 
@@ -68,6 +67,11 @@ public final class ServiceLogs extends CliCommand {
       paramLabel = "string",
       description = "Show logs before a timestamp or relative time, written as for --since")
   String until = "";
+
+  @Override
+  public Arguments rule() {
+    return Arguments.exactly(1, "[OPTIONS] SERVICE|TASK");
+  }
 
   @Override
   public int run() {

@@ -16,9 +16,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 @Command(description = "List the tasks of one or more services")
-@Arguments(usage = "[OPTIONS] SERVICE [SERVICE...]", min = 1)
 public final class ServicePs extends CliCommand {
   @Mixin TaskFlags flags = new TaskFlags();
+
+  @Override
+  public Arguments rule() {
+    return Arguments.atLeast(1, "[OPTIONS] SERVICE [SERVICE...]");
+  }
 
   @Override
   public int run() {

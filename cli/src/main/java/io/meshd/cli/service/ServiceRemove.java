@@ -6,8 +6,12 @@ import io.meshd.cli.grammar.Arguments;
 import picocli.CommandLine.Command;
 
 @Command(description = "Remove one or more services")
-@Arguments(usage = "SERVICE [SERVICE...]", min = 1)
 public final class ServiceRemove extends CliCommand {
+  @Override
+  public Arguments rule() {
+    return Arguments.atLeast(1, "SERVICE [SERVICE...]");
+  }
+
   @Override
   public int run() {
     return deleteEach(Paths.SERVICES, "");

@@ -7,7 +7,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 @Command(description = "Revert changes to a service's configuration")
-@Arguments(usage = "[OPTIONS] SERVICE", min = 1, max = 1)
 public final class ServiceRollback extends CliCommand {
   @Option(
       names = {"-d", "--detach"},
@@ -18,6 +17,11 @@ public final class ServiceRollback extends CliCommand {
       names = {"-q", "--quiet"},
       description = "Suppress progress output")
   boolean quiet;
+
+  @Override
+  public Arguments rule() {
+    return Arguments.exactly(1, "[OPTIONS] SERVICE");
+  }
 
   @Override
   public int run() {

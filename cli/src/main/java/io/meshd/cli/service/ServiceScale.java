@@ -11,12 +11,16 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 @Command(description = "Scale one or multiple replicated services")
-@Arguments(usage = "SERVICE=REPLICAS [SERVICE=REPLICAS...]", min = 1)
 public final class ServiceScale extends CliCommand {
   @Option(
       names = {"-d", "--detach"},
       description = "Exit immediately instead of waiting for the service to converge")
   boolean detach;
+
+  @Override
+  public Arguments rule() {
+    return Arguments.atLeast(1, "SERVICE=REPLICAS [SERVICE=REPLICAS...]");
+  }
 
   @Override
   public int run() {

@@ -8,9 +8,13 @@ import java.util.List;
 import picocli.CommandLine.Command;
 
 @Command(description = "Take back a published port of a service")
-@Arguments(usage = ServiceUnpublish.USAGE, min = 1, max = 2)
 public final class ServiceUnpublish extends CliCommand {
-  static final String USAGE = "PUBLISHED[:TARGET][/PROTOCOL] [SERVICE]";
+  private static final String USAGE = "PUBLISHED[:TARGET][/PROTOCOL] [SERVICE]";
+
+  @Override
+  public Arguments rule() {
+    return Arguments.between(1, 2, USAGE);
+  }
 
   @Override
   public int run() {

@@ -31,7 +31,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(description = "Update a service")
-@Arguments(usage = "[OPTIONS] SERVICE", min = 1, max = 1)
 public final class ServiceUpdate extends CliCommand {
   @Mixin ServiceFlags flags = new ServiceFlags();
 
@@ -144,6 +143,11 @@ public final class ServiceUpdate extends CliCommand {
       paramLabel = "list",
       description = "Remove a Generic resource")
   List<String> genericResourceRemove = new ArrayList<>();
+
+  @Override
+  public Arguments rule() {
+    return Arguments.exactly(1, "[OPTIONS] SERVICE");
+  }
 
   @Override
   public Set<String> unsupportedFlags() {

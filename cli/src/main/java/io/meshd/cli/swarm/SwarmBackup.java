@@ -14,13 +14,17 @@ import picocli.CommandLine.Option;
  * with the unlock key; a passphrase takes the key's place, for the day on which the key is lost.
  */
 @Command(description = "Write what a manager needs to begin again into a file")
-@Arguments(usage = "[OPTIONS] FILE", min = 1, max = 1)
 public final class SwarmBackup extends CliCommand {
   @Option(
       names = "--passphrase-file",
       paramLabel = "file",
       description = "Encrypt the backup with the first line of this file")
   String passphraseFile = "";
+
+  @Override
+  public Arguments rule() {
+    return Arguments.exactly(1, "[OPTIONS] FILE");
+  }
 
   @Override
   public int run() {

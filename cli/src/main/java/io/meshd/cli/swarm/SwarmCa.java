@@ -19,7 +19,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 @Command(description = "Display and rotate the root CA")
-@Arguments(usage = "[OPTIONS]", max = 0)
 public final class SwarmCa extends CliCommand {
   /** Shows which nodes still need a certificate of the new CA. */
   private static final String PROGRESS = "meshctl node ls --format '{{.Hostname}} {{.TLSStatus}}'";
@@ -57,6 +56,11 @@ public final class SwarmCa extends CliCommand {
       description =
           "Rotate the swarm CA - if no certificate or key are provided, new ones will be generated")
   boolean rotate;
+
+  @Override
+  public Arguments rule() {
+    return Arguments.ONLY_OPTIONS;
+  }
 
   @Override
   public Set<String> unsupportedFlags() {

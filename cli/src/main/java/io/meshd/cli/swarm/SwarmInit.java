@@ -15,7 +15,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(description = "Initialize a swarm")
-@Arguments(usage = "[OPTIONS]", max = 0)
 public final class SwarmInit extends CliCommand {
   @Mixin MemberFlags member = new MemberFlags();
 
@@ -56,6 +55,11 @@ public final class SwarmInit extends CliCommand {
       paramLabel = "duration",
       description = "Dispatcher heartbeat period (ns|us|ms|s|m|h); 5s is the only one")
   @Nullable GoDuration heartbeat;
+
+  @Override
+  public Arguments rule() {
+    return Arguments.ONLY_OPTIONS;
+  }
 
   @Override
   public Set<String> unsupportedFlags() {

@@ -11,12 +11,16 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(description = "Join a swarm as a node and/or manager")
-@Arguments(usage = "[OPTIONS] HOST:PORT", min = 1, max = 1)
 public final class SwarmJoin extends CliCommand {
   @Mixin MemberFlags member = new MemberFlags();
 
   @Option(names = "--token", paramLabel = "string", description = "Token for entry into the swarm")
   String token = "";
+
+  @Override
+  public Arguments rule() {
+    return Arguments.exactly(1, "[OPTIONS] HOST:PORT");
+  }
 
   @Override
   public int run() {

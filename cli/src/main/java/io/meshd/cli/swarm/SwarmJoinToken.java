@@ -9,7 +9,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 @Command(description = "Manage join tokens")
-@Arguments(usage = "[OPTIONS] (worker|manager)", min = 1, max = 1)
 public final class SwarmJoinToken extends CliCommand {
   @Option(
       names = {"-q", "--quiet"},
@@ -18,6 +17,11 @@ public final class SwarmJoinToken extends CliCommand {
 
   @Option(names = "--rotate", description = "Rotate join token")
   boolean rotate;
+
+  @Override
+  public Arguments rule() {
+    return Arguments.exactly(1, "[OPTIONS] (worker|manager)");
+  }
 
   @Override
   public int run() {

@@ -7,12 +7,16 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 @Command(description = "Leave the swarm")
-@Arguments(usage = "[OPTIONS]", max = 0)
 public final class SwarmLeave extends CliCommand {
   @Option(
       names = {"-f", "--force"},
       description = "Force this node to leave the swarm, ignoring warnings")
   boolean force;
+
+  @Override
+  public Arguments rule() {
+    return Arguments.ONLY_OPTIONS;
+  }
 
   @Override
   public int run() {

@@ -13,7 +13,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 @Command(description = "Begin again with a swarm from a file")
-@Arguments(usage = "[OPTIONS] FILE", min = 1, max = 1)
 public final class SwarmRestore extends CliCommand {
   @Option(
       names = "--advertise-addr",
@@ -26,6 +25,11 @@ public final class SwarmRestore extends CliCommand {
       paramLabel = "file",
       description = "File with the passphrase that the backup was made with")
   String passphraseFile = "";
+
+  @Override
+  public Arguments rule() {
+    return Arguments.exactly(1, "[OPTIONS] FILE");
+  }
 
   @Override
   public int run() {

@@ -9,7 +9,6 @@ import picocli.CommandLine.Option;
 
 /** Rotates the keys and waits until all reachable nodes send with the new ones. */
 @Command(description = "Replace the keys of gossip and of encrypted networks")
-@Arguments(usage = "[OPTIONS]", max = 0)
 public final class SwarmRotateKeys extends CliCommand {
   private static final long POLL_MILLIS = 200;
 
@@ -17,6 +16,11 @@ public final class SwarmRotateKeys extends CliCommand {
       names = {"-d", "--detach"},
       description = "Exit immediately instead of waiting for the keys to be in use")
   boolean detach;
+
+  @Override
+  public Arguments rule() {
+    return Arguments.ONLY_OPTIONS;
+  }
 
   @Override
   public int run() {

@@ -8,8 +8,12 @@ import io.meshd.cli.grammar.Failure;
 import picocli.CommandLine.Command;
 
 @Command(description = "Unlock swarm")
-@Arguments(usage = "", max = 0)
 public final class SwarmUnlock extends CliCommand {
+  @Override
+  public Arguments rule() {
+    return Arguments.NONE;
+  }
+
   @Override
   public int run() {
     String state = api().get(Paths.INFO, Swarm.SystemInfo.class).swarm().localNodeState();

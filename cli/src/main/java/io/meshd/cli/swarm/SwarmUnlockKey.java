@@ -7,7 +7,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 @Command(description = "Manage the unlock key")
-@Arguments(usage = "[OPTIONS]", max = 0)
 public final class SwarmUnlockKey extends CliCommand {
   @Option(
       names = {"-q", "--quiet"},
@@ -16,6 +15,11 @@ public final class SwarmUnlockKey extends CliCommand {
 
   @Option(names = "--rotate", description = "Rotate unlock key")
   boolean rotate;
+
+  @Override
+  public Arguments rule() {
+    return Arguments.ONLY_OPTIONS;
+  }
 
   @Override
   public int run() {

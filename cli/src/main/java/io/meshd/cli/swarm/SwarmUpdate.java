@@ -15,7 +15,6 @@ import picocli.CommandLine.Option;
 
 /** Changes the given settings. The daemon refuses to change one that is fixed in meshd. */
 @Command(description = "Update the swarm")
-@Arguments(usage = "[OPTIONS]", max = 0)
 public final class SwarmUpdate extends CliCommand {
   @Mixin SettingFlags settings = new SettingFlags();
 
@@ -30,6 +29,11 @@ public final class SwarmUpdate extends CliCommand {
       paramLabel = "duration",
       description = "Dispatcher heartbeat period (ns|us|ms|s|m|h)")
   @Nullable GoDuration heartbeat;
+
+  @Override
+  public Arguments rule() {
+    return Arguments.ONLY_OPTIONS;
+  }
 
   @Override
   public Set<String> unsupportedFlags() {

@@ -15,7 +15,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 @Command(description = "Show the data plane's counters")
-@Arguments(usage = "[OPTIONS]", max = 0)
 public final class CountersShow extends CliCommand {
   private static final Listing LISTING =
       new Listing("{{.Name}}\t{{.Value}}", "Name=COUNTER, Value");
@@ -25,6 +24,11 @@ public final class CountersShow extends CliCommand {
       paramLabel = "string",
       description = "Format output: table, json (one object), or a Go template")
   @Nullable String format;
+
+  @Override
+  public Arguments rule() {
+    return Arguments.ONLY_OPTIONS;
+  }
 
   @Override
   public int run() {

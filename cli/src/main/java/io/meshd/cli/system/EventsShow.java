@@ -29,7 +29,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 @Command(description = "Get real time events from the server")
-@Arguments(usage = "[OPTIONS]", max = 0)
 public final class EventsShow extends CliCommand {
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSSSSSSSXXX");
@@ -57,6 +56,11 @@ public final class EventsShow extends CliCommand {
       paramLabel = "string",
       description = "Stream events until this timestamp")
   @Nullable String until;
+
+  @Override
+  public Arguments rule() {
+    return Arguments.ONLY_OPTIONS;
+  }
 
   @Override
   public int run() {

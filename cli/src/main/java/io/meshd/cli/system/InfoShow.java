@@ -11,9 +11,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 @Command(description = "Display system-wide information")
-@Arguments(usage = "[OPTIONS]", max = 0)
 public final class InfoShow extends CliCommand {
   @Mixin InspectFlags flags = new InspectFlags();
+
+  @Override
+  public Arguments rule() {
+    return Arguments.ONLY_OPTIONS;
+  }
 
   @Override
   public int run() {

@@ -9,8 +9,12 @@ import picocli.CommandLine.Command;
 @Command(
     description =
         "Show where this node serves the page of the cluster, with the token that a browser needs")
-@Arguments(usage = "", max = 0)
 public final class PageShow extends CliCommand {
+
+  @Override
+  public Arguments rule() {
+    return Arguments.NONE;
+  }
 
   @Override
   public int run() {

@@ -28,7 +28,6 @@ import picocli.CommandLine.Option;
           + " directions; without a port all of them. That ends after --count packets, after"
           + " --timeout, or with Ctrl-C."
     })
-@Arguments(usage = "[OPTIONS] SOURCE DESTINATION[:PORT[/PROTOCOL]]", min = 2, max = 2)
 public final class TraceShow extends CliCommand {
   @Mixin InspectFlags flags = new InspectFlags();
 
@@ -46,6 +45,11 @@ public final class TraceShow extends CliCommand {
       paramLabel = "duration",
       description = "With --live, end after this time, 10m at most (default 30s)")
   GoDuration timeout = GoDuration.parse("30s");
+
+  @Override
+  public Arguments rule() {
+    return Arguments.exactly(2, "[OPTIONS] SOURCE DESTINATION[:PORT[/PROTOCOL]]");
+  }
 
   @Override
   public int run() {

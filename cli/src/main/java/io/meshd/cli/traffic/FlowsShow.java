@@ -33,7 +33,6 @@ import picocli.CommandLine.Option;
           + " each with the reason's word as meshctl counters has it: 16 for each reason, and no"
           + " more than that in a second; FRAMES counts those that are not shown."
     })
-@Arguments(usage = "[OPTIONS]", max = 0)
 public final class FlowsShow extends CliCommand {
   private static final Listing FLOWS =
       new Listing(
@@ -68,6 +67,11 @@ public final class FlowsShow extends CliCommand {
       paramLabel = "string",
       description = "Show only what has to do with this service")
   @Nullable String service;
+
+  @Override
+  public Arguments rule() {
+    return Arguments.ONLY_OPTIONS;
+  }
 
   @Override
   public int run() {

@@ -20,7 +20,6 @@ import picocli.CommandLine.Option;
  * they need the same ports: where the nodes stay, the file bridges the time between them.
  */
 @Command(description = "Take over the networks, configs, secrets and services of a Docker Swarm")
-@Arguments(usage = "[OPTIONS] [FILE]", max = 1)
 public final class SwarmImport extends CliCommand {
   @Option(
       names = "--from",
@@ -50,6 +49,11 @@ public final class SwarmImport extends CliCommand {
       names = "--with-registry-auth",
       description = "Send registry authentication details to swarm agents")
   boolean withRegistryAuth;
+
+  @Override
+  public Arguments rule() {
+    return Arguments.between(0, 1, "[OPTIONS] [FILE]");
+  }
 
   @Override
   public int run() {
