@@ -11,6 +11,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -86,6 +87,22 @@ class FirstFramesTest {
     assertEquals(List.of(0, 1, 2, 0, 1), receive(5));
     assertEquals(5, b.counter("vxlan.held"));
     assertEquals(0, b.counter("dropped.unknown_vtep") + b.counter("dropped.spoofed_inner_mac"));
+  }
+
+  /** The kernel of the task on B answers at once, and another loop reads that answer. */
+  @Test
+  void answerToHeldPingFindsItsWayBack() throws Exception {
+    twoNodes(4, false, ENDLESS);
+    String client = a.task("client", NEW_TASK);
+    a.apply();
+    CompletableFuture<?> ping =
+        CompletableFuture.runAsync(
+            () -> TestNamespaces.in(client, "ping", "-q", "-c", "1", "-W", "120", SERVER));
+    awaitCount("vxlan.held", 1);
+    announce(NEW_TASK);
+
+    ping.join();
+    assertEquals(0, b.counter("dropped.unknown_arp_target"));
   }
 
   @Test

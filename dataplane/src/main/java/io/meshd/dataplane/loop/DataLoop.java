@@ -126,10 +126,20 @@ final class DataLoop {
           }
           virtualSwitch.use(tables);
           ports.use(taps);
-          if (framesIn != null) {
-            framesIn.retryHeld();
-          }
+          retryHeld();
         });
+  }
+
+  /** A frame that cannot be handled must not make the change of the tables fail. */
+  private void retryHeld() {
+    if (framesIn == null) {
+      return;
+    }
+    try {
+      framesIn.retryHeld();
+    } catch (RuntimeException | Error e) {
+      LOG.error("a held frame could not be handled", e);
+    }
   }
 
   /** When the future is done, the loop has finished the frame that it handles now. */

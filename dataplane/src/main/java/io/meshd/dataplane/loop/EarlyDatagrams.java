@@ -15,14 +15,13 @@ import java.util.List;
  * loop.
  */
 final class EarlyDatagrams {
-
-  static final int CAPACITY = 256;
+  private static final int CAPACITY = 256;
 
   /** A task that sends much from its start leaves room for the others. */
-  static final int PER_SENDER = 64;
+  private static final int PER_SENDER = 64;
 
   /** Fits a jumbo frame. Larger datagrams are joined segments, which begin no connection. */
-  static final int LARGEST = 9_216;
+  private static final int LARGEST = 9_216;
 
   /** {@link Datagram#frameLength} of a datagram that is still encrypted. */
   static final int SEALED = -1;

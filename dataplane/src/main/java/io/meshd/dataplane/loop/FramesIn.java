@@ -77,6 +77,7 @@ final class FramesIn {
    * @param out way out of the same loop, for frames that the switch makes
    * @param opener opens frames of encrypted networks
    * @param prober takes the path probes of other VTEPs, and their answers
+   * @param early holds datagrams of unknown senders
    */
   FramesIn(
       UnderlayReceiver underlay,

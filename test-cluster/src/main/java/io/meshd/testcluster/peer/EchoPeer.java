@@ -38,7 +38,7 @@ import java.util.concurrent.locks.LockSupport;
  * </pre>
  *
  * followed by the error of each broken connection, and by the numbers of the lost datagrams. FILE
- * exists and is empty from the first datagram's echo until the end.
+ * is created empty when the first datagram comes back.
  */
 public final class EchoPeer {
   private static final int MESSAGE_BYTES = 200;
@@ -53,7 +53,6 @@ public final class EchoPeer {
   private final Path stopFile;
   private final AtomicLong bytes = new AtomicLong();
   private final AtomicLong longestAnswer = new AtomicLong();
-
   private final AtomicLong errors = new AtomicLong();
   private final AtomicLong longestSilence = new AtomicLong();
 
