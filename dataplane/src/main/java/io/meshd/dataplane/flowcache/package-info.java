@@ -21,6 +21,7 @@
  * <ul>
  *   <li>ARP, neighbour discovery, multicast, fragments, packets with IP options, and every SYN
  *   <li>frames that are too big for their path
+ *   <li>batches of datagrams (UDP_SEGMENT) that no network card has cut apart, as over a veth
  *   <li>all frames of encrypted networks
  *   <li>all frames of the node's own port, so the kernel carries a published connection only on the
  *       node of its task

@@ -65,6 +65,8 @@ class DaemonReplacementTest {
   /** The order of the replacements. The connections run between the first two nodes. */
   private static final List<String> REPLACEMENT_ORDER = List.of("n1", "n3", "n2");
 
+  private static final String UDP_BATCHES = "ethtool -K eth0 tx-udp-segmentation";
+
   private static final Pattern DATAGRAMS = Pattern.compile("(\\d+) datagrams, (\\d+) lost");
 
   private static final Pattern SILENCE = Pattern.compile("longest silence (\\d+) ms");
@@ -83,6 +85,9 @@ class DaemonReplacementTest {
 
   @BeforeAll
   void service() {
+    // A network card cuts a batch of datagrams apart, but a veth passes it on whole, and the kernel
+    // of n3 leaves whole batches to its daemon. A client that has to catch up sends such batches.
+    cluster.sh("n1", UDP_BATCHES + " off");
     cluster.meshctl(List.of("network", "create", "--driver", "overlay", "net"));
     services.start(
         "web", List.of("--network", "net", "--replicas", "3", "-p", PORT + ":80"), Cluster.nginx());
@@ -102,7 +107,9 @@ class DaemonReplacementTest {
 
   @AfterAll
   void down() {
-    cluster.close();
+    try (cluster) {
+      cluster.sh("n1", UDP_BATCHES + " on");
+    }
   }
 
   /** Options for a task that is not replaced when its node is down. */
@@ -181,6 +188,10 @@ class DaemonReplacementTest {
   void hungAndKilledDaemonInterruptsNoOpenFlow() throws Exception {
     List<Path> reports = startEchoClients("unattended");
     String server = services.address(services.awaitTask("answers"), "eth0");
+    // After the kill, n3 begins with the state on its disk, which is written a moment after a
+    // change.
+    awaitOnDisk("n3", services.awaitTask("unattended1"));
+    awaitOnDisk("n3", services.awaitTask("unattended2"));
     cluster.signal("n3", "STOP");
     try {
       await().until(() -> statusOf("n3").equals("Down"));
@@ -200,6 +211,11 @@ class DaemonReplacementTest {
       long sent = Long.parseLong(datagrams.group(1));
       assertTrue(Long.parseLong(datagrams.group(2)) <= sent / 100, report);
     }
+  }
+
+  private void awaitOnDisk(String node, Task task) {
+    await()
+        .until(() -> cluster.run(node, "grep", "-q", task.id(), "/var/lib/meshd/state.json").ok());
   }
 
   private String statusOf(String node) {
