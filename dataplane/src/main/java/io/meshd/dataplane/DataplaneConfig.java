@@ -38,10 +38,10 @@ public record DataplaneConfig(
   /** Flow capacity of a node by default. */
   public static final int DEFAULT_FLOWS = 1 << 20;
 
-  /** By default; after that, an address may belong to somebody else. */
+  /** The default of {@link #flowCache}. After that time, another endpoint may have an address. */
   public static final Duration FLOW_CACHE_LEASE = Duration.ofSeconds(30);
 
-  /** By default; as long as Linux holds a packet for a neighbour that does not answer. */
+  /** The default of {@link #hold}. Linux holds a packet equally long while it waits for ARP. */
   public static final Duration HOLD = Duration.ofSeconds(3);
 
   private static final int FEW_FLOWS = 1 << 14;

@@ -10,10 +10,10 @@ package io.meshd.cli.grammar;
  *     first one
  */
 public record Arguments(int min, int max, String usage, boolean interspersed) {
-  /** For a command that takes only options. */
+  /** The rule of a command that takes options, but no positional arguments. */
   public static final Arguments ONLY_OPTIONS = exactly(0, "[OPTIONS]");
 
-  /** For a command that takes nothing. */
+  /** The rule of a command that takes neither options nor positional arguments. */
   public static final Arguments NONE = exactly(0, "");
 
   public static Arguments exactly(int count, String usage) {

@@ -37,8 +37,9 @@ final class RecordReader {
   /**
    * A record's constructor, and the types and positions of its components.
    *
-   * <p>Reading an annotation makes the JVM generate classes. But almost all JSON names are those of
-   * the components in other case, so the annotations are read only for a name that fits none.
+   * <p>Reading an annotation makes the JVM generate classes. Almost every JSON name differs from
+   * its component's name only in capital letters, so this class reads the annotations only for a
+   * name that matches no component.
    */
   private static final class Shape {
     static final int NO_COMPONENT = -1;
@@ -47,7 +48,7 @@ final class RecordReader {
     final Constructor<?> constructor;
     final List<Type> types = new ArrayList<>();
 
-    /** By the JSON names that were asked for. */
+    /** Caches the position of each JSON name, because a list repeats the names in every record. */
     private final Map<String, Integer> positions = new HashMap<>();
 
     Shape(Class<?> type) throws ReflectiveOperationException {

@@ -192,7 +192,9 @@ class IngressTest {
     listenAsAnother(false).close();
   }
 
-  /** One process follows another; each must serve the connections that came in between. */
+  /**
+   * A new daemon must serve the connections that arrived after the old one handed over its port.
+   */
   @Test
   void connectionsWaitForNextProcess() throws Exception {
     Path sockets = folder.resolve("sockets.json");

@@ -83,7 +83,9 @@ class UdpSocketsTest extends PublishedUdpPort {
     }
   }
 
-  /** As systemd-resolved has port 53 on 127.0.0.53, which no interface lists. */
+  /**
+   * The other program acts like systemd-resolved: it binds 127.0.0.53, which no interface lists.
+   */
   @Test
   void programOnOneAddressLeavesPortOnTheOthers() throws Exception {
     namespaces.addHostAddress("10.78.0.1/32");
@@ -102,7 +104,7 @@ class UdpSocketsTest extends PublishedUdpPort {
     bindAsAnother("127.0.0.53").close(); // the program has restarted
   }
 
-  /** One process follows another; each must serve the datagrams that came in between. */
+  /** A new daemon must answer the datagrams that arrived after the old one handed over its port. */
   @Test
   void datagramsWaitForNextProcess() throws Exception {
     Path sockets = folder.resolve("sockets.json");

@@ -188,8 +188,7 @@ class DaemonReplacementTest {
   void hungAndKilledDaemonInterruptsNoOpenFlow() throws Exception {
     List<Path> reports = startEchoClients("unattended");
     String server = services.address(services.awaitTask("answers"), "eth0");
-    // After the kill, n3 begins with the state on its disk, which is written a moment after a
-    // change.
+    // After the kill, n3 begins with the state on its disk, which must have the clients.
     awaitOnDisk("n3", services.awaitTask("unattended1"));
     awaitOnDisk("n3", services.awaitTask("unattended2"));
     cluster.signal("n3", "STOP");
