@@ -253,7 +253,8 @@ public final class Template {
   private static @Nullable UnaryOperator<String> label(Operand operand, @Nullable Object dot) {
     return operand instanceof Operand.Path path
             && path.base() == null
-            && path.fields().equals(List.of("Label"))
+            && path.fields().size() == 1
+            && path.fields().getFirst().equals("Label")
             && dot instanceof Row row
         ? row.label()
         : null;

@@ -9,7 +9,6 @@ import io.meshd.api.http.UnixHttp;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.FilterSpec;
 import java.io.IOException;
-import java.math.BigDecimal;
 import java.net.ConnectException;
 import java.net.SocketException;
 import java.net.URLEncoder;
@@ -19,7 +18,6 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Calls the API with JSON in both directions. Every error is a {@link Failure}. */
@@ -50,14 +48,9 @@ public final class ApiClient {
     this.http = new UnixHttp(socketPath(host), "meshctl");
   }
 
-  /**
-   * Sets up two slow parts of the JDK on other threads, while the command line is read: unix
-   * sockets, and BigDecimal, which Jackson's parser needs and which first computes large powers of
-   * five.
-   */
+  /** Sets up the JDK's unix sockets on another thread, while the command line is read. */
   public static void prepare() {
     Thread.ofPlatform().daemon().start(UnixHttp::prepare);
-    Thread.ofPlatform().daemon().start(() -> Objects.requireNonNull(BigDecimal.ONE));
   }
 
   private static Path socketPath(String host) {

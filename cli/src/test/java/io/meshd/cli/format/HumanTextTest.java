@@ -37,6 +37,13 @@ final class HumanTextTest {
   }
 
   @Test
+  void sortsNumbersOfAnyLengthAndIgnoresLeadingZeros() {
+    List<String> sorted = List.of("n9", "n010", "n11", "n99999999999999999999");
+    assertEquals(sorted, sorted.reversed().stream().sorted(HumanText::natural).toList());
+    assertEquals(0, HumanText.natural("n007", "n7"));
+  }
+
+  @Test
   void sortsNumbersInNamesByValue() {
     assertEquals(
         List.of("a", "web.2", "web.10", "web.10.1", "web2"),

@@ -77,10 +77,18 @@ final class RecordReaderTest {
         "{\"ID\": 7}",
         "{\"Warnings\": \"one\"}",
         "{\"ID\": \"a\"} more",
+        "{\"ID\": \"a\"} {}",
+        "{ID: 'a'}",
         "{\"ID\": \"a\""
       })
   void leavesWhatIsNoSuchRecordToTheMapper(String answer) {
     assertNull(RecordReader.read(bytes(answer), Services.CreateResponse.class));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"1.0", "1e3", "\"1\"", "9223372036854775808"})
+  void leavesWhatIsNoLongToTheMapper(String delay) {
+    assertNull(RecordReader.read(bytes("{\"Delay\": " + delay + "}"), Services.UpdateConfig.class));
   }
 
   @ParameterizedTest
@@ -98,6 +106,7 @@ final class RecordReaderTest {
         "null",
         "[]",
         "{\"a\": {\"b\": [1, 3000000000, 0.0, 1.5, true, false, null, \"\", \"ä\"]}, \"c\": {}}",
+        "[-0, -2147483649, 9223372036854775807, 1E2, \"\\u00e4\\n\\ud83d\\ude00\"]",
         "{\"a\": 1, \"b\": 2, \"a\": 3}"
       })
   void readsTreesAsTheMapperDoes(String tree) throws IOException {
