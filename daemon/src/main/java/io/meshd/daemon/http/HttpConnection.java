@@ -122,6 +122,17 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   private void run(NettyExchange exchange) {
     try {
+      answer(exchange);
+    } catch (RuntimeException | Error e) {
+      // Without a response, only the end of the connection keeps the client from waiting forever.
+      gate.end();
+      LOG.error(
+          "{} {} failed, and its error could not be sent", exchange.method(), exchange.path(), e);
+    }
+  }
+
+  private void answer(NettyExchange exchange) {
+    try {
       Caller peer = peers.apply(exchange.channel());
       String path = exchange.route(versions, peer);
       Handler handler = exchange.bodyUnread() ? routes.fallback(exchange.method(), path) : null;

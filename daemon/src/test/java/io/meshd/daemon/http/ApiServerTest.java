@@ -87,6 +87,13 @@ class ApiServerTest {
         e -> {
           throw new IllegalStateException("internal detail");
         });
+    routes.add(
+        Access.LOCAL,
+        "GET",
+        "/unreportable",
+        e -> {
+          throw new UnreportableException();
+        });
     routes.add(Access.LOCAL, "GET", "/peer", e -> e.respond(200, String.valueOf(e.peer())));
     server.openUnix(socket);
   }
@@ -294,6 +301,26 @@ class ApiServerTest {
     RawHttpClient.Answer answer = call("GET", "/broken", "");
     assertEquals(500, answer.status());
     assertEquals("internal error, see the log of meshd", answer.message());
+  }
+
+  /** Fails while its answer is made, as it does when a class is missing or the heap is full. */
+  private static final class UnreportableException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    @Override
+    @SuppressWarnings("DoNotCallSuggester") // the server is to call it
+    public String getMessage() {
+      throw new NoClassDefFoundError("of the answer");
+    }
+  }
+
+  @Test
+  void closesConnectionWhenErrorCannotBeSent() throws Exception {
+    try (RawHttpClient http = RawHttpClient.connect(socket)) {
+      http.send("GET /unreportable HTTP/1.1\r\nHost: meshd\r\n\r\n");
+      assertTrue(http.ended());
+    }
+    assertEquals(200, call("GET", "/hello", "").status());
   }
 
   @Test
