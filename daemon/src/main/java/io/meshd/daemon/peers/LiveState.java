@@ -28,7 +28,8 @@ import org.pcollections.PMap;
  *       connections and get no new ones.
  *   <li>Another node's endpoint counts only if the state gave that node the address and the node
  *       announces it. A task that does not run yet counts before that: its node announces it just
- *       before the start, and its first packet may arrive sooner.
+ *       before the start, and its first packet may arrive sooner. It goes on counting if the state
+ *       says that it runs before the announcement has arrived ({@link #isAwaited}).
  *   <li>Whether an endpoint takes connections is what its node announced last. But if the state
  *       wants the task to end, that has priority.
  *   <li>The state also counts for everything that a node has not announced yet: after a start,
@@ -64,12 +65,38 @@ final class LiveState {
     return nodes;
   }
 
-  /** Corrects a task of the state. */
-  TaskRecord task(TaskRecord task) {
+  /**
+   * Corrects a task of the state.
+   *
+   * @param awaited the result of {@link #isAwaited}
+   */
+  TaskRecord task(TaskRecord task, boolean awaited) {
     if (task.status().state().terminal()) {
       return task;
     }
-    return isOtherNode(task.nodeId()) ? ofOtherNode(task) : own(task);
+    return isOtherNode(task.nodeId()) ? ofOtherNode(task, awaited) : own(task);
+  }
+
+  /**
+   * Whether this node saw the task before its start, and still waits for its announcement.
+   *
+   * @param awaitedBefore the last result for this task; false for a new one
+   */
+  boolean isAwaited(TaskRecord task, boolean awaitedBefore) {
+    return (awaitedBefore || !task.status().started())
+        && !task.status().state().terminal()
+        && isOtherNode(task.nodeId())
+        && !isAnnounced(task);
+  }
+
+  private boolean isAnnounced(TaskRecord task) {
+    for (Attachment attachment : task.attachments()) {
+      Map<String, Presence> onNetwork = facts.announced(task.nodeId(), attachment.networkId());
+      if (onNetwork != null && onNetwork.containsKey(task.id())) {
+        return true;
+      }
+    }
+    return false;
   }
 
   PMap<String, EndpointRecord> endpoints() {
@@ -106,14 +133,14 @@ final class LiveState {
         : task;
   }
 
-  private TaskRecord ofOtherNode(TaskRecord task) {
+  private TaskRecord ofOtherNode(TaskRecord task, boolean awaited) {
     List<Attachment> there = new ArrayList<>();
     Presence announced = null;
     boolean hasAnnouncement = false;
     boolean started = task.status().started();
     for (Attachment attachment : task.attachments()) {
       boolean here = !isMissing(task.nodeId(), task.id(), attachment);
-      if (here || !started) {
+      if (here || !started || awaited) {
         there.add(attachment);
       }
       Map<String, Presence> onNetwork = announced(task.nodeId(), attachment.networkId(), task.id());

@@ -31,6 +31,9 @@ final class OwnState {
                   .map(at -> new Announcer(task.nodeId(), at.networkId()).key())
                   .toList());
 
+  /** IDs of the tasks whose announcement is awaited ({@link LiveState#isAwaited}). */
+  private final Set<String> awaited = new HashSet<>();
+
   // The last call's input and result.
   private ClusterState part = ClusterState.empty();
   private PeerFacts facts = PeerFacts.NONE;
@@ -55,7 +58,12 @@ final class OwnState {
     PMap<String, TaskRecord> tasks = corrected.tasks();
     for (String id : touchedTasks(newPart, newFacts, sameNodes)) {
       TaskRecord task = newPart.tasks().get(id);
-      tasks = task == null ? tasks.minus(id) : put(tasks, id, live.task(task));
+      boolean wasAwaited = awaited.remove(id);
+      if (task != null && live.isAwaited(task, wasAwaited)) {
+        awaited.add(id);
+      }
+      tasks =
+          task == null ? tasks.minus(id) : put(tasks, id, live.task(task, awaited.contains(id)));
     }
     PMap<String, EndpointRecord> endpoints =
         sameNodes && newFacts == facts && newPart.endpoints() == part.endpoints()

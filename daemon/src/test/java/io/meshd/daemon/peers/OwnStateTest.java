@@ -37,6 +37,7 @@ class OwnStateTest {
     Random random = new Random(seed);
     StateMachine machine = new StateMachine();
     OwnState own = new OwnState(SELF);
+    WholeLiveState whole = new WholeLiveState(SELF);
     int corrected = 0;
     for (int i = 0; i < STEPS; i++) {
       var _ = machine.apply(commands.next(machine.state()));
@@ -49,7 +50,7 @@ class OwnStateTest {
 
       ClusterState live = own.of(machine.state(), facts);
 
-      assertEquals(WholeLiveState.of(part, facts, SELF), live, "step " + i);
+      assertEquals(whole.next(part, facts), live, "step " + i);
       assertTrue(live.hasSameRecords(own.of(machine.state(), facts)), "nothing has changed");
       corrected += live.tasks().equals(part.tasks()) ? 0 : 1;
     }

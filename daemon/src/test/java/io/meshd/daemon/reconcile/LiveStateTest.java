@@ -40,11 +40,13 @@ class LiveStateTest {
     cluster.status(task, TaskState.RUNNING);
   }
 
+  private PeerFacts facts(Map<String, Presence> announced) {
+    return new PeerFacts(
+        Map.of("n2", Life.ALIVE), Map.of(new Announcer("n2", net).key(), announced));
+  }
+
   private ClusterState live(Map<String, Presence> announced) {
-    return WholeLiveState.of(
-        cluster.state(),
-        new PeerFacts(Map.of("n2", Life.ALIVE), Map.of(new Announcer("n2", net).key(), announced)),
-        "n1");
+    return WholeLiveState.of(cluster.state(), facts(announced), "n1");
   }
 
   private static TaskRecord task(ClusterState state, String id) {
@@ -80,6 +82,24 @@ class LiveStateTest {
     ClusterState live = live(Map.of());
     assertEquals(1, task(live, task).attachments().size());
     assertFalse(task(live, task).serving());
+  }
+
+  @Test
+  void taskKeepsItsAddressWhenItsStateOvertakesItsAnnouncement() {
+    WholeLiveState node = new WholeLiveState("n1");
+    cluster.status(task, TaskState.STARTING);
+    var _ = node.next(cluster.state(), facts(Map.of()));
+
+    cluster.status(task, TaskState.RUNNING);
+    TaskRecord awaited = task(node.next(cluster.state(), facts(Map.of())), task);
+    assertEquals(1, awaited.attachments().size());
+    assertFalse(awaited.serving());
+
+    Presence presence = new Presence("10.0.1.4", MAC, Answers.NEW_FLOWS, 1);
+    assertTrue(task(node.next(cluster.state(), facts(Map.of(task, presence))), task).serving());
+
+    TaskRecord withdrawn = task(node.next(cluster.state(), facts(Map.of())), task);
+    assertEquals(List.of(), withdrawn.attachments());
   }
 
   @Test
