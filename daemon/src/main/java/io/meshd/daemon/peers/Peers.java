@@ -37,7 +37,8 @@ import org.slf4j.LoggerFactory;
 /**
  * This node's part in gossip. Passes its part of each version of the state, corrected by what other
  * nodes announce ({@link OwnState}), to one listener, and again after each announcement, at a
- * {@link ChangePace}, but at once when a node fails or returns. Announces what this node has.
+ * {@link ChangePace} and a {@link DeploymentPace}, but at once when a node fails or returns.
+ * Announces what this node has.
  *
  * <p>Sends nothing before the first {@link #announce}, because the first announcement replaces what
  * the others know from the last run. Also sends nothing until the state has keys: gossip is never
@@ -62,8 +63,9 @@ public final class Peers implements StateListener, AutoCloseable {
   private final StateListener listener;
   private final PeerTable table;
 
-  /** Used on the thread only. */
+  // Used on the thread only.
   private final OwnState own;
+  private final DeploymentPace deployments = new DeploymentPace(System.nanoTime());
 
   private final Gossip gossip;
   private final RoundSignal rounds;
@@ -243,8 +245,9 @@ public final class Peers implements StateListener, AutoCloseable {
       for (; ; ) {
         rounds.await();
         ClusterState state = wholeState();
-        if (state != null) {
-          passOn(state);
+        Duration held = state == null ? Duration.ZERO : passOn(state);
+        if (!held.isZero()) {
+          rounds.changeWithin(held);
         }
       }
     } catch (InterruptedException e) {
@@ -252,11 +255,18 @@ public final class Peers implements StateListener, AutoCloseable {
     }
   }
 
-  private void passOn(ClusterState state) {
+  /** Returns zero, or how long the state is held back. */
+  private Duration passOn(ClusterState state) {
     try {
-      listener.onState(own.of(state, table.facts()));
+      ClusterState live = own.of(state, table.facts());
+      Duration held = deployments.offer(live, System.nanoTime());
+      if (held.isZero()) {
+        listener.onState(live);
+      }
+      return held;
     } catch (RuntimeException e) {
       LOG.error("version {} cannot be passed on", state.version(), e);
+      return Duration.ZERO;
     }
   }
 
