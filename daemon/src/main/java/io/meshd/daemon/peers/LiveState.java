@@ -28,8 +28,8 @@ import org.pcollections.PMap;
  *       connections and get no new ones.
  *   <li>Another node's endpoint counts only if the state gave that node the address and the node
  *       announces it. A task that does not run yet counts before that: its node announces it just
- *       before the start, and its first packet may arrive sooner. It goes on counting if the state
- *       says that it runs before the announcement has arrived ({@link #isAwaited}).
+ *       before the start, and its first packet may arrive sooner. The task still counts if the
+ *       state says "running" before the announcement has arrived ({@link #isAwaited}).
  *   <li>Whether an endpoint takes connections is what its node announced last. But if the state
  *       wants the task to end, that has priority.
  *   <li>The state also counts for everything that a node has not announced yet: after a start,
@@ -89,14 +89,17 @@ final class LiveState {
         && !isAnnounced(task);
   }
 
+  /** Whether this node has lists of the task's node, and each of them names the task. */
   private boolean isAnnounced(TaskRecord task) {
+    boolean named = false;
     for (Attachment attachment : task.attachments()) {
       Map<String, Presence> onNetwork = facts.announced(task.nodeId(), attachment.networkId());
-      if (onNetwork != null && onNetwork.containsKey(task.id())) {
-        return true;
+      if (onNetwork != null && !onNetwork.containsKey(task.id())) {
+        return false;
       }
+      named |= onNetwork != null;
     }
-    return false;
+    return named;
   }
 
   PMap<String, EndpointRecord> endpoints() {

@@ -103,6 +103,31 @@ class LiveStateTest {
   }
 
   @Test
+  void taskKeepsItsSecondAddressWhileOnlyTheFirstIsAnnounced() {
+    String other = cluster.network(2, Map.of());
+    String both =
+        cluster.task(
+            "n2",
+            "web",
+            List.of(
+                LeaderState.attachment(net, "10.0.1.5"),
+                LeaderState.attachment(other, "10.0.2.5")));
+    Presence first = new Presence("10.0.1.5", "02:42:0a:00:01:05", Answers.NOTHING, 0);
+    PeerFacts facts =
+        new PeerFacts(
+            Map.of("n2", Life.ALIVE),
+            Map.of(
+                new Announcer("n2", net).key(), Map.of(both, first),
+                new Announcer("n2", other).key(), Map.of()));
+    WholeLiveState node = new WholeLiveState("n1");
+    cluster.status(both, TaskState.STARTING);
+    var _ = node.next(cluster.state(), facts);
+
+    cluster.status(both, TaskState.RUNNING);
+    assertEquals(2, task(node.next(cluster.state(), facts), both).attachments().size());
+  }
+
+  @Test
   void suspectedNodeKeepsLeadersVerdict() {
     PeerFacts suspected = new PeerFacts(Map.of("n2", Life.SUSPECTED), Map.of());
     for (NodeState said : List.of(NodeState.READY, NodeState.DOWN)) {
