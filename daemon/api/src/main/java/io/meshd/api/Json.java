@@ -28,7 +28,7 @@ public final class Json {
     Thread.ofPlatform().daemon().start(BigDecimalLoader::load);
   }
 
-  /** A class of its own: a method of Json would wait until Json is initialized. */
+  /** Initializes BigDecimal. A method of Json itself would wait until Json is initialized. */
   private static final class BigDecimalLoader {
     static void load() {
       Objects.requireNonNull(BigDecimal.ONE);

@@ -11,6 +11,7 @@ import io.meshd.gossip.protocol.TokenBucket;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +24,10 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("ReferenceEquality") // versions share what has not changed
 final class DeploymentPace {
-  /** A deployment is large when so many more services come than one in each interval. */
+  /**
+   * Services that pass at once. One more is free after each interval; others make a deployment
+   * large.
+   */
   static final int FREE_SERVICES = 20;
 
   static final Duration INTERVAL = Duration.ofSeconds(1);
@@ -31,16 +35,17 @@ final class DeploymentPace {
   /** How long a large deployment lasts after its last service; the tasks start in this time. */
   static final Duration AFTERMATH = Duration.ofSeconds(30);
 
-  /** A task that is created so soon after its service is one of its first. */
+  /** Tasks that are created within this time after their service are its first tasks. */
   static final Duration FIRST_TASKS = Duration.ofSeconds(10);
 
   private final TokenBucket services;
   private long largeUntilNanos;
   private long passedNanos;
 
-  /** The last state that was passed on, and the last one that was offered. */
+  /** The last state that was passed on; null before the first one. */
   private @Nullable ClusterState passed;
 
+  /** The last state that was offered, held or not. */
   private ClusterState offered = ClusterState.empty();
 
   DeploymentPace(long nowNanos) {
@@ -79,29 +84,34 @@ final class DeploymentPace {
   }
 
   private static boolean onlyStarts(ClusterState old, ClusterState next) {
-    boolean[] starts = {
-      old.cluster() == next.cluster()
-          && old.nodes() == next.nodes()
-          && old.endpoints() == next.endpoints()
-          && old.payloads() == next.payloads()
-          && onlyAdds(old.networks(), next.networks())
-          && onlyAdds(old.services(), next.services())
-          && onlyAdds(old.nodeAddresses(), next.nodeAddresses())
-    };
-    RecordMap.changes(
-        old.tasks(),
-        next.tasks(),
-        (_, before, task) -> starts[0] = starts[0] && task != null && starts(before, task, next));
-    return starts[0];
+    return old.cluster() == next.cluster()
+        && old.nodes() == next.nodes()
+        && old.endpoints() == next.endpoints()
+        && old.payloads() == next.payloads()
+        && onlyAdds(old.networks(), next.networks())
+        && onlyAdds(old.services(), next.services())
+        && onlyAdds(old.nodeAddresses(), next.nodeAddresses())
+        && allChanges(
+            old.tasks(),
+            next.tasks(),
+            (before, task) -> task != null && starts(before, task, next));
   }
 
   private static <V> boolean onlyAdds(Map<String, V> old, Map<String, V> next) {
-    boolean[] adds = {true};
-    RecordMap.changes(old, next, (_, before, _) -> adds[0] &= before == null);
-    return adds[0];
+    return allChanges(old, next, (before, _) -> before == null);
   }
 
-  /** Whether this is a first task of its service, and new or further on its way to running. */
+  /** Whether each changed record passes the test, which gets its old and its new form. */
+  private static <V> boolean allChanges(
+      Map<String, V> old, Map<String, V> next, BiPredicate<@Nullable V, @Nullable V> test) {
+    boolean[] all = {true};
+    RecordMap.changes(old, next, (_, before, after) -> all[0] = all[0] && test.test(before, after));
+    return all[0];
+  }
+
+  /**
+   * Whether the task is a first task of its service, and is new or closer to running than before.
+   */
   private static boolean starts(@Nullable TaskRecord before, TaskRecord task, ClusterState state) {
     ServiceRecord service = state.services().get(task.serviceId());
     return service != null
