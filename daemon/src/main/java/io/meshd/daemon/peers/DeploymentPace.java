@@ -11,7 +11,6 @@ import io.meshd.gossip.protocol.TokenBucket;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
-import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,10 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("ReferenceEquality") // versions share what has not changed
 final class DeploymentPace {
-  /**
-   * Services that pass at once. One more is free after each interval; others make a deployment
-   * large.
-   */
+  /** A deployment is large when it adds more services than this, plus one in each interval. */
   static final int FREE_SERVICES = 20;
 
   static final Duration INTERVAL = Duration.ofSeconds(1);
@@ -91,22 +87,14 @@ final class DeploymentPace {
         && onlyAdds(old.networks(), next.networks())
         && onlyAdds(old.services(), next.services())
         && onlyAdds(old.nodeAddresses(), next.nodeAddresses())
-        && allChanges(
+        && RecordMap.allChanges(
             old.tasks(),
             next.tasks(),
             (before, task) -> task != null && starts(before, task, next));
   }
 
   private static <V> boolean onlyAdds(Map<String, V> old, Map<String, V> next) {
-    return allChanges(old, next, (before, _) -> before == null);
-  }
-
-  /** Whether each changed record passes the test, which gets its old and its new form. */
-  private static <V> boolean allChanges(
-      Map<String, V> old, Map<String, V> next, BiPredicate<@Nullable V, @Nullable V> test) {
-    boolean[] all = {true};
-    RecordMap.changes(old, next, (_, before, after) -> all[0] = all[0] && test.test(before, after));
-    return all[0];
+    return RecordMap.allChanges(old, next, (before, _) -> before == null);
   }
 
   /**

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.PMap;
@@ -109,9 +110,15 @@ public final class RecordMap<V> extends AbstractMap<String, V> implements PMap<S
 
   /** Whether a key of the old version is missing in the next one. */
   public static <V> boolean removesAny(Map<String, V> old, Map<String, V> next) {
-    boolean[] removed = {false};
-    changes(old, next, (_, _, now) -> removed[0] |= now == null);
-    return removed[0];
+    return !allChanges(old, next, (_, now) -> now != null);
+  }
+
+  /** Whether each changed record passes the test, which gets its old and its new form. */
+  public static <V> boolean allChanges(
+      Map<String, V> old, Map<String, V> next, BiPredicate<@Nullable V, @Nullable V> test) {
+    boolean[] all = {true};
+    changes(old, next, (_, before, now) -> all[0] = all[0] && test.test(before, now));
+    return all[0];
   }
 
   // Versions share what did not change.
