@@ -97,10 +97,18 @@ record ClusterSnapshot(List<String> records, List<String> hosts) {
     return all;
   }
 
-  /** Waits until every node is ready: on a busy machine a new one may miss its first heartbeats. */
+  /**
+   * Waits until every node is ready: on a busy machine a new one may miss its first heartbeats. Two
+   * listings in a row must agree. Otherwise the snapshot could have a process that lives for a
+   * moment, such as dockerd's {@code runc --version}, and every later listing would miss it.
+   */
   public static ClusterSnapshot whenReady(Cluster cluster) {
-    return CommandWait.await("every node is ready")
-        .until(() -> of(cluster), snapshot -> snapshot.readyNodes() == SharedCluster.NODES.size());
+    return CommandWait.await("every node is ready, and two listings of the hosts agree")
+        .until(
+            () -> of(cluster),
+            snapshot ->
+                snapshot.readyNodes() == SharedCluster.NODES.size()
+                    && difference(snapshot.hosts, hosts(cluster)).isEmpty());
   }
 
   private long readyNodes() {
