@@ -32,13 +32,14 @@ final class SettingFlags {
       description = "Number of additional Raft snapshots to retain; kept without effect")
   @Nullable Long maxSnapshots;
 
-  /**
-   * Returns the given settings by the section of the swarm's spec and their names there.
-   *
-   * @param heartbeat of {@code --dispatcher-heartbeat}, which each command explains in its own
-   *     words
-   */
-  Map<String, Map<String, Object>> bySection(@Nullable GoDuration heartbeat) {
+  @Option(
+      names = "--dispatcher-heartbeat",
+      paramLabel = "duration",
+      description = "Dispatcher heartbeat period (ns|us|ms|s|m|h)")
+  @Nullable GoDuration heartbeat;
+
+  /** Returns the given settings by the section of the swarm's spec and their names there. */
+  Map<String, Map<String, Object>> bySection() {
     Map<String, Map<String, Object>> sections = new TreeMap<>();
     put(sections, "CAConfig", "NodeCertExpiry", certExpiry == null ? null : certExpiry.nanos());
     put(sections, "Dispatcher", "HeartbeatPeriod", heartbeat == null ? null : heartbeat.nanos());

@@ -5,7 +5,6 @@ import io.meshd.api.Swarm;
 import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.Failure;
-import io.meshd.cli.grammar.GoDuration;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
@@ -50,12 +49,6 @@ public final class SwarmInit extends CliCommand {
           "Enable manager autolocking (requiring an unlock key to start a stopped manager)")
   boolean autolock;
 
-  @Option(
-      names = "--dispatcher-heartbeat",
-      paramLabel = "duration",
-      description = "Dispatcher heartbeat period (ns|us|ms|s|m|h); 5s is the only one")
-  @Nullable GoDuration heartbeat;
-
   @Override
   public Arguments rule() {
     return Arguments.ONLY_OPTIONS;
@@ -92,7 +85,7 @@ public final class SwarmInit extends CliCommand {
                 defaultAddrPool,
                 Math.toIntExact(Math.min(maskLength, Integer.MAX_VALUE)),
                 forceNewCluster,
-                new TreeMap<>(settings.bySection(heartbeat)),
+                new TreeMap<>(settings.bySection()),
                 autolock,
                 member.availability()));
     out().printf("Swarm initialized: current node (%s) is now a manager.%n%n", nodeId);

@@ -4,8 +4,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
 import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.grammar.Arguments;
+import io.meshd.cli.grammar.ByteSize;
 import io.meshd.cli.grammar.Failure;
-import io.meshd.cli.grammar.GoDuration;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -25,10 +25,10 @@ public final class SwarmUpdate extends CliCommand {
   @Nullable Boolean autolock;
 
   @Option(
-      names = "--dispatcher-heartbeat",
-      paramLabel = "duration",
-      description = "Dispatcher heartbeat period (ns|us|ms|s|m|h)")
-  @Nullable GoDuration heartbeat;
+      names = "--state-limit",
+      paramLabel = "bytes",
+      description = "Size that the cluster's state may grow to, such as 1g (default 256m)")
+  @Nullable String stateLimit;
 
   @Override
   public Arguments rule() {
@@ -42,14 +42,17 @@ public final class SwarmUpdate extends CliCommand {
 
   @Override
   public int run() {
-    Map<String, Map<String, Object>> changes = settings.bySection(heartbeat);
-    if (autolock == null && changes.isEmpty()) {
+    Map<String, Map<String, Object>> changes = settings.bySection();
+    if (autolock == null && stateLimit == null && changes.isEmpty()) {
       throw new Failure("nothing to update: give at least one flag");
     }
     SwarmSpecEdit spec = SwarmSpecEdit.load(api());
     boolean hadAutolock = spec.hasAutolock();
     if (autolock != null) {
       spec.child("EncryptionConfig").put("AutoLockManagers", autolock);
+    }
+    if (stateLimit != null) {
+      spec.root().put("StateLimit", bytes(stateLimit));
     }
     changes.forEach(
         (section, values) ->
@@ -60,5 +63,20 @@ public final class SwarmUpdate extends CliCommand {
       UnlockInstructions.print(out(), UnlockInstructions.key(api()));
     }
     return 0;
+  }
+
+  private static long bytes(String limit) {
+    try {
+      long bytes = ByteSize.parse(limit);
+      if (bytes <= 0) {
+        // The daemon would take 0 for "unchanged".
+        throw new IllegalArgumentException("it must be at least 1 MiB");
+      }
+      return bytes;
+    } catch (IllegalArgumentException e) {
+      throw new Failure(
+          "invalid argument \"%s\" for \"--state-limit\" flag: %s"
+              .formatted(limit, e.getMessage()));
+    }
   }
 }

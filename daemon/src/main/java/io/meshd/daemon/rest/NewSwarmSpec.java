@@ -20,10 +20,7 @@ import java.util.Set;
  * MergeSwarmSpecToGRPC). Other fields may only have the value that meshd works with anyway.
  */
 final class NewSwarmSpec {
-  /** Swarm's defaults (swarmkit manager/state/raft, DefaultRaftConfig), which meshd keeps to. */
-  private static final JsonNode DEFAULTS =
-      Json.MAPPER.valueToTree(
-          Map.of("Name", "default", "Dispatcher", Map.of("HeartbeatPeriod", 5_000_000_000L)));
+  private static final JsonNode DEFAULTS = Json.MAPPER.valueToTree(Map.of("Name", "default"));
 
   private static final Set<String> SETTABLE =
       Set.of(
@@ -33,9 +30,7 @@ final class NewSwarmSpec {
 
   /** Explanations for fields that cannot be set, by the first part of their path. */
   private static final Map<String, String> EXPLANATIONS =
-      Map.of(
-          "Dispatcher", "how soon a dead node is noticed is fixed",
-          "CAConfig", "once there is the swarm, \"swarm ca --rotate\" changes its CA");
+      Map.of("CAConfig", "once there is the swarm, \"swarm ca --rotate\" changes its CA");
 
   private final JsonNode requested;
 
@@ -46,6 +41,7 @@ final class NewSwarmSpec {
             ? Json.MAPPER.createObjectNode()
             : Json.MAPPER.valueToTree(request.spec());
     check("", requested, DEFAULTS);
+    var _ = SwarmSpec.settings(SwarmSettings.NONE, requested);
     var _ = SwarmSpec.historyLimit(0, requested);
     var _ = SwarmSpec.certExpiry(ClusterRecord.DEFAULT_CERT_EXPIRY, requested);
   }
@@ -101,8 +97,8 @@ final class NewSwarmSpec {
       ClusterRecord record = SwarmRoutes.record(proposer);
       int limit = SwarmSpec.historyLimit(record.taskHistoryLimit(), requested);
       long expiry = SwarmSpec.certExpiry(record.nodeCertExpiry(), requested);
-      SwarmSettings settings = SwarmSpec.settings(SwarmSettings.NONE, requested);
-      boolean kept = !settings.equals(SwarmSettings.NONE);
+      SwarmSettings settings = SwarmSpec.settings(SwarmSpec.settings(record), requested);
+      boolean kept = !settings.equals(SwarmSpec.settings(record));
       if (limit == record.taskHistoryLimit() && expiry == record.nodeCertExpiry() && !kept) {
         return;
       }

@@ -189,6 +189,7 @@ final class SwarmRoutes {
     SwarmSpec.check(record, requested);
     int limit = SwarmSpec.historyLimit(record.taskHistoryLimit(), requested);
     long expiry = SwarmSpec.certExpiry(record.nodeCertExpiry(), requested);
+    SwarmSettings settings = SwarmSpec.settings(SwarmSpec.settings(record), requested);
     Authority.Next next = nextAuthority(record, requested);
     if (worker) {
       rotate(proposer, "worker", record.workerToken());
@@ -196,7 +197,6 @@ final class SwarmRoutes {
     if (manager) {
       rotate(proposer, "manager", record.managerToken());
     }
-    SwarmSettings settings = SwarmSpec.settings(SwarmSpec.settings(record), requested);
     boolean kept = !settings.equals(SwarmSpec.settings(record));
     if (limit != record.taskHistoryLimit() || expiry != record.nodeCertExpiry() || kept) {
       long current = worker || manager ? record(proposer).version() : version;

@@ -21,15 +21,21 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Docker's spec of a cluster, with times in nanoseconds. Task history, certificate lifetime, CA and
- * autolock can be changed; {@link SwarmSettings} are kept for clients. A change to any other field
- * is refused, not ignored.
+ * Docker's spec of a cluster, with times in nanoseconds. Task history, certificate lifetime, CA,
+ * autolock and the {@link SwarmSettings} can be changed. A change to any other field is refused,
+ * not ignored.
  */
 final class SwarmSpec {
   private static final String KEEP_SNAPSHOTS = "KeepOldSnapshots";
   private static final long MIN_CERT_EXPIRY = 3_600_000_000_000L;
+  private static final long MIN_STATE_LIMIT = 1 << 20;
+
+  /** meshd's own field, in bytes. It is shown only if it differs from the default. */
+  private static final String STATE_LIMIT = "StateLimit";
+
   private static final String HISTORY = "TaskHistoryRetentionLimit";
 
   /**
@@ -50,7 +56,7 @@ final class SwarmSpec {
               "HeartbeatTick",
               1L));
 
-  /** Fields that are kept for clients. */
+  /** Fields that are stored in the {@link SwarmSettings}. */
   static final Set<String> KEPT = Set.copyOf(keptFields());
 
   /** Fields of an update. External CAs are among them only because they have their own error. */
@@ -66,7 +72,9 @@ final class SwarmSpec {
   private SwarmSpec() {}
 
   private static List<String> keptFields() {
-    List<String> fields = new ArrayList<>(List.of("Labels", "CAConfig.ForceRotate"));
+    List<String> fields =
+        new ArrayList<>(
+            List.of("Labels", "CAConfig.ForceRotate", "Dispatcher.HeartbeatPeriod", STATE_LIMIT));
     RAFT.keySet().forEach(name -> fields.add("Raft." + name));
     return fields;
   }
@@ -84,10 +92,13 @@ final class SwarmSpec {
     spec.put("Labels", settings.labels());
     spec.put("Orchestration", Map.of(HISTORY, record.taskHistoryLimit()));
     spec.put("Raft", raft);
-    spec.put("Dispatcher", Map.of("HeartbeatPeriod", 5_000_000_000L));
+    spec.put("Dispatcher", Map.of("HeartbeatPeriod", settings.heartbeatPeriod().toNanos()));
     spec.put("CAConfig", ca);
     spec.put("TaskDefaults", Map.of());
     spec.put("EncryptionConfig", Map.of("AutoLockManagers", record.unlockKey() != null));
+    if (settings.stateLimit() != null) {
+      spec.put(STATE_LIMIT, settings.stateLimit());
+    }
     return spec;
   }
 
@@ -99,6 +110,8 @@ final class SwarmSpec {
    * The settings after {@code init} or an update. What is unset stays; a Docker Swarm sets it to 0
    * in an update, as its own client sends the whole spec. Of Raft's settings only the snapshots to
    * keep can be 0, and docker-py leaves a 0 out.
+   *
+   * @throws ApiException 400 for an invalid value
    */
   static SwarmSettings settings(SwarmSettings now, JsonNode requested) {
     Map<String, Long> raft = new TreeMap<>(now.raft());
@@ -126,7 +139,44 @@ final class SwarmSpec {
     return new SwarmSettings(
         raft,
         labels.isEmpty() ? now.labels() : labels,
-        rotation == 0 ? now.forceRotate() : rotation);
+        rotation == 0 ? now.forceRotate() : rotation,
+        heartbeat(now, requested.path("Dispatcher").path("HeartbeatPeriod")),
+        stateLimit(now, requested.path(STATE_LIMIT)));
+  }
+
+  /** Refuses a negative period in Swarm's words (swarmkit manager/controlapi/cluster.go). */
+  private static @Nullable Long heartbeat(SwarmSettings now, JsonNode value) {
+    if (JsonBody.isUnset(value)) {
+      return now.heartbeatNanos();
+    }
+    long nanos = wholeNumber("heartbeat period", value);
+    if (nanos < 0) {
+      throw ClusterAccess.error(
+          new Outcome.Refused(
+              Outcome.Reason.INVALID_ARGUMENT,
+              "heartbeat time period cannot be a negative duration"),
+          true);
+    }
+    return nanos == SwarmSettings.DEFAULT_HEARTBEAT.toNanos() ? null : nanos;
+  }
+
+  private static @Nullable Long stateLimit(SwarmSettings now, JsonNode value) {
+    if (JsonBody.isUnset(value)) {
+      return now.stateLimit();
+    }
+    long bytes = wholeNumber("state limit", value);
+    if (bytes < MIN_STATE_LIMIT) {
+      throw new ApiException(
+          400, "invalid state limit of %d bytes: it must be at least 1 MiB".formatted(bytes));
+    }
+    return bytes == SwarmSettings.DEFAULT_STATE_LIMIT ? null : bytes;
+  }
+
+  private static long wholeNumber(String what, JsonNode value) {
+    if (!value.isIntegralNumber() || !value.canConvertToLong()) {
+      throw new ApiException(400, "invalid %s: %s".formatted(what, value));
+    }
+    return value.longValue();
   }
 
   /** The response of {@code GET /swarm}, join tokens included. */
@@ -163,8 +213,6 @@ final class SwarmSpec {
    */
   static void check(ClusterRecord record, JsonNode requested) {
     JsonNode now = Json.MAPPER.valueToTree(of(record));
-    requireSame(
-        requested, now, "Dispatcher", "HeartbeatPeriod", "the heartbeat period cannot be changed");
     checkFixedFields("", requested, now);
   }
 
@@ -216,23 +264,13 @@ final class SwarmSpec {
     if (JsonBody.isUnset(expiry)) {
       return now;
     }
-    if (!expiry.isIntegralNumber() || !expiry.canConvertToLong()) {
-      throw new ApiException(400, "invalid node certificate expiry: " + expiry);
-    }
-    if (expiry.longValue() != now && expiry.longValue() < MIN_CERT_EXPIRY) {
+    long nanos = wholeNumber("node certificate expiry", expiry);
+    if (nanos != now && nanos < MIN_CERT_EXPIRY) {
       throw ClusterAccess.error(
           new Outcome.Refused(
               Outcome.Reason.INVALID_ARGUMENT, "minimum certificate expiry time is: 1h0m0s"),
           true);
     }
-    return expiry.longValue();
-  }
-
-  private static void requireSame(
-      JsonNode requested, JsonNode now, String part, String field, String error) {
-    JsonNode value = requested.path(part).path(field);
-    if (!value.isMissingNode() && !value.isNull() && !value.equals(now.path(part).path(field))) {
-      throw new ApiException(400, error);
-    }
+    return nanos;
   }
 }

@@ -147,7 +147,7 @@ public sealed interface Command {
       implements Command {
     @Override
     public int format() {
-      return settings == null ? CommandFormat.FIRST : CommandFormat.SWARM_SETTINGS;
+      return settings == null ? CommandFormat.FIRST : settings.format();
     }
   }
 

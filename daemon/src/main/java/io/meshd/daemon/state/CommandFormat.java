@@ -77,8 +77,11 @@ public final class CommandFormat {
   /** Networks whose auxiliary addresses all have names of their own. */
   static final int AUXILIARY_NAMES = 8;
 
+  /** The settings for the heartbeat period and for the limit on the state's size. */
+  public static final int CLUSTER_LIMITS = 9;
+
   /** The highest format that this meshd knows. */
-  public static final int CURRENT = NODE_EXCLUSION;
+  public static final int CURRENT = CLUSTER_LIMITS;
 
   /** The format of managers that announce none and of entries without a number. */
   static final int FIRST = 1;

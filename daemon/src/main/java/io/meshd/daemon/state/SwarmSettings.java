@@ -1,21 +1,53 @@
 package io.meshd.daemon.state;
 
+import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Settings that a Docker Swarm's clients send and expect to read again, and that no manager of
- * meshd needs.
+ * Settings of the cluster that only managers have. {@code raft} and {@code labels} have no effect:
+ * a Docker Swarm's clients send them and expect to read them again.
  *
  * @param raft fields of the spec's {@code Raft} that differ from Docker's defaults
  * @param labels of the cluster
  * @param forceRotate the last {@code CAConfig.ForceRotate}: another number asks for a new CA
+ * @param heartbeatNanos {@code Dispatcher.HeartbeatPeriod}; null for the default
+ * @param stateLimit bytes that the state may grow to; null for the default
  */
-public record SwarmSettings(Map<String, Long> raft, Map<String, String> labels, long forceRotate) {
-  public static final SwarmSettings NONE = new SwarmSettings(Map.of(), Map.of(), 0);
+public record SwarmSettings(
+    Map<String, Long> raft,
+    Map<String, String> labels,
+    long forceRotate,
+    @Nullable Long heartbeatNanos,
+    @Nullable Long stateLimit) {
+  public static final SwarmSettings NONE = new SwarmSettings(Map.of(), Map.of(), 0, null, null);
+
+  /** Swarm's default (swarmkit manager/dispatcher). */
+  public static final Duration DEFAULT_HEARTBEAT = Duration.ofSeconds(5);
+
+  public static final long DEFAULT_STATE_LIMIT = 256L << 20;
 
   public SwarmSettings {
     raft = Map.copyOf(Objects.requireNonNullElse(raft, Map.of()));
     labels = Map.copyOf(Objects.requireNonNullElse(labels, Map.of()));
+  }
+
+  /** The settings in a manager's state; the defaults in a worker's, which has none. */
+  public static SwarmSettings of(ClusterState state) {
+    ClusterRecord cluster = state.cluster();
+    return cluster == null ? NONE : Objects.requireNonNullElse(cluster.settings(), NONE);
+  }
+
+  /** The value of {@code --dispatcher-heartbeat}: any positive duration. */
+  public Duration heartbeatPeriod() {
+    return heartbeatNanos == null ? DEFAULT_HEARTBEAT : Duration.ofNanos(heartbeatNanos);
+  }
+
+  /** The lowest {@link CommandFormat} that knows these settings. */
+  int format() {
+    return heartbeatNanos == null && stateLimit == null
+        ? CommandFormat.SWARM_SETTINGS
+        : CommandFormat.CLUSTER_LIMITS;
   }
 }

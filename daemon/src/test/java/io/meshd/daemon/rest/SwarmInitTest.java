@@ -6,7 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Swarm;
+import io.meshd.daemon.state.SwarmSettings;
 import java.io.IOException;
+import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -57,6 +59,19 @@ final class SwarmInitTest extends ApiOnSocket {
   }
 
   @Test
+  void heartbeatPeriodAndStateLimitStayUntilAnUpdateNamesThem() throws IOException {
+    JsonNode spec =
+        specAfter("{\"Dispatcher\":{\"HeartbeatPeriod\":20000000000},\"StateLimit\":2097152}");
+    assertEquals(20_000_000_000L, spec.path("Dispatcher").path("HeartbeatPeriod").asLong());
+
+    int version = get("/swarm").path("Version").path("Index").asInt();
+    String update = "{\"Dispatcher\":{\"HeartbeatPeriod\":7000000000}}";
+    assertEquals(200, call("POST", "/swarm/update?version=" + version, update).status());
+    assertEquals(Duration.ofSeconds(7), SwarmSettings.of(machine.state()).heartbeatPeriod());
+    assertEquals(2 << 20, get("/swarm").path("Spec").path("StateLimit").asLong());
+  }
+
+  @Test
   void keepsSettingsThatManagersDoNotNeed() throws IOException {
     JsonNode spec =
         specAfter(
@@ -102,8 +117,9 @@ final class SwarmInitTest extends ApiOnSocket {
       delimiter = '|',
       quoteCharacter = '\0',
       value = {
-        "{\"Dispatcher\":{\"HeartbeatPeriod\":1}}|Dispatcher.HeartbeatPeriod other than 5000000000"
-            + " cannot be set: leave it out; how soon a dead node is noticed is fixed",
+        "{\"Dispatcher\":{\"HeartbeatPeriod\":-1}}|rpc error: code = InvalidArgument desc ="
+            + " heartbeat time period cannot be a negative duration",
+        "{\"StateLimit\":1000}|invalid state limit of 1000 bytes: it must be at least 1 MiB",
         "{\"CAConfig\":{\"SigningCACert\":\"x\"}}|CAConfig.SigningCACert cannot be set: leave it"
             + " out; once there is the swarm, \"swarm ca --rotate\" changes its CA",
         "{\"Name\":\"blue\"}|Name other than default cannot be set: leave it out",

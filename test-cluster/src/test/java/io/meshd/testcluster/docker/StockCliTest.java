@@ -274,8 +274,10 @@ class StockCliTest {
         "Swarm updated.", cli.docker("swarm", "update", "--task-history-limit", "4").strip());
     cli.docker("swarm", "join-token", "--rotate", "-q", "worker");
     assertEquals(
-        DAEMON + "the heartbeat period cannot be changed",
-        cli.refused("swarm", "update", "--dispatcher-heartbeat", "7s"));
+        DAEMON
+            + "rpc error: code = InvalidArgument desc = heartbeat time period cannot be a negative"
+            + " duration",
+        cli.refused("swarm", "update", "--dispatcher-heartbeat=-7s"));
     String none =
         "this needs a Docker Engine, and none answers on /var/run/docker.sock of this node";
     assertTrue(cli.refused("run", "busybox").contains(DAEMON + none));

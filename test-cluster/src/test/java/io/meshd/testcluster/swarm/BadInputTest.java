@@ -229,9 +229,11 @@ class BadInputTest {
                 + "rpc error: code = InvalidArgument desc = minimum certificate expiry time is:"
                 + " 1h0m0s"),
         new Refusal(
-            "swarm update --dispatcher-heartbeat 1s",
+            "swarm update --dispatcher-heartbeat=-1s",
             FAILED,
-            DAEMON + "the heartbeat period cannot be changed"),
+            DAEMON
+                + "rpc error: code = InvalidArgument desc = heartbeat time period cannot be a negative"
+                + " duration"),
         new Refusal(
             "swarm init",
             FAILED,
