@@ -1,5 +1,8 @@
 package io.meshd.daemon.raft;
 
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -97,6 +100,29 @@ public interface ReplicatedLog extends AutoCloseable {
      * @throws LaterFormatException as for an entry
      */
     void restore(byte[] snapshot);
+
+    /**
+     * Replaces the state by the one that an {@link Image} wrote. The stream ends with the snapshot;
+     * its last read throws if the snapshot is corrupt.
+     *
+     * @throws LaterFormatException as for an entry
+     */
+    default void restore(InputStream snapshot) throws IOException {
+      restore(snapshot.readAllBytes());
+    }
+
+    /** Captures the current state. Must be quick: no entry is applied meanwhile. */
+    default Image image() {
+      byte[] state = snapshot();
+      return out -> out.write(state);
+    }
+  }
+
+  /** A state that later entries do not change. */
+  @FunctionalInterface
+  interface Image {
+    /** Called once, on another thread than the machine's. The stream is buffered. */
+    void writeTo(OutputStream out) throws IOException;
   }
 
   @FunctionalInterface
