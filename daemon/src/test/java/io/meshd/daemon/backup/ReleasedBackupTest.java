@@ -41,7 +41,8 @@ class ReleasedBackupTest {
     ClusterState state = machine.state();
     assertEquals(List.of(backup.identity().nodeId()), List.copyOf(state.nodes().keySet()));
     assertEquals(
-        List.of("job", "web"), state.services().values().stream().map(ServiceRecord::name).sorted().toList());
+        List.of("job", "web"),
+        state.services().values().stream().map(ServiceRecord::name).sorted().toList());
     assertEquals(3, state.tasks().size());
     assertEquals(backup.state().networks(), state.networks());
     PayloadStore payloads = state.payloads();

@@ -1,0 +1,188 @@
+package io.meshd.testcluster.managers;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.meshd.testcluster.harness.Cluster;
+import io.meshd.testcluster.harness.ReleasedMeshctl;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+
+/** A cluster that starts with the daemons of a released commit, which a test upgrades. */
+final class ReleasedCluster implements AutoCloseable {
+  private static final int NO_HISTORY_EXIT_CODE = 3;
+
+  /** Parts of the errors with which a released daemon times out; the swarm is then formed again. */
+  private static final List<String> GAVE_UP =
+      List.of("no answer", "request timed out", "does not have a leader");
+
+  private final Cluster cluster;
+  private final ReleasedMeshctl meshctl;
+  private final List<String> nodes;
+  private final List<String> managers;
+
+  /** For each upgraded node, how many bytes of its log the released daemon wrote. */
+  private final Map<String, Long> releasedLogBytes = new ConcurrentHashMap<>();
+
+  /** Makes the nodes n1 to nN, managers first. Skips the test if the git history is missing. */
+  ReleasedCluster(String commit, int managerCount, int workerCount) throws Exception {
+    nodes = IntStream.rangeClosed(1, managerCount + workerCount).mapToObj(i -> "n" + i).toList();
+    managers = nodes.subList(0, managerCount);
+    cluster = Cluster.up("UpgradeTest-" + commit, "--bare", "--nodes", "" + nodes.size());
+    try {
+      meshctl = new ReleasedMeshctl(build(commit), cluster.state());
+      concurrently(nodes, node -> cluster.script("lib/released", commit, node).orFail());
+      await().atMost(Duration.ofMinutes(20)).until(this::swarmForms);
+    } catch (Exception | AssertionError e) {
+      cluster.close();
+      throw e;
+    }
+  }
+
+  private Path build(String commit) throws IOException, InterruptedException {
+    Path output = cluster.state().resolve("released");
+    int exitCode = cluster.startScript(output, "lib/released", commit).waitFor();
+    String printed = Files.readString(output).strip();
+    if (exitCode == NO_HISTORY_EXIT_CODE) {
+      System.out.println("UpgradeTest is skipped: " + printed);
+    }
+    assumeTrue(exitCode != NO_HISTORY_EXIT_CODE, printed);
+    assertEquals(0, exitCode, printed);
+    return Path.of(printed.lines().toList().getLast());
+  }
+
+  private static void concurrently(List<String> nodes, Consumer<String> action) {
+    CompletableFuture.allOf(
+            nodes.stream()
+                .map(
+                    node ->
+                        CompletableFuture.runAsync(
+                            () -> action.accept(node), Thread::startVirtualThread))
+                .toArray(CompletableFuture<?>[]::new))
+        .join();
+  }
+
+  /**
+   * Joins all nodes. On a busy machine a released daemon gives up a join before the manager
+   * responds, and the manager may admit the node all the same. So all nodes leave then, and this
+   * returns false.
+   */
+  private boolean swarmForms() throws Exception {
+    List<String> members = new ArrayList<>();
+    try {
+      released("n1", "swarm", "init", "--advertise-addr", Cluster.address("n1"));
+      members.add("n1");
+      String first = Cluster.address("n1") + ":2377";
+      for (String node : nodes.subList(1, nodes.size())) {
+        String role = managers.contains(node) ? "manager" : "worker";
+        String token = released("n1", "swarm", "join-token", "-q", role);
+        String own = Cluster.address(node);
+        released(node, "swarm", "join", "--advertise-addr", own, "--token", token, first);
+        members.add(node);
+      }
+      return true;
+    } catch (AssertionError e) {
+      if (GAVE_UP.stream().noneMatch(String.valueOf(e.getMessage())::contains)) {
+        throw e;
+      }
+      System.out.println("the released nodes begin again: " + e.getMessage());
+      for (String node : members.reversed()) {
+        released(node, "swarm", "leave", "--force");
+      }
+      return false;
+    }
+  }
+
+  Cluster cluster() {
+    return cluster;
+  }
+
+  List<String> nodes() {
+    return nodes;
+  }
+
+  List<String> managers() {
+    return managers;
+  }
+
+  /** Runs the released meshctl, which must succeed, and returns its output. */
+  String released(String node, String... args) throws Exception {
+    return meshctl.run(node, args);
+  }
+
+  /** Replaces the daemons of these nodes with the current one, all at the same time. */
+  void upgrade(String... upgraded) {
+    concurrently(
+        List.of(upgraded),
+        node -> {
+          cluster.script("stop", "--replaced", node).orFail();
+          releasedLogBytes.put(node, log(node).toFile().length());
+        });
+    concurrently(List.of(upgraded), cluster::start);
+  }
+
+  /** The leader's hostname, as a manager sees it; empty while there is none. */
+  String leader(String asked) {
+    return cluster
+        .meshctl(asked, "node", "ls", "--format", "{{.ManagerStatus}} {{.Hostname}}")
+        .out()
+        .lines()
+        .filter(line -> line.startsWith("Leader "))
+        .map(line -> line.substring("Leader ".length()))
+        .findFirst()
+        .orElse("");
+  }
+
+  /** Blocks a manager's Raft traffic until another manager is the leader. */
+  void moveLeadershipFrom(String manager) {
+    List<String> others = managers.stream().filter(other -> !other.equals(manager)).toList();
+    cluster.sh(
+        manager,
+        """
+        nft -f - <<'END'
+        table inet election {
+          chain in { type filter hook input priority 0; tcp dport 2377 reject with tcp reset; }
+          chain out { type filter hook output priority 0; tcp dport 2377 reject with tcp reset; }
+        }
+        END
+        """);
+    await("a leader among " + others).until(() -> leader(others.getFirst()), others::contains);
+    cluster.sh(manager, "nft delete table inet election");
+  }
+
+  /**
+   * Whether a released leader has declared a node down. It does so after three seconds of silence,
+   * which a busy machine can cause, and then replaces the node's tasks.
+   */
+  boolean releasedLeaderLostNode() throws IOException {
+    for (String manager : managers) {
+      byte[] log = Files.readAllBytes(log(manager));
+      long length = releasedLogBytes.getOrDefault(manager, (long) log.length);
+      if (new String(log, 0, (int) length, StandardCharsets.UTF_8).contains(" is DOWN: ")) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private Path log(String node) {
+    return cluster.state().resolve(node).resolve("meshd.log");
+  }
+
+  @Override
+  public void close() throws IOException {
+    cluster.close();
+    meshctl.close();
+  }
+}
