@@ -112,6 +112,20 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "meshd on {{ $labels.instance }} is near its limit of open files"
+      - alert: MeshdStateNearLimit
+        expr: max(meshd_state_size_bytes / meshd_state_limit_bytes) > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The cluster's state is at {{ $value | humanizePercentage }} of its limit"
+          description: "At the limit, new services, replicas, configs and secrets are refused. `meshctl doctor` says what takes the space and how to raise the limit."
+      - alert: MeshdCertificateNotRenewed
+        expr: time() - meshd_certificate_renewal_timestamp_seconds > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has not renewed its certificate"
+          description: "Renewal is due before half of a certificate's life has passed. A node whose certificate expires must join again. Its log says why the renewal fails."
       - alert: MeshdHeapFull
         expr: jvm_memory_used_bytes{job="meshd",area="heap"} / jvm_memory_max_bytes{job="meshd",area="heap"} > 0.95
         for: 10m

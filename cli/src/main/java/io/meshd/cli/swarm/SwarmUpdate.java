@@ -27,7 +27,7 @@ public final class SwarmUpdate extends CliCommand {
   @Option(
       names = "--state-limit",
       paramLabel = "bytes",
-      description = "Size that the cluster's state may grow to, such as 1g (default 256m)")
+      description = "Size that the cluster's state may grow to, from 1m to 1g (default 256m)")
   @Nullable String stateLimit;
 
   @Override
@@ -70,7 +70,7 @@ public final class SwarmUpdate extends CliCommand {
       long bytes = ByteSize.parse(limit);
       if (bytes <= 0) {
         // The daemon would take 0 for "unchanged".
-        throw new IllegalArgumentException("it must be at least 1 MiB");
+        throw new IllegalArgumentException("it must be between 1 MiB and 1 GiB");
       }
       return bytes;
     } catch (IllegalArgumentException e) {

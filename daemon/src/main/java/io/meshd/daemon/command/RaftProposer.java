@@ -6,10 +6,11 @@ import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.StateCodec;
+import io.meshd.daemon.state.StateGrowth;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Supplier;
 
-/** Appends commands to the managers' log as JSON and decodes their outcomes. */
+/** Appends commands to the Raft log as JSON, within the state's limit, and decodes the outcomes. */
 public final class RaftProposer implements Proposer {
   /** Swarm's message (moby daemon/cluster/errors.go). */
   public static final String NO_LEADER =
@@ -23,6 +24,7 @@ public final class RaftProposer implements Proposer {
   private final ReplicatedLog log;
   private final Supplier<ClusterState> state;
   private final CommitTimes times = new CommitTimes();
+  private final StateGrowth growth = new StateGrowth();
 
   /**
    * @param log bounds how long a proposal waits
@@ -39,6 +41,18 @@ public final class RaftProposer implements Proposer {
     if (command.format() > agreed) {
       return CommandFormat.tooNew(command.format(), agreed);
     }
+    StateGrowth.Admission admission = growth.admit(state.get(), command);
+    if (admission.refusal() != null) {
+      return admission.refusal();
+    }
+    try {
+      return append(command, agreed);
+    } finally {
+      growth.release(admission);
+    }
+  }
+
+  private Outcome append(Command command, int agreed) {
     try {
       long began = System.nanoTime();
       byte[] answer = log.propose(StateCodec.encode(command, agreed)).get();

@@ -33,6 +33,9 @@ final class SwarmSpec {
   private static final long MIN_CERT_EXPIRY = 3_600_000_000_000L;
   private static final long MIN_STATE_LIMIT = 1 << 20;
 
+  /** A snapshot has at most 2 GiB, and replacements of tasks may take the state past its limit. */
+  private static final long MAX_STATE_LIMIT = 1 << 30;
+
   /** meshd's own field, in bytes. It is shown only if it differs from the default. */
   private static final String STATE_LIMIT = "StateLimit";
 
@@ -165,9 +168,10 @@ final class SwarmSpec {
       return now.stateLimit();
     }
     long bytes = wholeNumber("state limit", value);
-    if (bytes < MIN_STATE_LIMIT) {
+    if (bytes < MIN_STATE_LIMIT || bytes > MAX_STATE_LIMIT) {
       throw new ApiException(
-          400, "invalid state limit of %d bytes: it must be at least 1 MiB".formatted(bytes));
+          400,
+          "invalid state limit of %d bytes: it must be between 1 MiB and 1 GiB".formatted(bytes));
     }
     return bytes == SwarmSettings.DEFAULT_STATE_LIMIT ? null : bytes;
   }

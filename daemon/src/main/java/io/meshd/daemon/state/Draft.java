@@ -165,6 +165,15 @@ final class Draft {
                     "service needs ingress network, but no ingress network is present"));
   }
 
+  /** The record that a command's reference names; null if the command will be refused for it. */
+  static <V> @Nullable V find(PMap<String, V> map, Function<V, String> name, String reference) {
+    try {
+      return resolve("record", map, name, reference);
+    } catch (Refusal _) {
+      return null;
+    }
+  }
+
   /** Finds a record by ID, then by name, then by ID prefix, as Docker does. */
   private static <V> V resolve(
       String kind, PMap<String, V> map, Function<V, String> name, @Nullable String reference) {

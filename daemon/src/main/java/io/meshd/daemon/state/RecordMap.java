@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.PMap;
 
@@ -36,12 +37,21 @@ public final class RecordMap<V> extends AbstractMap<String, V> implements PMap<S
   private final Node root;
   private final int size;
 
-  /**
-   * @param present which of the 32 slots exist; meaningless below the last bits
-   * @param slots entries and nodes
-   */
-  @SuppressWarnings("ArrayRecordComponent") // compared by reference only
-  private record Node(int present, Object[] slots) {
+  private static final class Node {
+    /** Which of the 32 slots exist; meaningless below the last bits. */
+    final int present;
+
+    /** Entries and nodes. */
+    final Object[] slots;
+
+    /** The {@link RecordMap#sum} of the records below this node; 0 until it is known. */
+    volatile long sum;
+
+    Node(int present, Object[] slots) {
+      this.present = present;
+      this.slots = slots;
+    }
+
     int index(int bit) {
       return Integer.bitCount(present & (bit - 1));
     }
@@ -106,6 +116,29 @@ public final class RecordMap<V> extends AbstractMap<String, V> implements PMap<S
             visitor.accept(now);
           }
         });
+  }
+
+  /**
+   * Adds up the sizes of all records. Nodes remember their sums, so a version costs only what it
+   * does not share with one that was summed before. Hence {@code size} must always be the same
+   * function for one type of record.
+   */
+  static <V> long sum(Map<String, V> map, ToLongFunction<? super V> size) {
+    return RecordMap.<V>sumOf(of(map).root, size);
+  }
+
+  private static <V> long sumOf(Object slot, ToLongFunction<? super V> size) {
+    if (!(slot instanceof Node node)) {
+      return size.applyAsLong(RecordMap.<V>entry(slot).getValue());
+    }
+    long sum = node.sum;
+    if (sum == 0) {
+      for (Object inner : node.slots) {
+        sum += RecordMap.<V>sumOf(inner, size);
+      }
+      node.sum = sum;
+    }
+    return sum;
   }
 
   /** Whether a key of the old version is missing in the next one. */

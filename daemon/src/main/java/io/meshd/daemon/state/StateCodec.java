@@ -1,16 +1,22 @@
 package io.meshd.daemon.state;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.core.JsonParseException;
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.StreamReadFeature;
+import com.fasterxml.jackson.core.StreamWriteFeature;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.meshd.api.LazyRecords;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
@@ -38,6 +44,9 @@ public final class StateCodec {
   private static final ObjectMapper MAPPER =
       JsonMapper.builder()
           .addModule(new LazyRecords())
+          .addModule(SharedValues.module())
+          .disable(StreamReadFeature.AUTO_CLOSE_SOURCE)
+          .disable(StreamWriteFeature.AUTO_CLOSE_TARGET)
           .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
           .disable(SerializationFeature.FAIL_ON_EMPTY_BEANS)
           .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
@@ -61,26 +70,59 @@ public final class StateCodec {
 
   /** Encodes a state as it is; a worker's must be {@link ClusterState#redacted} first. */
   public static byte[] encode(ClusterState state) {
-    return write(
-        new Document(
-            state.version(),
-            state.cluster(),
-            new TreeMap<>(state.nodes()),
-            new TreeMap<>(state.networks()),
-            new TreeMap<>(state.services()),
-            new TreeMap<>(state.tasks()),
-            new TreeMap<>(state.endpoints()),
-            new TreeMap<>(state.nodeAddresses()),
-            state.allocation(),
-            orNull(state.payloads().records()),
-            orNull(state.payloads().parts())));
+    return write(document(state));
+  }
+
+  /** Encodes a state without a copy in memory. Leaves the stream open. */
+  public static void encode(ClusterState state, OutputStream out) throws IOException {
+    MAPPER.writeValue(out, document(state));
+  }
+
+  private static Document document(ClusterState state) {
+    return new Document(
+        state.version(),
+        state.cluster(),
+        new TreeMap<>(state.nodes()),
+        new TreeMap<>(state.networks()),
+        new TreeMap<>(state.services()),
+        new TreeMap<>(state.tasks()),
+        new TreeMap<>(state.endpoints()),
+        new TreeMap<>(state.nodeAddresses()),
+        state.allocation(),
+        orNull(state.payloads().records()),
+        orNull(state.payloads().parts()));
   }
 
   /**
    * @throws UncheckedIOException when the bytes are no state
    */
   public static ClusterState decode(byte[] json) {
-    Document read = read(json, Document.class);
+    return state(read(json, Document.class));
+  }
+
+  /**
+   * Decodes a state without a copy of its JSON in memory. Leaves the stream open.
+   *
+   * @throws JsonProcessingException when the bytes are no state
+   * @throws Heap.TooSmallException when the state does not fit into this process
+   */
+  public static ClusterState decode(InputStream json) throws IOException {
+    Document read;
+    try {
+      read = MAPPER.readValue(Heap.guarded(json, "the swarm's state"), Document.class);
+    } catch (JsonProcessingException e) {
+      if (e.getCause() instanceof Heap.TooSmallException small) {
+        throw small;
+      }
+      throw e;
+    }
+    if (read == null) {
+      throw new JsonParseException("null where a state belongs");
+    }
+    return state(read);
+  }
+
+  private static ClusterState state(Document read) {
     return new ClusterState(
         read.version,
         read.cluster,
@@ -118,7 +160,11 @@ public final class StateCodec {
   /** SHA-256 of the whole state in hexadecimal, to compare managers. */
   public static String digest(ClusterState state) {
     try {
-      return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(encode(state)));
+      MessageDigest digest = MessageDigest.getInstance("SHA-256");
+      encode(state, new DigestOutputStream(OutputStream.nullOutputStream(), digest));
+      return HexFormat.of().formatHex(digest.digest());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException(e); // every JDK has it
     }
@@ -218,7 +264,7 @@ public final class StateCodec {
     return map == null ? RecordMap.empty() : RecordMap.of(map);
   }
 
-  private static byte[] write(Object value) {
+  static byte[] write(Object value) {
     try {
       return MAPPER.writeValueAsBytes(value);
     } catch (JsonProcessingException e) {

@@ -119,7 +119,8 @@ final class SwarmInitTest extends ApiOnSocket {
       value = {
         "{\"Dispatcher\":{\"HeartbeatPeriod\":-1}}|rpc error: code = InvalidArgument desc ="
             + " heartbeat time period cannot be a negative duration",
-        "{\"StateLimit\":1000}|invalid state limit of 1000 bytes: it must be at least 1 MiB",
+        "{\"StateLimit\":1000}|invalid state limit of 1000 bytes: it must be between 1 MiB"
+            + " and 1 GiB",
         "{\"CAConfig\":{\"SigningCACert\":\"x\"}}|CAConfig.SigningCACert cannot be set: leave it"
             + " out; once there is the swarm, \"swarm ca --rotate\" changes its CA",
         "{\"Name\":\"blue\"}|Name other than default cannot be set: leave it out",

@@ -6,6 +6,7 @@ import io.meshd.daemon.ingress.PortStatus;
 import io.meshd.daemon.raft.LogStatus;
 import io.meshd.daemon.reconcile.PassStatus;
 import io.meshd.daemon.state.ClusterState;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +35,24 @@ public record MetricsSnapshot(
       List<PortStatus> ports,
       PassStatus passes,
       Mesh.@Nullable Gossip gossip,
-      @Nullable Log log) {}
+      @Nullable Log log,
+      @Nullable Certificate certificate) {
+
+    /** A node whose certificate is not shown. */
+    public Node(
+        String id,
+        ClusterState state,
+        boolean leads,
+        List<PortStatus> ports,
+        PassStatus passes,
+        Mesh.@Nullable Gossip gossip,
+        @Nullable Log log) {
+      this(id, state, leads, ports, passes, gossip, log, null);
+    }
+  }
+
+  /** The times of the node's certificate; {@code renewal} is in the past while renewals fail. */
+  public record Certificate(Instant renewal, Instant expiry) {}
 
   public record Log(LogStatus status, CommitTimes.Reading commits) {}
 }

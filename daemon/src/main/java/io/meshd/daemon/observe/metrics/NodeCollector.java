@@ -7,6 +7,8 @@ import io.meshd.daemon.raft.LogStatus;
 import io.meshd.daemon.reconcile.PassStatus;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.StateLimit;
+import io.meshd.daemon.state.StateSize;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
 import io.prometheus.metrics.model.registry.MultiCollector;
@@ -72,6 +74,9 @@ final class NodeCollector implements MultiCollector {
       gauge("meshd_in_swarm", "1 while this node is in a swarm", now == null ? 0 : 1);
       if (now != null) {
         state(now);
+        if (now.certificate() != null) {
+          certificate(now.certificate());
+        }
         passes(now.passes());
         ports(now.ports());
         if (now.gossip() != null) {
@@ -79,6 +84,7 @@ final class NodeCollector implements MultiCollector {
           gossip(now.gossip());
         }
         if (now.log() != null) {
+          size(now.state());
           log(now.log().status());
           commits(now.log().commits());
         }
@@ -147,6 +153,25 @@ final class NodeCollector implements MultiCollector {
           states.entrySet(),
           each -> Labels.of("state", each.getKey().word()),
           Map.Entry::getValue);
+    }
+
+    private void size(ClusterState state) {
+      gauge("meshd_state_size_bytes", "Size of the cluster's state", StateSize.of(state));
+      gauge(
+          "meshd_state_limit_bytes",
+          "Size of the cluster's state past which growth is refused",
+          StateLimit.of(state).bytes());
+    }
+
+    private void certificate(MetricsSnapshot.Certificate certificate) {
+      gauge(
+          "meshd_certificate_expiry_timestamp_seconds",
+          "When this node's certificate expires",
+          certificate.expiry().getEpochSecond());
+      gauge(
+          "meshd_certificate_renewal_timestamp_seconds",
+          "When this node's certificate is due for renewal",
+          certificate.renewal().getEpochSecond());
     }
 
     private void passes(PassStatus passes) {

@@ -1,0 +1,40 @@
+package io.meshd.daemon.observe.doctor;
+
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.StateLimit;
+import io.meshd.daemon.state.StateSize;
+
+/** Compares the size of the cluster's state with its limit. */
+final class StateSizeCheck implements Check {
+  private static final int CLOSE_PERCENT = 80;
+
+  @Override
+  public void run(CheckContext context, Notes notes) {
+    NodeRecord self = context.self();
+    if (self == null || !self.manager() || context.locked()) {
+      notes.ok("only unlocked managers have the whole state");
+    } else {
+      judge(context.state(), notes);
+    }
+  }
+
+  static void judge(ClusterState state, Notes notes) {
+    long size = StateSize.of(state);
+    StateLimit limit = StateLimit.of(state);
+    String text =
+        "the state has %s of at most %s (secrets and configs %s, tasks %s)"
+            .formatted(
+                StateSize.text(size),
+                StateSize.text(limit.bytes()),
+                StateSize.text(StateSize.ofPayloads(state)),
+                StateSize.text(StateSize.ofTasks(state)));
+    if (size >= limit.bytes()) {
+      notes.error(text + ": growth is refused", limit.advice());
+    } else if (size > limit.bytes() / 100 * CLOSE_PERCENT) {
+      notes.warning(text + ": growth will be refused at the limit", limit.advice());
+    } else {
+      notes.ok(text);
+    }
+  }
+}
