@@ -12,6 +12,7 @@ import io.meshd.daemon.host.linux.MissingPrivilege;
 import io.meshd.daemon.host.systemd.Journal;
 import io.meshd.daemon.host.systemd.ServiceManager;
 import io.meshd.daemon.host.systemd.Watchdog;
+import io.meshd.dataplane.sys.Failures;
 import io.meshd.dataplane.sys.Libc;
 import io.meshd.dataplane.sys.Scheduling;
 import java.io.IOException;
@@ -81,7 +82,7 @@ public final class Meshd {
     Scheduling.enlargeSessionShare();
     setLogLevel(config.logLevel());
     Thread.setDefaultUncaughtExceptionHandler(
-        (thread, error) -> LOG.error("an error in thread {}", thread.getName(), error));
+        (thread, error) -> Failures.record("thread " + thread.getName(), error));
     StartupChecks checks = StartupChecks.ofThisMachine();
     checks.checkMachine();
     StartupChecks.checkSocket(config.socket());

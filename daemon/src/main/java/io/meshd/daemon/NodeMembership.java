@@ -40,6 +40,7 @@ import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.ControlAddress;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.StateListener;
+import io.meshd.dataplane.sys.Supervisor;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -540,7 +541,7 @@ final class NodeMembership implements SwarmControl, AutoCloseable {
   }
 
   private void reopenLater() {
-    Thread.ofVirtual().name("log-reopen").start(this::reopen);
+    Thread.ofVirtual().name("log-reopen").start(Supervisor.restarting(this::reopen));
   }
 
   /** Tries until the log opens: the disk may be full for a while. */

@@ -10,6 +10,7 @@ import io.meshd.gossip.transport.NettyTransport;
 import io.meshd.gossip.wire.Bytes;
 import io.meshd.gossip.wire.KeyRing;
 import io.meshd.gossip.wire.PushPull.Liveness;
+import io.netty.util.concurrent.EventExecutorGroup;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -185,6 +186,11 @@ public final class Gossip implements AutoCloseable {
     CompletableFuture<@Nullable Void> left = new CompletableFuture<>();
     transport.thread().execute(() -> node.leave(() -> left.complete(null)));
     return left;
+  }
+
+  /** The gossip thread, for the owner to supervise. */
+  public EventExecutorGroup thread() {
+    return transport.thread();
   }
 
   /** Stops without telling the other members, like a crash, and ends the gossip thread. */

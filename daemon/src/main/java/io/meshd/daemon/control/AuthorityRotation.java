@@ -12,6 +12,7 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.StateListener;
+import io.meshd.dataplane.sys.Supervisor;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -82,7 +83,7 @@ public final class AuthorityRotation implements StateListener {
   @Override
   public void onState(ClusterState state) {
     if (isComplete(state) && proposer.get() != null && finishing.compareAndSet(false, true)) {
-      Thread.ofVirtual().name("authority-rotation").start(this::finish);
+      Thread.ofVirtual().name("authority-rotation").start(Supervisor.restarting(this::finish));
     }
   }
 

@@ -6,6 +6,7 @@ import io.meshd.daemon.security.RenewalTime;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.StateListener;
+import io.meshd.dataplane.sys.Supervisor;
 import java.io.IOException;
 import java.security.KeyPair;
 import java.security.PrivateKey;
@@ -59,7 +60,7 @@ public final class CertificateRenewal implements StateListener, AutoCloseable {
   }
 
   public void start() {
-    Thread.ofVirtual().name("certificate-renewal").start(this::run);
+    Thread.ofVirtual().name("certificate-renewal").start(Supervisor.restarting(this::run));
   }
 
   /** Notices a changed lifetime or root. */

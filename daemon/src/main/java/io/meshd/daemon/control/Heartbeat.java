@@ -1,6 +1,7 @@
 package io.meshd.daemon.control;
 
 import io.meshd.dataplane.sys.AlignedSleep;
+import io.meshd.dataplane.sys.Supervisor;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -37,7 +38,8 @@ public final class Heartbeat implements AutoCloseable {
     this.managers = managers;
     this.leads = leads;
     // A virtual thread would be woken by way of the JDK's timer and poller threads.
-    this.thread = Thread.ofPlatform().daemon().name("heartbeat").unstarted(this::run);
+    this.thread =
+        Thread.ofPlatform().daemon().name("heartbeat").unstarted(Supervisor.restarting(this::run));
   }
 
   public void start() {

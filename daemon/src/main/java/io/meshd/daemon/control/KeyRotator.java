@@ -11,6 +11,7 @@ import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.dataplane.sys.AlignedSleep;
 import io.meshd.dataplane.sys.PeriodicCheck;
+import io.meshd.dataplane.sys.Supervisor;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
@@ -79,7 +80,8 @@ public final class KeyRotator implements AutoCloseable {
   public KeyRotator(Supplier<@Nullable Proposer> proposer, InstantSource clock) {
     this.proposer = proposer;
     this.clock = clock;
-    this.thread = Thread.ofVirtual().name("key-rotation").unstarted(this::run);
+    this.thread =
+        Thread.ofVirtual().name("key-rotation").unstarted(Supervisor.restarting(this::run));
   }
 
   /** {@code rings}: reads a node's rings by its ID, this node's too. */

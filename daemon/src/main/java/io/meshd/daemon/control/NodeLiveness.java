@@ -7,6 +7,7 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.dataplane.sys.AlignedSleep;
+import io.meshd.dataplane.sys.Supervisor;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -132,7 +133,7 @@ public final class NodeLiveness implements AutoCloseable {
 
   public void start() {
     // A virtual thread would be woken by way of the JDK's timer and carrier threads.
-    Thread.ofPlatform().daemon().name("node-liveness").start(this::run);
+    Thread.ofPlatform().daemon().name("node-liveness").start(Supervisor.restarting(this::run));
   }
 
   /** Begins to check the nodes at once; to be called when this manager has become the leader. */

@@ -6,6 +6,7 @@ import io.meshd.daemon.security.TrustedRoots;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.dataplane.sys.PeriodicCheck;
+import io.meshd.dataplane.sys.Supervisor;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.function.Supplier;
@@ -74,7 +75,8 @@ public final class SelfDescription implements AutoCloseable {
     this.credentials = credentials;
     this.state = state;
     this.sink = sink;
-    this.thread = Thread.ofVirtual().name("self-description").unstarted(this::run);
+    this.thread =
+        Thread.ofVirtual().name("self-description").unstarted(Supervisor.restarting(this::run));
   }
 
   public void start() {

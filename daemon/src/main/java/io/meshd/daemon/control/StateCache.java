@@ -6,6 +6,7 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.PayloadStore;
 import io.meshd.daemon.state.RegistryAuth;
 import io.meshd.daemon.state.RegistryAuths;
+import io.meshd.dataplane.sys.Supervisor;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
@@ -70,7 +71,8 @@ public final class StateCache implements AutoCloseable {
     unwritten = state;
     if (writer == null && !closed) {
       // A virtual thread would keep one of the few carriers from the API's calls while it encodes.
-      writer = Thread.ofPlatform().daemon().name("state-cache").start(this::run);
+      writer =
+          Thread.ofPlatform().daemon().name("state-cache").start(Supervisor.restarting(this::run));
     }
     if (lastIsWritten) {
       notifyAll(); // otherwise the writer pauses after a write, and goes on by itself

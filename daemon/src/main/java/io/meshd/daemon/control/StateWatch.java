@@ -3,6 +3,8 @@ package io.meshd.daemon.control;
 import io.meshd.api.http.HttpAnswer;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.StateListener;
+import io.meshd.dataplane.sys.Failures;
+import io.meshd.dataplane.sys.Supervisor;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -122,7 +124,8 @@ public final class StateWatch implements AutoCloseable {
   }
 
   public synchronized void start() {
-    thread = Thread.ofPlatform().daemon().name("state-watch").start(this::run);
+    thread =
+        Thread.ofPlatform().daemon().name("state-watch").start(Supervisor.restarting(this::run));
   }
 
   private void run() {
@@ -269,11 +272,7 @@ public final class StateWatch implements AutoCloseable {
     synchronized (listeners) {
       state = next;
       for (StateListener listener : listeners) {
-        try {
-          listener.onState(next);
-        } catch (RuntimeException e) {
-          LOG.error("a listener failed on version {}", next.version(), e);
-        }
+        Failures.isolate("a listener to the cluster state", () -> listener.onState(next));
       }
     }
   }

@@ -4,6 +4,7 @@ import io.meshd.api.Swarm;
 import io.meshd.daemon.command.Proposer;
 import io.meshd.daemon.state.ClusterState;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** This node's membership in a cluster, for {@code /swarm} and forwarded calls. All calls block. */
@@ -93,4 +94,9 @@ public interface SwarmControl {
       String clusterId,
       String error,
       List<String> managers) {}
+
+  /** What the orchestrator could not do, by service ID; empty unless this node leads. */
+  default Map<String, String> schedulingProblems() {
+    return Map.of();
+  }
 }

@@ -2,6 +2,7 @@ package io.meshd.daemon.dns;
 
 import io.meshd.dataplane.loop.IdleLoops;
 import io.meshd.dataplane.sys.DescriptorKeeper;
+import io.meshd.dataplane.sys.Supervisor;
 import io.meshd.ipam.Cidr;
 import io.netty.channel.EventLoop;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -101,6 +102,7 @@ public final class NameServer implements AutoCloseable {
     MultiThreadIoEventLoopGroup group =
         new MultiThreadIoEventLoopGroup(
             1, fast, ErrorProofIoHandler.factory(EpollIoHandler.newFactory()));
+    Supervisor.exitOnDeath("DNS", group);
     // Starts the thread now, because it inherits the namespace of the thread that starts it.
     EventLoop loop = group.next();
     loop.submit(() -> {}).syncUninterruptibly();

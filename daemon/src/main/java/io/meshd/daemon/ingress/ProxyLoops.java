@@ -2,6 +2,7 @@ package io.meshd.daemon.ingress;
 
 import io.meshd.daemon.host.epoll.Poller;
 import io.meshd.dataplane.loop.IdleLoops;
+import io.meshd.dataplane.sys.Supervisor;
 import io.netty.channel.IoEventLoop;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.util.concurrent.EventExecutor;
@@ -55,6 +56,7 @@ final class ProxyLoops {
               pollers.add(poller);
               return poller;
             });
+    Supervisor.exitOnDeath("published ports", group);
     for (EventExecutor executor : group) {
       loops.add(
           new ProxyLoop(

@@ -37,6 +37,7 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.state.StateMachine;
+import io.meshd.dataplane.sys.Supervisor;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -271,7 +272,7 @@ public final class ManagerMember extends ClusterMember {
     heartbeat.start();
     roles.start();
     probe.start();
-    Thread.ofVirtual().name("state-relay").start(this::goLive);
+    Thread.ofVirtual().name("state-relay").start(Supervisor.restarting(this::goLive));
     log.onRole(
         leads -> {
           if (leads) {
@@ -291,7 +292,7 @@ public final class ManagerMember extends ClusterMember {
   private void lead() {
     liveness.lead();
     orchestrator.start();
-    Thread.ofVirtual().name("authority-rotation").start(rotation::finish);
+    Thread.ofVirtual().name("authority-rotation").start(Supervisor.restarting(rotation::finish));
   }
 
   @Override

@@ -7,6 +7,7 @@ import io.meshd.daemon.security.NodeRole;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.StateListener;
+import io.meshd.dataplane.sys.Supervisor;
 import java.io.IOException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -62,7 +63,7 @@ public final class RoleFollower implements StateListener, AutoCloseable {
     wanted = learned;
     if (wanted != role && !running && !closed) {
       running = true;
-      Thread.ofVirtual().name("role").start(this::run);
+      Thread.ofVirtual().name("role").start(Supervisor.restarting(this::run));
     }
   }
 

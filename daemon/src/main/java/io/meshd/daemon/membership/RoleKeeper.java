@@ -6,6 +6,7 @@ import io.meshd.daemon.raft.ReplicatedLog;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.StateListener;
+import io.meshd.dataplane.sys.Supervisor;
 import java.time.Duration;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
@@ -36,7 +37,7 @@ final class RoleKeeper implements StateListener, AutoCloseable {
   }
 
   void start() {
-    Thread.ofVirtual().name("role-keeper").start(this::run);
+    Thread.ofVirtual().name("role-keeper").start(Supervisor.restarting(this::run));
     log.onMembers(members -> wake());
     log.onRole(leads -> wake());
   }

@@ -7,6 +7,7 @@ import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.NodeKeys;
 import io.meshd.daemon.security.NodeRole;
 import io.meshd.dataplane.sys.PeriodicCheck;
+import io.meshd.dataplane.sys.Supervisor;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.function.Consumer;
@@ -49,7 +50,7 @@ final class RoleProbe implements AutoCloseable {
     this.log = log;
     log.abstain(FIRST_LIMIT);
     this.onRole = onRole;
-    this.thread = Thread.ofVirtual().name("role-probe").unstarted(this::run);
+    this.thread = Thread.ofVirtual().name("role-probe").unstarted(Supervisor.restarting(this::run));
   }
 
   void start() {

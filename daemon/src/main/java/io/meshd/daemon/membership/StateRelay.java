@@ -3,10 +3,9 @@ package io.meshd.daemon.membership;
 import io.meshd.daemon.control.StateCache;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.StateListener;
+import io.meshd.dataplane.sys.Failures;
 import java.util.ArrayList;
 import java.util.List;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Passes a manager's states on to its node: first the one on disk, then those of the state machine.
@@ -17,7 +16,6 @@ import org.slf4j.LoggerFactory;
  * state takes no lock: the reader may hold one that a listener waits for.
  */
 final class StateRelay implements StateListener, AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(StateRelay.class);
 
   private final StateCache cache;
   private final List<StateListener> listeners = new ArrayList<>();
@@ -73,11 +71,7 @@ final class StateRelay implements StateListener, AutoCloseable {
       cache.keep(state.redacted());
     }
     for (StateListener listener : listeners) {
-      try {
-        listener.onState(state);
-      } catch (RuntimeException e) {
-        LOG.error("a listener failed on version {}", state.version(), e);
-      }
+      Failures.isolate("a listener to the cluster state", () -> listener.onState(state));
     }
   }
 

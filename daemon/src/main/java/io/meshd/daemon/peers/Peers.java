@@ -7,6 +7,8 @@ import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.StateListener;
+import io.meshd.dataplane.sys.Failures;
+import io.meshd.dataplane.sys.Supervisor;
 import io.meshd.gossip.Gossip;
 import io.meshd.gossip.GossipConfig;
 import io.meshd.gossip.membership.Timing;
@@ -31,8 +33,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * This node's part in gossip. Passes its part of each version of the state, corrected by what other
@@ -45,7 +45,6 @@ import org.slf4j.LoggerFactory;
  * sent in clear.
  */
 public final class Peers implements StateListener, AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(Peers.class);
 
   /** Default port for UDP and TCP, the same as Docker Swarm's. */
   public static final int PORT = 7946;
@@ -124,7 +123,8 @@ public final class Peers implements StateListener, AutoCloseable {
                 () -> seeds,
                 Timing.lan()),
             table);
-    thread = Thread.ofPlatform().daemon().name("peers").start(this::run);
+    Supervisor.exitOnDeath("gossip", gossip.thread());
+    thread = Thread.ofPlatform().daemon().name("peers").start(Supervisor.restarting(this::run));
   }
 
   private Address addressOf(String ip) {
@@ -265,7 +265,7 @@ public final class Peers implements StateListener, AutoCloseable {
       }
       return held;
     } catch (RuntimeException e) {
-      LOG.error("version {} cannot be passed on", state.version(), e);
+      Failures.record("thread peers", e);
       return Duration.ZERO;
     }
   }

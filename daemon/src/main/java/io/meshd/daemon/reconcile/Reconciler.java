@@ -15,6 +15,7 @@ import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.tasks.TaskRuntime;
 import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.ForwardingSpec;
+import io.meshd.dataplane.sys.Supervisor;
 import io.meshd.ipam.Cidr;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -142,7 +143,8 @@ public final class Reconciler implements StateListener, AutoCloseable {
     this.endpointTaps = new EndpointTaps(dataplane, dataDir.resolve("endpoints.json"), replyPaths);
     this.seen = new SeenVersion(dataDir.resolve("seen-version"));
     reports.onChange(this::onTask);
-    this.thread = Thread.ofPlatform().daemon().name("reconcile").unstarted(this::run);
+    this.thread =
+        Thread.ofPlatform().daemon().name("reconcile").unstarted(Supervisor.restarting(this::run));
   }
 
   public void start() {

@@ -6,6 +6,7 @@ import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.tasks.HostPort;
 import io.meshd.daemon.tasks.TaskStatus;
+import io.meshd.dataplane.sys.Supervisor;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -59,7 +60,7 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
   TaskReports(Sink sink, Duration step) {
     this.sink = sink;
     this.step = step;
-    this.thread = Thread.ofVirtual().name("task-reports").start(this::run);
+    this.thread = Thread.ofVirtual().name("task-reports").start(Supervisor.restarting(this::run));
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.meshd.daemon.tasks;
 
+import io.meshd.dataplane.sys.Supervisor;
 import java.io.IOException;
 import java.nio.file.ClosedWatchServiceException;
 import java.nio.file.FileSystems;
@@ -23,7 +24,10 @@ final class FolderWatch implements AutoCloseable {
 
   FolderWatch(Consumer<String> appeared, Consumer<String> written) throws IOException {
     service = FileSystems.getDefault().newWatchService();
-    Thread.ofPlatform().daemon().name("task-watch").start(() -> run(appeared, written));
+    Thread.ofPlatform()
+        .daemon()
+        .name("task-watch")
+        .start(Supervisor.restarting(() -> run(appeared, written)));
   }
 
   void add(String taskId, Path folder) throws IOException {

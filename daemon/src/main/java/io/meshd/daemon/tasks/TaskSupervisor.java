@@ -4,7 +4,9 @@ import io.meshd.daemon.host.linux.HostTables;
 import io.meshd.daemon.host.linux.NetworkNamespaces;
 import io.meshd.daemon.host.linux.NodeBridges;
 import io.meshd.daemon.tasks.TaskStatus.Phase;
+import io.meshd.dataplane.sys.Failures;
 import io.meshd.dataplane.sys.PeriodicCheck;
+import io.meshd.dataplane.sys.Supervisor;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -69,7 +71,7 @@ public final class TaskSupervisor extends AbstractTaskRuntime<ProcessTask> imple
     this.listener = listener;
     this.watch = new FolderWatch(this::look, this::followOutput);
     load();
-    this.ticker = Thread.ofVirtual().name("task-ticker").start(this::tick);
+    this.ticker = Thread.ofVirtual().name("task-ticker").start(Supervisor.restarting(this::tick));
   }
 
   private void load() throws IOException {
@@ -210,7 +212,7 @@ public final class TaskSupervisor extends AbstractTaskRuntime<ProcessTask> imple
         PeriodicCheck.awaitTrue(this::isCheckDue);
         for (ProcessTask task : all()) {
           if (whole || task.needsCheck()) {
-            task.check();
+            Failures.isolate("task " + task.task().name(), task::check);
           }
         }
       }

@@ -23,6 +23,7 @@ import io.meshd.dataplane.seal.SealTable;
 import io.meshd.dataplane.switching.ForwardingTables;
 import io.meshd.dataplane.switching.LoopCounters;
 import io.meshd.dataplane.sys.PeriodicCheck;
+import io.meshd.dataplane.sys.Supervisor;
 import io.meshd.dataplane.tap.TapDevice;
 import io.meshd.dataplane.underlay.PathProber;
 import io.meshd.dataplane.underlay.UdpUnderlay;
@@ -185,6 +186,7 @@ public final class LoopDataplane implements Dataplane {
             config.loops(),
             new DefaultThreadFactory("meshd-data", true),
             EpollIoHandler.newFactory());
+    Supervisor.exitOnDeath("forwarding", group);
     try {
       PathTable paths = PathTable.unknown(underlay.link());
       List<DataLoop> loops = new ArrayList<>();

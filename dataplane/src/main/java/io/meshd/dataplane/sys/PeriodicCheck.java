@@ -92,7 +92,7 @@ public final class PeriodicCheck implements AutoCloseable {
     try {
       check.run();
     } catch (RuntimeException | Error e) {
-      LOG.error("a periodic check failed", e);
+      Failures.record("a periodic check", e);
     }
   }
 

@@ -11,6 +11,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.EventExecutorGroup;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -143,7 +144,7 @@ public final class NettyTransport implements GossipTransport, AutoCloseable {
   }
 
   /** The gossip thread. */
-  public Executor thread() {
+  public EventExecutorGroup thread() {
     return group;
   }
 

@@ -8,6 +8,7 @@ import io.meshd.daemon.tasks.StoredTask;
 import io.meshd.daemon.tasks.TaskSockets;
 import io.meshd.daemon.tasks.TaskStatus;
 import io.meshd.daemon.tasks.TaskStatus.Phase;
+import io.meshd.dataplane.sys.Failures;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -138,7 +139,7 @@ final class ContainerTask extends ManagedTask {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // closed, or stopped before it started
     } catch (RuntimeException e) {
-      LOG.error("task {}", stored().task().id(), e);
+      Failures.record("task " + task().name(), e);
       end(Phase.FAILED, "internal error, see the log of meshd", null);
     }
   }

@@ -2,6 +2,7 @@ package io.meshd.daemon.docker.containers;
 
 import io.meshd.daemon.docker.engine.NoEngineException;
 import io.meshd.daemon.host.linux.ErrorList;
+import io.meshd.dataplane.sys.Supervisor;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -25,7 +26,8 @@ final class OrphanContainers implements AutoCloseable {
   private final EngineContainers containers;
   private final Predicate<String> known;
   private final Supplier<List<String>> networks;
-  private final Thread thread = Thread.ofVirtual().name("container-strays").unstarted(this::run);
+  private final Thread thread =
+      Thread.ofVirtual().name("container-strays").unstarted(Supervisor.restarting(this::run));
 
   // Guarded by this.
   private boolean wanted;

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.MappingIterator;
 import io.meshd.api.Json;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.dataplane.sys.PeriodicCheck;
+import io.meshd.dataplane.sys.Supervisor;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -39,7 +40,7 @@ public final class EngineEvents implements AutoCloseable {
     this.filters = filters;
     this.present = present;
     this.listener = listener;
-    this.thread = Thread.ofVirtual().name(name).unstarted(this::run);
+    this.thread = Thread.ofVirtual().name(name).unstarted(Supervisor.restarting(this::run));
   }
 
   public void start() {

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.docker.engine.EngineEvents;
 import io.meshd.daemon.docker.plugin.ContainerNames.Shown;
+import io.meshd.dataplane.sys.Supervisor;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -38,7 +39,8 @@ final class EngineWatch implements AutoCloseable {
   private final IsolatedContainers isolated;
   private final MissedStarts missedStarts;
   private final EngineEvents events;
-  private final Thread comparing = Thread.ofVirtual().name("engine-look").unstarted(this::look);
+  private final Thread comparing =
+      Thread.ofVirtual().name("engine-look").unstarted(Supervisor.restarting(this::look));
 
   // Guarded by this.
   private boolean wanted;

@@ -8,6 +8,7 @@ import io.meshd.daemon.docker.engine.EngineAnswer;
 import io.meshd.daemon.host.disk.DurableFiles;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.dataplane.sys.AlignedSleep;
+import io.meshd.dataplane.sys.Supervisor;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
@@ -42,9 +43,9 @@ public final class ManagedPlugin implements AutoCloseable {
   private final Path file;
   private final Supplier<PluginServer> servers;
   private final Thread thread =
-      Thread.ofVirtual().name("managed-plugin").unstarted(this::checkSocket);
+      Thread.ofVirtual().name("managed-plugin").unstarted(Supervisor.restarting(this::checkSocket));
   private final Thread enableAgain =
-      Thread.ofVirtual().name("plugin-again").unstarted(this::enableAgain);
+      Thread.ofVirtual().name("plugin-again").unstarted(Supervisor.restarting(this::enableAgain));
 
   /** Changed only under this object's lock. */
   private volatile @Nullable String id;

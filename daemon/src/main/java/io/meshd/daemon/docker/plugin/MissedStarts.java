@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.docker.engine.EngineAnswer;
 import io.meshd.daemon.http.ApiException;
+import io.meshd.dataplane.sys.Supervisor;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -61,7 +62,7 @@ final class MissedStarts implements AutoCloseable {
     wanted = true;
     if (!running && !closed) {
       running = true;
-      thread = Thread.ofVirtual().name("missed-starts").start(this::run);
+      thread = Thread.ofVirtual().name("missed-starts").start(Supervisor.restarting(this::run));
     }
   }
 

@@ -8,6 +8,7 @@ import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.SwarmNetwork;
 import io.meshd.dataplane.sys.AlignedSleep;
 import io.meshd.dataplane.sys.PeriodicCheck;
+import io.meshd.dataplane.sys.Supervisor;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,7 +38,8 @@ final class SwarmWatch implements AutoCloseable {
   private final OverlayLookup overlays;
   private final ClusterCalls cluster;
   private final BooleanSupplier wanted;
-  private final Thread thread = Thread.ofVirtual().name("swarm-watch").unstarted(this::run);
+  private final Thread thread =
+      Thread.ofVirtual().name("swarm-watch").unstarted(Supervisor.restarting(this::run));
 
   /**
    * Networks that were missing in the last answer. They are removed only when they are missing

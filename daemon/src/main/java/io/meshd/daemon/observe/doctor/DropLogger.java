@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
+import io.meshd.dataplane.sys.Supervisor;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +21,7 @@ public final class DropLogger implements AutoCloseable {
   public DropLogger(Supplier<Map<String, Long>> counters) {
     this.counters = counters;
     lastCounters = counters.get();
-    thread = Thread.ofVirtual().name("drop-news").start(this::run);
+    thread = Thread.ofVirtual().name("drop-news").start(Supervisor.restarting(this::run));
   }
 
   private void run() {

@@ -31,6 +31,7 @@ public final class NodeDoctor {
           new Named("flows", new FlowCheck()),
           new Named("disk", new DiskCheck()),
           new Named("limits", new DescriptorCheck()),
+          new Named("internal", new FailureCheck()),
           new Named("rights", new RightsCheck()),
           new Named("kernel", new KernelCheck()));
 

@@ -1,0 +1,35 @@
+package io.meshd.daemon.observe.doctor;
+
+import io.meshd.dataplane.sys.Failures;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+
+/** Reports the unexpected exceptions of the last day: of threads, and of single objects. */
+final class FailureCheck implements Check {
+  private static final Duration SHOWN_FOR = Duration.ofDays(1);
+
+  @Override
+  public void run(CheckContext context, Notes notes) {
+    judge(Failures.recent(), Instant.now(), notes);
+  }
+
+  static void judge(List<Failures.Failure> failures, Instant now, Notes notes) {
+    for (Failures.Failure failure : failures) {
+      if (failure.last().plus(SHOWN_FOR).isAfter(now)) {
+        notes.warning(
+            "internal error in %s, %s at %s: %s"
+                .formatted(
+                    failure.subject(),
+                    failure.count() == 1 ? "once" : failure.count() + " times, last",
+                    failure.last().truncatedTo(ChronoUnit.SECONDS),
+                    failure.error()),
+            "this is a bug in meshd: report it with the stack trace from this node's log");
+      }
+    }
+    if (notes.isEmpty()) {
+      notes.ok("no internal error in the last day");
+    }
+  }
+}

@@ -1,0 +1,65 @@
+package io.meshd.dataplane.sys;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertSame;
+
+import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.SingleThreadEventExecutor;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+
+class SupervisorTest {
+  @Test
+  void restartsLoopAfterExceptionAndErrorAndRecordsBoth() throws Exception {
+    AtomicInteger runs = new AtomicInteger();
+    Runnable loop =
+        () -> {
+          switch (runs.incrementAndGet()) {
+            case 1 -> throw new ArithmeticException("long overflow");
+            case 2 -> throw new StackOverflowError();
+            default -> {}
+          }
+        };
+    Thread.ofVirtual().name("failing").start(Supervisor.restarting(loop)).join();
+    assertEquals(3, runs.get());
+    assertEquals(
+        List.of("2 java.lang.StackOverflowError"),
+        Failures.recent().stream()
+            .filter(failure -> failure.subject().equals("thread failing"))
+            .map(failure -> failure.count() + " " + failure.error())
+            .toList());
+  }
+
+  @Test
+  void interruptEndsLoopThatAlwaysFails() throws Exception {
+    Runnable loop =
+        () -> {
+          throw new IllegalStateException("closed");
+        };
+    Thread thread = Thread.ofVirtual().name("closing").start(Supervisor.restarting(loop));
+    thread.interrupt();
+    thread.join();
+    assertFalse(thread.isAlive());
+  }
+
+  /** Also notices a Netty that no longer tells why a loop has ended. */
+  @Test
+  void noticesErrorThatKillsEventLoop() throws Exception {
+    Error fatal = new InternalError("fatal");
+    SingleThreadEventExecutor loop =
+        new SingleThreadEventExecutor(null, new DefaultThreadFactory("dying", true), true) {
+          @Override
+          protected void run() {
+            throw fatal;
+          }
+        };
+    CompletableFuture<Throwable> death = new CompletableFuture<>();
+    Supervisor.onDeath(loop, death::complete);
+    loop.execute(() -> {});
+    assertSame(fatal, death.get(1, TimeUnit.MINUTES));
+  }
+}
