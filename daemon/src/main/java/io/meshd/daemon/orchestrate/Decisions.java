@@ -3,6 +3,7 @@ package io.meshd.daemon.orchestrate;
 import io.meshd.daemon.command.Ids;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.RecordGroups;
 import io.meshd.daemon.state.RecordMap;
@@ -10,15 +11,15 @@ import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
+import io.meshd.daemon.state.Times;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,20 +35,22 @@ import org.jspecify.annotations.Nullable;
  *   <li>the last look found something to do, or no node for a task
  * </ul>
  *
+ * <p>Each service has a {@link Plan} of its own. An exception drops only that plan, and becomes one
+ * of the {@link ServiceProblems}.
+ *
  * <p>A new object finds all services due. Not thread-safe.
  */
 final class Decisions {
   private final Ids ids;
   private final TaskStarts starts;
   private final RemovedPorts removedPorts;
+  private final RecentFailures failures;
+  private final ServiceProblems problems;
   private final RecordGroups<TaskRecord> tasksByService =
       new RecordGroups<>(task -> List.of(task.serviceId()));
   private final RecordGroups<TaskRecord> tasksByNode =
       new RecordGroups<>(task -> List.of(task.nodeId()));
   private final NodeLoads loads = new NodeLoads();
-
-  /** Tasks to delete once they have ended, by ID. */
-  private final Map<String, TaskRecord> removed = new TreeMap<>();
 
   /** IDs of global services, which any node may concern. */
   private final Set<String> global = new HashSet<>();
@@ -63,20 +66,34 @@ final class Decisions {
   /** The time of the last decision. */
   private Instant last = Instant.MIN;
 
-  Decisions(Ids ids, TaskStarts starts, RemovedPorts removedPorts) {
+  /**
+   * @param wakeAt when to decide again even without a new state, or null
+   */
+  record Decision(List<Batches.Batch> batches, @Nullable Instant wakeAt) {
+    List<Command> commands() {
+      return batches.stream().map(Batches.Batch::command).toList();
+    }
+  }
+
+  Decisions(
+      Ids ids,
+      TaskStarts starts,
+      RemovedPorts removedPorts,
+      RecentFailures failures,
+      ServiceProblems problems) {
     this.ids = ids;
     this.starts = starts;
     this.removedPorts = removedPorts;
+    this.failures = failures;
+    this.problems = problems;
   }
 
   /** The commands in the order to propose them; none when the tasks match their services. */
-  Plan.Decision decide(ClusterState state, Instant now) {
+  Decision decide(ClusterState state, Instant now) {
     follow(state);
-    Plan plan = new Plan(now, ids);
     if (state.cluster() == null) {
-      return plan.decision();
+      return new Decision(List.of(), null);
     }
-    removed.values().forEach(task -> deleteIfEnded(state, task, plan));
     // After the clock was set back, the planned times would come too late, so every service is due.
     boolean setBack = now.isBefore(last);
     last = now;
@@ -86,54 +103,90 @@ final class Decisions {
             due.add(id);
           }
         });
-    NodePicker picker = new NodePicker(state, plan, loads, removedPorts);
-    List.copyOf(due).stream()
-        .filter(id -> !endWithoutService(state, id, plan))
-        .map(id -> Objects.requireNonNull(state.services().get(id)))
-        .sorted(Comparator.comparing(ServiceRecord::createdAt).thenComparing(ServiceRecord::id))
-        .forEach(service -> decide(state, service, picker, plan));
-    wakes.values().stream().min(Comparator.naturalOrder()).ifPresent(plan::wakeAt);
-    return plan.decision();
+    NodePicker picker = new NodePicker(state, now, loads, removedPorts, failures);
+    List<Plan> plans = new ArrayList<>();
+    for (String id : due.stream().sorted(oldestFirst(state)).toList()) {
+      Plan plan = decide(state, id, picker, now);
+      if (!plan.steps().isEmpty()) {
+        plans.add(plan);
+      }
+    }
+    return new Decision(
+        Batches.of(plans, problems, Times.format(now)),
+        wakes.values().stream().min(Comparator.naturalOrder()).orElse(null));
   }
 
   /** Decides on one service, and notes when it has to be looked at again. */
-  private void decide(ClusterState state, ServiceRecord service, NodePicker picker, Plan plan) {
-    int before = plan.changes();
-    if (!FailedSpec.drop(service, plan)) {
-      List<TaskRecord> tasks =
-          tasksByService.of(state.tasks(), service.id()).stream()
-              .filter(task -> task.desiredState() != TaskState.REMOVE)
-              .toList();
-      new ServiceTasks(state, service, picker, plan, starts).reconcile(tasks);
+  private Plan decide(ClusterState state, String id, NodePicker picker, Instant now) {
+    ServiceRecord service = state.services().get(id);
+    List<TaskRecord> tasks = tasksByService.of(state.tasks(), id);
+    Set<Step> delayed = problems.delayed(id, now);
+    Plan plan = new Plan(id, service, now, ids, delayed);
+    if (service == null) {
+      for (TaskRecord task : tasks) {
+        plan.end(task, TaskState.REMOVE);
+      }
+    } else if (!plan.delays(Step.DECIDE)) {
+      try {
+        reconcile(state, service, tasks, picker, plan);
+      } catch (RuntimeException | StackOverflowError e) {
+        problems.failed(id, Step.DECIDE, "internal error: " + e, e, now);
+        plan = new Plan(id, service, now, ids, delayed);
+      }
     }
+    for (TaskRecord task : tasks) {
+      deleteIfEnded(state, task, plan);
+    }
+    NodePicker.NodeError error = picker.takeError();
+    if (error != null) {
+      problems.failed(id, Step.CHECK_NODE, error.text(), error.cause(), now);
+    }
+    problems.retain(id, plan.steps(), now);
     boolean unsettled = picker.takeRefused();
-    if (plan.changes() == before && !unsettled) {
-      due.remove(service.id());
+    if (plan.steps().isEmpty() && !unsettled) {
+      due.remove(id);
     }
-    Instant wake = plan.takeWakeAt();
+    Instant retry = problems.nextRetry(id, now);
+    if (retry != null) {
+      plan.wakeAt(retry);
+    }
+    Instant wake = plan.nextWake();
     if (wake == null) {
-      wakes.remove(service.id());
+      wakes.remove(id);
     } else {
-      wakes.put(service.id(), wake);
+      wakes.put(id, wake);
+    }
+    return plan;
+  }
+
+  private void reconcile(
+      ClusterState state,
+      ServiceRecord service,
+      List<TaskRecord> tasks,
+      NodePicker picker,
+      Plan plan) {
+    if (!FailedSpec.drop(service, plan)) {
+      new ServiceTasks(state, service, picker, plan, starts)
+          .reconcile(
+              tasks.stream().filter(task -> task.desiredState() != TaskState.REMOVE).toList());
     }
   }
 
-  /** Ends the tasks of a service that does not exist; false for one that does. */
-  private boolean endWithoutService(ClusterState state, String serviceId, Plan plan) {
-    if (state.services().containsKey(serviceId)) {
-      return false;
-    }
-    int before = plan.changes();
-    tasksByService.of(state.tasks(), serviceId).forEach(task -> plan.end(task, TaskState.REMOVE));
-    if (plan.changes() == before) {
-      due.remove(serviceId);
-      wakes.remove(serviceId);
-    }
-    return true;
+  /** Orders service IDs by creation, after those of removed services. */
+  private static Comparator<String> oldestFirst(ClusterState state) {
+    return Comparator.<String, String>comparing(
+            id -> {
+              ServiceRecord service = state.services().get(id);
+              return service == null ? "" : service.createdAt();
+            })
+        .thenComparing(Comparator.naturalOrder());
   }
 
   /** Deletes a task marked for removal once it has ended or its node is down or removed. */
   private static void deleteIfEnded(ClusterState state, TaskRecord task, Plan plan) {
+    if (task.desiredState() != TaskState.REMOVE) {
+      return;
+    }
     NodeRecord node = state.nodes().get(task.nodeId());
     if (task.status().state().terminal()
         || node == null
@@ -144,6 +197,7 @@ final class Decisions {
 
   /** Finds out which services the changes since the last decision concern. */
   private void follow(ClusterState state) {
+    failures.follow(state);
     RecordMap.changes(known.tasks(), state.tasks(), this::changeTask);
     RecordMap.changes(known.services(), state.services(), this::changeService);
     Set<String> nodes = new HashSet<>();
@@ -162,11 +216,6 @@ final class Decisions {
 
   private void changeTask(String id, @Nullable TaskRecord old, @Nullable TaskRecord next) {
     loads.change(old, next);
-    if (next != null && next.desiredState() == TaskState.REMOVE) {
-      removed.put(id, next);
-    } else {
-      removed.remove(id);
-    }
     if (old != null) {
       due.add(old.serviceId());
     }
@@ -177,6 +226,9 @@ final class Decisions {
 
   private void changeService(String id, @Nullable ServiceRecord old, @Nullable ServiceRecord next) {
     due.add(id);
+    if (old != null && (next == null || !old.spec().equals(next.spec()))) {
+      problems.forget(id);
+    }
     if (next != null && ServiceSpecs.global(next.spec())) {
       global.add(id);
     } else {

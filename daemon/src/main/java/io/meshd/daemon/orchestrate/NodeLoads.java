@@ -5,23 +5,18 @@ import io.meshd.daemon.state.GenericResources;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the tasks of each node, adds up their reservations and collects failed ones. For a changed
- * task, the old record is subtracted and the new one added, so the cost of a change does not grow
- * with the cluster.
+ * Counts the tasks of each node and adds up their reservations. For a changed task, the old record
+ * is subtracted and the new one added, so the cost of a change does not grow with the cluster.
  */
 final class NodeLoads {
   private static final ServiceSpecs.Reserved NOTHING = new ServiceSpecs.Reserved(0, 0);
 
   private final Map<String, Load> byNode = new HashMap<>();
-
-  /** Tasks that failed or were rejected, by service and ID. */
-  private final Map<String, Map<String, TaskRecord>> failed = new HashMap<>();
 
   private static final class Load {
     int tasks;
@@ -34,17 +29,9 @@ final class NodeLoads {
   void change(@Nullable TaskRecord old, @Nullable TaskRecord next) {
     if (old != null) {
       count(old, -1);
-      Map<String, TaskRecord> others = failed.get(old.serviceId());
-      if (others != null && others.remove(old.id()) != null && others.isEmpty()) {
-        failed.remove(old.serviceId());
-      }
     }
     if (next != null) {
       count(next, 1);
-      TaskState state = next.status().state();
-      if (state == TaskState.REJECTED || state == TaskState.FAILED) {
-        failed.computeIfAbsent(next.serviceId(), id -> new HashMap<>()).put(next.id(), next);
-      }
     }
   }
 
@@ -103,10 +90,5 @@ final class NodeLoads {
   long genericResources(String nodeId, String kind) {
     Load load = byNode.get(nodeId);
     return load == null ? 0 : load.genericResources.getOrDefault(kind, 0L);
-  }
-
-  /** The service's tasks that failed or were rejected, as long as the history has them. */
-  Collection<TaskRecord> failed(String serviceId) {
-    return failed.getOrDefault(serviceId, Map.of()).values();
   }
 }

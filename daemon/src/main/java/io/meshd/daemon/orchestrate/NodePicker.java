@@ -11,7 +11,9 @@ import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -23,20 +25,22 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Picks the node for the next task. Among suitable nodes it follows the placement preferences, then
- * prefers the fewest {@link RecentFailures} of the service's tasks, then the fewest tasks of the
- * service, then the fewest tasks, then the lowest ID. Tasks placed by this picker count too.
+ * avoids nodes with many {@link RecentFailures} of the service's tasks, then prefers the fewest
+ * tasks of the service, the fewest failures, the fewest tasks, and the lowest ID. Tasks placed by
+ * this picker count too. A node whose check throws an exception is unsuitable.
  */
 final class NodePicker {
   private final ClusterState state;
-  private final Plan plan;
+  private final Instant now;
   private final NodeLoads loads;
   private final RemovedPorts removedPorts;
+  private final RecentFailures recentFailures;
 
   /** The load of tasks that this picker has placed and that the state does not have yet. */
   private final NodeLoads placed = new NodeLoads();
 
   /** Recent failures of each service's tasks, by service ID. */
-  private final Map<String, RecentFailures> failures = new HashMap<>();
+  private final Map<String, RecentFailures.Counts> failures = new HashMap<>();
 
   // Made when the first task needs a node: most decisions place none.
   private @Nullable List<NodeRecord> nodes;
@@ -48,6 +52,19 @@ final class NodePicker {
   private final Map<String, Integer> keptPlaces = new HashMap<>();
 
   private boolean refused;
+  private @Nullable NodeError error;
+
+  /** The last task without a node. Its like get none either, as loads only grow in a decision. */
+  private @Nullable Unplaced unplaced;
+
+  private record Unplaced(String serviceId, Services.TaskSpec task, Choice choice) {}
+
+  /** An exception while a node was checked. */
+  record NodeError(String nodeId, RuntimeException cause) {
+    String text() {
+      return "internal error for node " + nodeId + ": " + cause;
+    }
+  }
 
   /**
    * @param nodeId empty when no node is suitable
@@ -55,42 +72,18 @@ final class NodePicker {
    */
   record Choice(String nodeId, @Nullable String why) {}
 
-  /** The first check that a node fails, in Swarm's order (swarmkit manager/scheduler). */
-  private enum Obstacle {
-    UNAVAILABLE,
-    RESOURCES,
-    CONSTRAINTS,
-    PLATFORM,
-    NO_ENGINE,
-    NO_PAYLOADS,
-    NO_HOST_NETWORK,
-    NO_SUBNETS,
-    HOST_PORT,
-    MAX_REPLICAS;
-
-    String explain(long count) {
-      String on = count == 1 ? "1 node" : count + " nodes";
-      return switch (this) {
-        case UNAVAILABLE -> on + " not available for new tasks";
-        case RESOURCES -> "insufficient resources on " + on;
-        case CONSTRAINTS -> "scheduling constraints not satisfied on " + on;
-        case PLATFORM -> "unsupported platform on " + on;
-        case NO_ENGINE -> "no Docker Engine on " + on;
-        case NO_PAYLOADS -> "a meshd that knows no secrets and configs on " + on;
-        case NO_HOST_NETWORK -> "a meshd that knows no services on network host on " + on;
-        case NO_SUBNETS -> "a meshd that knows no networks with several subnets on " + on;
-        case HOST_PORT -> "host-mode port already in use on " + on;
-        case MAX_REPLICAS -> "max replicas per node limit exceed";
-      };
-    }
-  }
-
   /** {@code loads}: of the same state. */
-  NodePicker(ClusterState state, Plan plan, NodeLoads loads, RemovedPorts removedPorts) {
+  NodePicker(
+      ClusterState state,
+      Instant now,
+      NodeLoads loads,
+      RemovedPorts removedPorts,
+      RecentFailures recentFailures) {
     this.state = state;
-    this.plan = plan;
+    this.now = now;
     this.loads = loads;
     this.removedPorts = removedPorts;
+    this.recentFailures = recentFailures;
   }
 
   private List<NodeRecord> nodes() {
@@ -140,10 +133,11 @@ final class NodePicker {
         && demand.genericResources.entrySet().stream()
             .allMatch(
                 wanted ->
-                    loads.genericResources(id, wanted.getKey())
-                            + placed.genericResources(id, wanted.getKey())
-                            + wanted.getValue()
-                        <= GenericResources.count(node, wanted.getKey()));
+                    ServiceSpecs.Reserved.fits(
+                        loads.genericResources(id, wanted.getKey())
+                            + placed.genericResources(id, wanted.getKey()),
+                        wanted.getValue(),
+                        GenericResources.count(node, wanted.getKey())));
   }
 
   /**
@@ -210,7 +204,7 @@ final class NodePicker {
   List<NodeRecord> eligible(ServiceRecord service) {
     return nodes().stream()
         .filter(NodePicker::available)
-        .filter(node -> matches(service, node))
+        .filter(node -> matchesOrFails(service, node))
         .toList();
   }
 
@@ -219,12 +213,22 @@ final class NodePicker {
     return nodes().stream()
         .filter(node -> node.status() == NodeRecord.NodeState.DISCONNECTED)
         .filter(node -> node.spec().availability().equals("active"))
-        .filter(node -> matches(service, node))
+        .filter(node -> matchesOrFails(service, node))
         .toList();
   }
 
   private static boolean matches(ServiceRecord service, NodeRecord node) {
     return Constraint.allMatch(Constraint.of(service.spec().taskTemplate()), node);
+  }
+
+  /** True after an exception too: the node's pending task then says that its check fails. */
+  private boolean matchesOrFails(ServiceRecord service, NodeRecord node) {
+    try {
+      return matches(service, node);
+    } catch (RuntimeException e) {
+      error = new NodeError(node.id(), e);
+      return true;
+    }
   }
 
   private static boolean available(NodeRecord node) {
@@ -239,6 +243,9 @@ final class NodePicker {
    * @param leaving tasks of the service that end as soon as the new one runs
    */
   Choice pick(ServiceRecord service, Services.TaskSpec task, List<TaskRecord> leaving) {
+    if (unplaced != null && unplaced.serviceId.equals(service.id()) && unplaced.task.equals(task)) {
+      return unplaced.choice;
+    }
     Demand demand = demand(service, task);
     ToIntFunction<NodeRecord> staying = node -> tasksOf(service, node) - countOn(node, leaving);
     Map<Obstacle, Long> obstacles = new HashMap<>();
@@ -251,19 +258,23 @@ final class NodePicker {
         candidates.add(node);
       }
     }
-    RecentFailures failed =
-        failures.computeIfAbsent(
-            service.id(), id -> new RecentFailures(service, loads.failed(id), plan));
-    Optional<NodeRecord> best =
-        candidates.stream()
-            .min(
-                new SpreadOrder(demand.placement(), nodes(), staying)
-                    .comparator()
-                    .thenComparingInt(node -> failed.of(node.id()))
-                    .thenComparingInt(staying)
-                    .thenComparingInt(node -> failed.crashes(node.id()))
-                    .thenComparingInt(node -> loads.tasks(node.id()) + placed.tasks(node.id())));
-    return best.isEmpty() ? refuse(obstacles) : place(demand, best.get().id());
+    if (candidates.isEmpty()) {
+      Choice none = refuse(obstacles);
+      unplaced = new Unplaced(service.id(), task, none);
+      return none;
+    }
+    RecentFailures.Counts failed =
+        failures.computeIfAbsent(service.id(), _ -> recentFailures.of(service, now));
+    NodeRecord best =
+        Collections.min(
+            candidates,
+            new SpreadOrder(demand.placement(), nodes(), staying)
+                .comparator()
+                .thenComparing(node -> failed.avoids(node.id()))
+                .thenComparingInt(staying)
+                .thenComparingInt(node -> failed.suspicious(node.id()))
+                .thenComparingInt(node -> loads.tasks(node.id()) + placed.tasks(node.id())));
+    return place(demand, best.id());
   }
 
   /** Checks the given node for a task of a global service; explains if it is unsuitable. */
@@ -275,13 +286,20 @@ final class NodePicker {
 
   private Choice refuse(Map<Obstacle, Long> obstacles) {
     refused = true;
-    return new Choice("", explain(obstacles));
+    return new Choice("", Obstacle.explain(obstacles));
   }
 
   /** Whether some task got no node since the last call: any change may make room for it. */
   boolean takeRefused() {
     boolean was = refused;
     refused = false;
+    return was;
+  }
+
+  /** The last exception since the last call; null for none. */
+  @Nullable NodeError takeError() {
+    NodeError was = error;
+    error = null;
     return was;
   }
 
@@ -315,6 +333,15 @@ final class NodePicker {
   }
 
   private Optional<Obstacle> obstacle(Demand demand, NodeRecord node) {
+    try {
+      return firstObstacle(demand, node);
+    } catch (RuntimeException e) {
+      error = new NodeError(node.id(), e);
+      return Optional.of(Obstacle.ERROR);
+    }
+  }
+
+  private Optional<Obstacle> firstObstacle(Demand demand, NodeRecord node) {
     if (!available(node)) {
       return Optional.of(Obstacle.UNAVAILABLE);
     }
@@ -362,20 +389,5 @@ final class NodePicker {
     return ServiceSpecs.publishesIngress(service.ports())
         ? state.networks().values().stream().filter(NetworkRecord::ingress).toList()
         : List.of();
-  }
-
-  private static String explain(Map<Obstacle, Long> obstacles) {
-    if (obstacles.isEmpty()) {
-      return "no suitable node";
-    }
-    List<String> reasons =
-        obstacles.entrySet().stream()
-            .sorted(
-                Map.Entry.<Obstacle, Long>comparingByValue()
-                    .reversed()
-                    .thenComparing(Map.Entry.comparingByKey()))
-            .map(entry -> entry.getKey().explain(entry.getValue()))
-            .toList();
-    return "no suitable node (" + String.join("; ", reasons) + ")";
   }
 }

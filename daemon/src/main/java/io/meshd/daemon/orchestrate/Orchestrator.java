@@ -12,12 +12,15 @@ import io.meshd.daemon.state.Times;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,28 +30,32 @@ import org.slf4j.LoggerFactory;
  * for a new state or for the time that the last decision named. Runs on the leader only, between
  * {@link #start} and {@link #stop}. Besides the state it uses only {@link TaskStarts} and {@link
  * RemovedPorts}, which every manager keeps, so a new leader needs nothing from the last one.
+ *
+ * <p>A refused command or an exception delays one step of one service, and is reported by {@link
+ * #problems}. No exception ends the loop.
  */
 public final class Orchestrator {
   private static final Logger LOG = LoggerFactory.getLogger(Orchestrator.class);
 
-  /** Pause after a proposal that reached no majority. */
+  /** The key in {@link #problems} of what concerns all services. */
+  public static final String ALL = "";
+
+  /** Pause after a proposal that reached no majority, or an exception of the loop itself. */
   private static final Duration UNAVAILABLE_PAUSE = Duration.ofSeconds(1);
 
-  /** Pause after a refusal: the state has changed since the plan was made. */
-  private static final Duration REFUSED_PAUSE = Duration.ofMillis(200);
+  /** Longest wait without a look at the clock, which may have been set meanwhile. */
+  private static final Duration MAX_WAIT = Duration.ofMinutes(1);
 
   /** Time between decisions while changes follow one another. The first is decided on at once. */
   private static final Duration INTERVAL = Duration.ofMillis(10);
 
   private final Proposer proposer;
   private final InstantSource clock;
-  private final Decisions decisions;
+  private final Supplier<Decisions> newDecisions;
+  private final ServiceProblems problems = new ServiceProblems();
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
   private long newest;
-
-  /** Refusals of the last round, so that a repeated one is logged once. */
-  private Set<String> lastRefusals = Set.of();
 
   private @Nullable Thread loop;
 
@@ -61,7 +68,7 @@ public final class Orchestrator {
     this.clock = clock;
     TaskStarts starts = new TaskStarts();
     RemovedPorts removedPorts = new RemovedPorts();
-    this.decisions = new Decisions(ids, starts, removedPorts);
+    newDecisions = () -> new Decisions(ids, starts, removedPorts, new RecentFailures(), problems);
     subscribe.accept(starts);
     subscribe.accept(removedPorts);
     subscribe.accept(this::onState);
@@ -75,6 +82,11 @@ public final class Orchestrator {
     } finally {
       lock.unlock();
     }
+  }
+
+  /** What keeps failing, as text for users, by service ID or {@link #ALL}; empty when stopped. */
+  public Map<String, String> problems() {
+    return problems.report();
   }
 
   /** Starts the loop on a new leader, once its log is caught up. A second call does nothing. */
@@ -112,76 +124,93 @@ public final class Orchestrator {
 
   private void run() {
     ChangePace pace = new ChangePace(System.nanoTime());
+    Decisions decisions = newDecisions.get();
     try {
       while (!Thread.currentThread().isInterrupted()) {
-        long began = System.nanoTime();
-        ClusterState state = proposer.state();
-        Plan.Decision decision = decide(state);
-        Duration pause = propose(decision);
-        if (!pause.isZero()) {
-          Thread.sleep(pause);
-        } else if (decision.commands().isEmpty()) {
-          await(state.version(), decision.wakeAt());
-          Thread.sleep(INTERVAL.minusNanos(System.nanoTime() - began));
-        } else {
-          Thread.sleep(pace.next(System.nanoTime()));
+        try {
+          round(decisions, pace);
+        } catch (RuntimeException e) {
+          problems.failed(ALL, Step.DECIDE, "internal error: " + e, e, clock.instant());
+          decisions = newDecisions.get(); // its tables may be half updated
+          Thread.sleep(UNAVAILABLE_PAUSE);
         }
       }
     } catch (InterruptedException e) {
       LOG.debug("the orchestrator stops");
+    } finally {
+      problems.clear();
     }
   }
 
-  private Plan.Decision decide(ClusterState state) {
-    try {
-      return decisions.decide(state, clock.instant());
-    } catch (RuntimeException e) {
-      // A fault with one state must not end the loop.
-      LOG.error("no decision for version {} of the state", state.version(), e);
-      return new Plan.Decision(List.of(), null);
+  private void round(Decisions decisions, ChangePace pace) throws InterruptedException {
+    long began = System.nanoTime();
+    ClusterState state = proposer.state();
+    Decisions.Decision decision = decisions.decide(state, clock.instant());
+    boolean available = propose(decision.batches());
+    problems.forget(ALL);
+    if (!available) {
+      Thread.sleep(UNAVAILABLE_PAUSE);
+    } else if (decision.batches().isEmpty()) {
+      await(state.version(), decision.wakeAt());
+      Thread.sleep(INTERVAL.minusNanos(System.nanoTime() - began));
+    } else {
+      Thread.sleep(pace.next(System.nanoTime()));
     }
   }
 
   /**
-   * Proposes all commands, also after a refused one.
+   * Proposes the commands. After a refusal it skips only the rest of that step of that service.
    *
-   * @return how long to wait before the next decision; zero if no command was refused
+   * @return false if a command reached no majority. It may still take effect, so the rest is
+   *     dropped
    */
-  private Duration propose(Plan.Decision decision) throws InterruptedException {
-    Duration pause = Duration.ZERO;
-    Set<String> refusals = new HashSet<>();
-    for (Command command : decision.commands()) {
+  private boolean propose(List<Batches.Batch> batches) throws InterruptedException {
+    Map<Step, Set<String>> refusedServices = new EnumMap<>(Step.class);
+    for (Batches.Batch batch : batches) {
       if (Thread.interrupted()) {
         throw new InterruptedException();
       }
-      if (proposer.propose(command) instanceof Outcome.Refused refused) {
-        if (refused.reason() == Outcome.Reason.UNAVAILABLE
-            || refused.reason() == Outcome.Reason.UNKNOWN) {
-          return UNAVAILABLE_PAUSE;
-        }
-        refusals.add(refused(command, refused));
-        pause = REFUSED_PAUSE;
+      Set<String> skipped = refusedServices.computeIfAbsent(batch.step(), _ -> new HashSet<>());
+      if (skipped.containsAll(batch.serviceIds())) {
+        continue;
+      }
+      if (!(propose(batch.command()) instanceof Outcome.Refused refused)) {
+        batch.serviceIds().stream()
+            .filter(id -> !skipped.contains(id))
+            .forEach(id -> problems.succeeded(id, batch.step()));
+        continue;
+      }
+      skipped.addAll(batch.serviceIds());
+      for (String id : batch.serviceIds()) {
+        problems.failed(id, batch.step(), refused.message(), null, clock.instant());
+      }
+      if (refused.reason() == Outcome.Reason.UNAVAILABLE
+          || refused.reason() == Outcome.Reason.UNKNOWN) {
+        return false;
+      }
+      if (batch.command() instanceof Command.UpdateService rollback) {
+        pauseUpdate(rollback, refused);
       }
     }
-    lastRefusals = refusals;
-    return pause;
+    return true;
   }
 
-  /** Logs a refusal unless it is a repeated one; pauses an update whose rollback was refused. */
-  private String refused(Command command, Outcome.Refused refused) {
-    String message = command.getClass().getSimpleName() + " was refused: " + refused.message();
-    if (!lastRefusals.contains(message)) {
-      LOG.info("{}", message);
+  private Outcome propose(Command command) {
+    try {
+      return proposer.propose(command);
+    } catch (RuntimeException e) {
+      LOG.error("a command of type {} failed", command.getClass().getSimpleName(), e);
+      return new Outcome.Refused(Outcome.Reason.UNKNOWN, "internal error: " + e);
     }
-    if (command instanceof Command.UpdateService rollback) {
-      ServiceRecord service = proposer.state().services().get(rollback.service());
-      if (service != null && service.version() == rollback.version()) {
-        var _ =
-            proposer.propose(
-                Plan.notRolledBack(service, Times.format(clock.instant()), refused.message()));
-      }
+  }
+
+  /** Pauses an update whose rollback was refused. */
+  private void pauseUpdate(Command.UpdateService rollback, Outcome.Refused refused) {
+    ServiceRecord service = proposer.state().services().get(rollback.service());
+    if (service != null && service.version() == rollback.version()) {
+      var _ =
+          propose(Plan.notRolledBack(service, Times.format(clock.instant()), refused.message()));
     }
-    return message;
   }
 
   private void await(long seenVersion, @Nullable Instant wakeAt) throws InterruptedException {
@@ -192,8 +221,10 @@ public final class Orchestrator {
           changed.await();
           continue;
         }
-        long nanos = Duration.between(clock.instant(), wakeAt).toNanos();
-        if (nanos <= 0 || changed.awaitNanos(nanos) <= 0) {
+        Duration left = Duration.between(clock.instant(), wakeAt);
+        if (!left.isPositive()
+            || changed.awaitNanos((left.compareTo(MAX_WAIT) < 0 ? left : MAX_WAIT).toNanos())
+                <= 0) {
           return;
         }
       }

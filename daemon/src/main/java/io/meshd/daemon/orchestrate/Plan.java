@@ -2,6 +2,7 @@ package io.meshd.daemon.orchestrate;
 
 import io.meshd.api.Services;
 import io.meshd.daemon.command.Ids;
+import io.meshd.daemon.state.AwaitedNode;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
@@ -10,43 +11,53 @@ import io.meshd.daemon.state.Times;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.EnumMap;
-import java.util.LinkedHashMap;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Collects the changes decided for one state into few commands, with the next time to decide. */
+/**
+ * Collects the changes decided for one service, with the next time to look at it. Changes of a
+ * delayed {@link Step} are dropped. {@link Batches} makes commands of the others.
+ */
 final class Plan {
-  /** Maximum number of tasks in one command, because the size of a log entry is limited. */
-  static final int MAX_BATCH = 500;
-
   /** Tolerated clock difference between nodes; shorter than any wait of a user. */
   private static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(1);
 
+  private final String serviceId;
+  private final @Nullable ServiceRecord service;
   private final Instant now;
-  private final String at;
   private final Ids ids;
-  private final TreeSet<String> deletes = new TreeSet<>();
-  private final Map<TaskState, TreeSet<String>> desired = new EnumMap<>(TaskState.class);
-  private final Map<Run, List<Command.NewTask>> creates = new LinkedHashMap<>();
+  private final Set<Step> delayed;
+  private final Set<Step> steps = EnumSet.noneOf(Step.class);
+  private final Set<String> deletes = new TreeSet<>();
+  private final Map<TaskState, Set<String>> ends = new EnumMap<>(TaskState.class);
+  private final Map<Step, List<Command.NewTask>> creates = new EnumMap<>(Step.class);
   private final List<Command.Assignment> assignments = new ArrayList<>();
   private final List<Command.Report> reports = new ArrayList<>();
-  private final List<Command> others = new ArrayList<>();
+  private final List<Command> updates = new ArrayList<>();
   private @Nullable Instant wakeAt;
-  private int changes;
 
-  /** A service that gets new tasks, and for a job the run that they belong to. */
-  private record Run(String serviceId, @Nullable Long jobIteration) {}
-
-  Plan(Instant now, Ids ids) {
+  /** {@code service}: null if it has been removed. */
+  Plan(String serviceId, @Nullable ServiceRecord service, Instant now, Ids ids, Set<Step> delayed) {
+    this.serviceId = serviceId;
+    this.service = service;
     this.now = now;
-    this.at = Times.format(now);
     this.ids = ids;
+    this.delayed = delayed;
+  }
+
+  String serviceId() {
+    return serviceId;
+  }
+
+  @Nullable ServiceRecord service() {
+    return service;
   }
 
   Instant now() {
@@ -78,42 +89,88 @@ final class Plan {
         .reversed();
   }
 
-  void delete(TaskRecord task) {
-    deletes.add(task.id());
-    changes++;
+  /** Whether the step has failed, and is not tried again yet. */
+  boolean delays(Step step) {
+    return delayed.contains(step);
   }
 
-  void end(TaskRecord task, TaskState state) {
-    if (task.desiredState().compareTo(state) < 0) {
-      desired.computeIfAbsent(state, key -> new TreeSet<>()).add(task.id());
-      changes++;
+  /** Notes that the plan has a change of that step; false if the step is delayed. */
+  private boolean accepts(Step step) {
+    if (delays(step)) {
+      return false;
+    }
+    steps.add(step);
+    return true;
+  }
+
+  void delete(TaskRecord task) {
+    if (accepts(Step.DELETE)) {
+      deletes.add(task.id());
     }
   }
 
-  void create(ServiceRecord service, long slot, NodePicker.Choice choice) {
-    changes++;
+  /** {@code state}: COMPLETE, SHUTDOWN or REMOVE. */
+  void end(TaskRecord task, TaskState state) {
+    if (task.desiredState().compareTo(state) < 0 && accepts(Step.END)) {
+      ends.computeIfAbsent(state, key -> new TreeSet<>()).add(task.id());
+    }
+  }
+
+  void create(Slot slot, NodePicker.Choice choice) {
+    var _ = newTask(slot.newest() == null ? Step.ADD : Step.REPLACE, slot, choice);
+  }
+
+  /** Creates a pending task of a global service. */
+  void create(Slot slot, NodePicker.Choice choice, AwaitedNode awaited) {
+    String id = newTask(Step.ADD, slot, choice);
+    if (id != null) {
+      reportPending(id, awaited.message(), choice.why());
+    }
+  }
+
+  private @Nullable String newTask(Step step, Slot slot, NodePicker.Choice choice) {
+    if (!accepts(step)) {
+      return null;
+    }
+    String id = ids.next();
     creates
-        .computeIfAbsent(new Run(service.id(), service.jobIteration()), key -> new ArrayList<>())
+        .computeIfAbsent(step, key -> new ArrayList<>())
         .add(
-            new Command.NewTask(
-                ids.next(), slot, choice.nodeId(), TaskState.RUNNING, choice.why()));
+            new Command.NewTask(id, slot.number, choice.nodeId(), TaskState.RUNNING, choice.why()));
+    return id;
   }
 
   void assign(TaskRecord task, String nodeId) {
-    assignments.add(new Command.Assignment(task.id(), nodeId));
-    changes++;
+    if (accepts(Step.ASSIGN)) {
+      assignments.add(new Command.Assignment(task.id(), nodeId));
+    }
   }
 
-  /** Reports why a task has no node, unless the state has the same explanation. */
-  void explain(TaskRecord task, @Nullable String why) {
-    if (why != null && !why.equals(task.status().err())) {
-      changes++;
-      reports.add(
-          new Command.Report(
-              task.id(),
-              new TaskRecord.Status(
-                  TaskState.PENDING, at, "pending task scheduling", why, null, null)));
+  /**
+   * Reports why a task has no node, unless the state has the same explanation.
+   *
+   * @param awaited null if the task may get any node
+   */
+  void explain(TaskRecord task, @Nullable String why, @Nullable AwaitedNode awaited) {
+    if (!Objects.equals(why, task.status().err())
+        || !Objects.equals(awaited, AwaitedNode.of(task))) {
+      reportPending(
+          task.id(), awaited == null ? "pending task scheduling" : awaited.message(), why);
     }
+  }
+
+  private void reportPending(String taskId, String message, @Nullable String why) {
+    report(taskId, new TaskRecord.Status(TaskState.PENDING, at(), message, why, null, null));
+  }
+
+  private void report(String taskId, TaskRecord.Status status) {
+    if (accepts(Step.REPORT)) {
+      reports.add(new Command.Report(taskId, status));
+    }
+  }
+
+  private String at() {
+    return Times.format(now);
   }
 
   /** Sets the message of an update in progress, unless the state has the same one. */
@@ -126,11 +183,11 @@ final class Plan {
 
   /** Marks a task as orphaned, because its node is lost. */
   void orphan(TaskRecord task) {
-    changes++;
-    reports.add(new Command.Report(task.id(), task.status().in(TaskState.ORPHANED, at)));
+    report(task.id(), task.status().in(TaskState.ORPHANED, at()));
   }
 
   void updateStatus(ServiceRecord service, String state, String message, boolean done) {
+    String at = at();
     Services.UpdateStatus old = service.updateStatus();
     add(
         new Command.SetUpdateStatus(
@@ -157,12 +214,13 @@ final class Plan {
   }
 
   void rollBack(ServiceRecord service, Services.ServiceSpec previous, String why) {
-    add(new Command.UpdateService(at, service.id(), service.version(), previous, why));
+    add(new Command.UpdateService(at(), service.id(), service.version(), previous, why));
   }
 
   void add(Command command) {
-    others.add(command);
-    changes++;
+    if (accepts(Step.UPDATE)) {
+      updates.add(command);
+    }
   }
 
   /** Asks for the next decision at this time at the latest. */
@@ -172,46 +230,37 @@ final class Plan {
     }
   }
 
-  /** The time that {@link #wakeAt} was given since the last call; null for none. */
-  @Nullable Instant takeWakeAt() {
-    Instant asked = wakeAt;
-    wakeAt = null;
-    return asked;
+  /** The earliest time that was asked for; null for none. */
+  @Nullable Instant nextWake() {
+    return wakeAt;
   }
 
-  /** How many changes were planned so far. */
-  int changes() {
-    return changes;
+  /** The steps that have changes. */
+  Set<Step> steps() {
+    return steps;
   }
 
-  Decision decision() {
-    List<Command> commands = new ArrayList<>();
-    batches(deletes, batch -> commands.add(new Command.RemoveTasks(at, batch)));
-    desired.forEach(
-        (state, tasks) ->
-            batches(tasks, batch -> commands.add(new Command.SetDesiredState(at, batch, state))));
-    creates.forEach(
-        (run, tasks) ->
-            batches(
-                tasks,
-                batch ->
-                    commands.add(
-                        new Command.CreateTasks(at, run.serviceId(), batch, run.jobIteration()))));
-    batches(assignments, batch -> commands.add(new Command.AssignTasks(at, batch)));
-    batches(reports, batch -> commands.add(new Command.ReportTasks(at, batch)));
-    commands.addAll(others);
-    return new Decision(List.copyOf(commands), wakeAt);
+  Set<String> deletes() {
+    return deletes;
   }
 
-  private static <T> void batches(Collection<T> all, Consumer<List<T>> each) {
-    List<T> rest = List.copyOf(all);
-    for (int from = 0; from < rest.size(); from += MAX_BATCH) {
-      each.accept(List.copyOf(rest.subList(from, Math.min(from + MAX_BATCH, rest.size()))));
-    }
+  Set<String> ends(TaskState state) {
+    return ends.getOrDefault(state, Set.of());
   }
 
-  /**
-   * @param wakeAt when to decide again even without a new state, or null
-   */
-  record Decision(List<Command> commands, @Nullable Instant wakeAt) {}
+  List<Command.NewTask> creates(Step step) {
+    return creates.getOrDefault(step, List.of());
+  }
+
+  List<Command.Assignment> assignments() {
+    return assignments;
+  }
+
+  List<Command.Report> reports() {
+    return reports;
+  }
+
+  List<Command> updates() {
+    return updates;
+  }
 }

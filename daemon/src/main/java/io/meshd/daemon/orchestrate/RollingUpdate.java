@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * delay or has ended. The parallelism limits the number of busy slots. A slot that has lost its
  * node and finds no other is not busy. A first task that ends by itself within the monitor time is
  * a failure; its restarts do not count. The update is complete when every first task has been
- * monitored for that time.
+ * monitored for that time. Once the last slot has its new task, the monitor time is longer than the
+ * delay, as in Swarm: no later slot would show that the tasks crash.
  */
 final class RollingUpdate {
   /** Swarm's default time within which the end of a new task counts as a failure of the update. */
@@ -230,11 +231,40 @@ final class RollingUpdate {
     return monitor.isZero() ? DEFAULT_MONITOR : monitor;
   }
 
+  /** The monitor time once the last slot has its new task. */
+  private Duration lastMonitor() {
+    Duration delay = duration(config.delay(), Duration.ZERO);
+    return delay.compareTo(monitor()) >= 0 ? delay.plusSeconds(1) : monitor();
+  }
+
+  /** When the last slot got its new task; {@link Instant#MAX} while one still needs it. */
+  private Instant allReplacedAt(Collection<Slot> slots) {
+    Instant last = Instant.MIN;
+    for (Slot slot : slots) {
+      TaskRecord first = updated.first(slot);
+      if (first == null && needsUpdate(slot)) {
+        return Instant.MAX;
+      }
+      if (first != null && plan.time(first.createdAt()).isAfter(last)) {
+        last = plan.time(first.createdAt());
+      }
+    }
+    return last;
+  }
+
+  private boolean hasFailed(TaskRecord first, Instant allReplacedAt) {
+    if (!RestartTiming.endedByItself(first)) {
+      return false;
+    }
+    boolean earlier = plan.time(first.status().timestamp()).isBefore(allReplacedAt);
+    return starts.endedWithin(first, earlier ? monitor() : lastMonitor());
+  }
+
   private void complete(Collection<Slot> slots) {
     boolean elapsed = true;
     for (Slot slot : slots) {
       TaskRecord first = updated.first(slot);
-      elapsed &= first == null || elapsed(first, monitor());
+      elapsed &= first == null || elapsed(first, lastMonitor());
     }
     if (elapsed) {
       plan.updateStatus(
@@ -251,15 +281,14 @@ final class RollingUpdate {
       return false;
     }
     List<TaskRecord> failed = new ArrayList<>();
+    Instant allReplacedAt = allReplacedAt(slots);
     int all = 0;
     for (Slot slot : slots) {
       TaskRecord first = updated.first(slot);
       if (first != null || needsUpdate(slot)) {
         all++;
       }
-      if (first != null
-          && RestartTiming.endedByItself(first)
-          && starts.endedWithin(first, monitor())) {
+      if (first != null && hasFailed(first, allReplacedAt)) {
         failed.add(first);
       }
     }

@@ -1,5 +1,6 @@
 package io.meshd.daemon.orchestrate;
 
+import io.meshd.daemon.state.AwaitedNode;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
@@ -29,6 +30,9 @@ final class ServiceTasks {
 
   /** Time until a task that waits for an address of a full network is tried again. */
   private static final Duration ADDRESS_RETRY = Duration.ofSeconds(5);
+
+  /** Tasks of a service that try for an address; the others wait until these have one. */
+  private static final int MAX_ADDRESS_RETRIES = 100;
 
   private final ClusterState state;
   private final ServiceRecord service;
@@ -77,10 +81,11 @@ final class ServiceTasks {
     tasks.stream()
         .collect(Collectors.groupingBy(TaskRecord::slot))
         .forEach((number, of) -> bySlot.put(number, slotBuilder.build(number, "", of)));
+    int newSlots = plan.delays(Step.ADD) ? 0 : MAX_NEW_SLOTS;
     if (service.jobStatus() == null) {
-      scale(bySlot, ServiceSpecs.replicas(service.spec()));
+      scale(bySlot, ServiceSpecs.replicas(service.spec()), newSlots);
     } else {
-      job.openSlots(bySlot, MAX_NEW_SLOTS);
+      job.openSlots(bySlot, newSlots);
     }
     // An update gets the places that it frees: they are kept until its old tasks have ended, and
     // vacant slots come before pending tasks. With start-first the next task has its place already.
@@ -92,14 +97,13 @@ final class ServiceTasks {
         create(slot);
       }
     }
-    bySlot.values().stream().flatMap(slot -> slot.live.stream()).forEach(this::schedule);
+    schedule(bySlot.values());
     new RollingUpdate(service, plan, starts, updated, this::create).advance(bySlot.values());
     return bySlot.values();
   }
 
   private void create(Slot slot) {
-    plan.create(
-        service, slot.number, picker.pick(service, service.spec().taskTemplate(), slot.live));
+    plan.create(slot, picker.pick(service, service.spec().taskTemplate(), slot.live));
     slot.created = true;
   }
 
@@ -107,12 +111,15 @@ final class ServiceTasks {
    * Adds missing slots with the lowest free numbers. Removes surplus slots with their history,
    * after their tasks have drained.
    */
-  private void scale(Map<Long, Slot> bySlot, long wanted) {
-    long now = Math.min(wanted, bySlot.size() + MAX_NEW_SLOTS);
+  private void scale(Map<Long, Slot> bySlot, long wanted, int newSlots) {
+    long now = Math.min(wanted, bySlot.size() + newSlots);
     for (long number = 1; bySlot.size() < now; number++) {
       bySlot.putIfAbsent(number, new Slot(number, "", List.of()));
     }
-    long surplus = Math.max(0, bySlot.size() - wanted);
+    long surplus = bySlot.size() - wanted;
+    if (surplus <= 0) {
+      return;
+    }
     removalOrder(bySlot.values()).stream()
         .limit(surplus)
         .toList()
@@ -159,7 +166,10 @@ final class ServiceTasks {
           }
         });
     Slot unassigned = all.remove("");
-    Deque<TaskRecord> pending = new ArrayDeque<>(unassigned == null ? List.of() : unassigned.live);
+    Map<String, Deque<TaskRecord>> pending = new TreeMap<>();
+    for (TaskRecord task : unassigned == null ? List.<TaskRecord>of() : unassigned.live) {
+      pending.computeIfAbsent(AwaitedNode.shownNodeId(task), _ -> new ArrayDeque<>()).add(task);
+    }
     List<Slot> vacant = new ArrayList<>();
     for (NodeRecord node : picker.eligible(service)) {
       Slot slot = all.computeIfAbsent(node.id(), id -> new Slot(0, id, List.of()));
@@ -171,9 +181,9 @@ final class ServiceTasks {
     vacant.sort(
         Comparator.<Slot, Boolean>comparing(slot -> !updated.hasEnded(slot))
             .thenComparing(slot -> slot.newest() == null));
-    vacant.forEach(slot -> fill(slot, pending));
-    // Tasks are left if a node was removed while they waited for it.
-    pending.forEach(task -> plan.end(task, TaskState.REMOVE));
+    vacant.forEach(slot -> fill(slot, takePending(pending, slot.nodeId)));
+    // Tasks are left if the node that they waited for is no longer eligible.
+    pending.values().forEach(left -> left.forEach(task -> plan.end(task, TaskState.REMOVE)));
     if (unassigned != null) {
       unassigned.tasks.stream()
           .filter(task -> task.status().state().terminal())
@@ -201,28 +211,49 @@ final class ServiceTasks {
     return all.values();
   }
 
+  /** Takes the task that waits for this node, or else one that names no node. */
+  private static @Nullable TaskRecord takePending(
+      Map<String, Deque<TaskRecord>> pending, String nodeId) {
+    Deque<TaskRecord> tasks = pending.getOrDefault(nodeId, pending.get(""));
+    return tasks == null ? null : tasks.pollFirst();
+  }
+
   /**
-   * Gives a node its task: one that waits without a node, or a new one. If the node cannot run it,
-   * there is none, unless an update has ended the one before: the next then waits for the node,
-   * says why, and holds up the update.
+   * Gives a node its task: the waiting one, or a new one. If the node cannot run it, the task stays
+   * pending and says why. It holds up an update only if an update has ended the one before.
    */
-  private void fill(Slot slot, Deque<TaskRecord> pending) {
-    NodePicker.Choice choice =
-        picker.pick(service, Objects.requireNonNull(state.nodes().get(slot.nodeId)));
-    boolean awaited = updated.hasEnded(slot) || (slot.newest() != null && !pending.isEmpty());
-    if (choice.nodeId().isEmpty() && !awaited) {
+  private void fill(Slot slot, @Nullable TaskRecord waiting) {
+    NodeRecord node = Objects.requireNonNull(state.nodes().get(slot.nodeId));
+    boolean hadTask = slot.newest() != null;
+    // Containers run on the nodes that have an Engine. One that has lost it gets a pending task.
+    if (!hadTask && ServiceSpecs.container(service.spec()) && !node.runsContainers()) {
+      if (waiting != null) {
+        plan.end(waiting, TaskState.REMOVE);
+      }
       return;
     }
-    slot.created = true;
-    TaskRecord waiting = pending.pollFirst();
+    NodePicker.Choice choice = picker.pick(service, node);
+    AwaitedNode awaited =
+        new AwaitedNode(slot.nodeId, updated.hasEnded(slot) || (hadTask && holdsUpdate(waiting)));
+    slot.created = !choice.nodeId().isEmpty() || awaited.holdsUpdate();
     if (waiting != null && updated.isCurrent(waiting)) {
-      assignOrExplain(waiting, choice);
+      assignOrExplain(waiting, choice, awaited);
       return;
     }
     if (waiting != null) {
       plan.end(waiting, TaskState.REMOVE);
     }
-    plan.create(service, 0, choice);
+    if (choice.nodeId().isEmpty()) {
+      plan.create(slot, choice, awaited);
+    } else {
+      plan.create(slot, choice);
+    }
+  }
+
+  /** An earlier meshd names no node, and leaves a task pending only for an update. */
+  private static boolean holdsUpdate(@Nullable TaskRecord waiting) {
+    AwaitedNode awaited = waiting == null ? null : AwaitedNode.of(waiting);
+    return waiting != null && (awaited == null || awaited.holdsUpdate());
   }
 
   /** Creates a node's next task for an update, if the node can run it beside the present one. */
@@ -233,7 +264,7 @@ final class ServiceTasks {
     }
     NodePicker.Choice choice = picker.pick(service, node);
     if (!choice.nodeId().isEmpty()) {
-      plan.create(service, 0, choice);
+      plan.create(slot, choice);
       slot.created = true;
     }
     if (progress == null) {
@@ -245,15 +276,22 @@ final class ServiceTasks {
     }
   }
 
-  private void schedule(TaskRecord task) {
-    if (task.nodeId().isEmpty()) {
-      assignOrExplain(task, picker.pick(service, task.spec(), List.of()));
+  private void schedule(Collection<Slot> slots) {
+    int addressRetries = 0;
+    for (Slot slot : slots) {
+      for (TaskRecord task : slot.live) {
+        if (task.nodeId().isEmpty()
+            && (!waitsForAddress(task) || addressRetries++ < MAX_ADDRESS_RETRIES)) {
+          assignOrExplain(task, picker.pick(service, task.spec(), List.of()), null);
+        }
+      }
     }
   }
 
-  private void assignOrExplain(TaskRecord task, NodePicker.Choice choice) {
+  private void assignOrExplain(
+      TaskRecord task, NodePicker.Choice choice, @Nullable AwaitedNode awaited) {
     if (choice.nodeId().isEmpty()) {
-      plan.explain(task, choice.why());
+      plan.explain(task, choice.why(), awaited);
       return;
     }
     if (waitsForAddress(task)) {

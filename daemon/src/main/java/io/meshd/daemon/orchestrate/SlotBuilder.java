@@ -62,7 +62,7 @@ final class SlotBuilder {
   }
 
   private void keepOrEvict(Slot slot, TaskRecord task) {
-    if (task.nodeId().isEmpty() || mayStay(task) || mayStillRun(task)) {
+    if (task.nodeId().isEmpty() || mayStay(task) || mayFinish(task) || mayStillRun(task)) {
       slot.live.add(task);
       return;
     }
@@ -70,6 +70,15 @@ final class SlotBuilder {
     if (reachable(task)) {
       slot.stopping.add(task);
     }
+  }
+
+  /** Whether the task is a job's on a drained node. It runs to its end there, as in Swarm. */
+  private boolean mayFinish(TaskRecord task) {
+    NodeRecord node = state.nodes().get(task.nodeId());
+    return task.jobIteration() != null
+        && node != null
+        && reachable(task)
+        && node.spec().availability().equals("drain");
   }
 
   /** Ends a task that cannot stay on its node; replaced unless the restart policy is "none". */
@@ -120,7 +129,16 @@ final class SlotBuilder {
         && node.status() != NodeRecord.NodeState.DOWN
         && !node.spec().availability().equals("drain")
         && (Constraint.allowStay(service, task, node)
-            || Constraint.newlyExclude(state, service, task));
+            || Constraint.newlyExclude(state, service, task)
+            || changedWhilePaused(task, node));
+  }
+
+  /**
+   * Whether a paused node no longer meets the task's constraints; it keeps its tasks, as in Swarm.
+   */
+  private static boolean changedWhilePaused(TaskRecord task, NodeRecord node) {
+    return node.spec().availability().equals("pause")
+        && !Constraint.allMatch(Constraint.of(task.spec()), node);
   }
 
   /**

@@ -25,7 +25,7 @@ final class TaskHistory {
     Services.RestartPolicy policy = service.spec().taskTemplate().restartPolicy();
     long attempts = policy == null || policy.maxAttempts() == null ? 0 : policy.maxAttempts();
     long limit = cluster == null ? 0 : cluster.taskHistoryLimit();
-    keep = attempts > 0 ? attempts + 1 : limit;
+    keep = attempts > 0 ? Math.min(attempts, Integer.MAX_VALUE) + 1 : limit;
   }
 
   /**

@@ -131,7 +131,7 @@ public record Constraint(String key, boolean equal, String value) {
           case "node.platform.arch" -> node.description().platform().architecture();
           default -> NodeLabels.value(key, node);
         };
-    return actual.equalsIgnoreCase(value) == equal;
+    return value.equalsIgnoreCase(actual) == equal;
   }
 
   /**

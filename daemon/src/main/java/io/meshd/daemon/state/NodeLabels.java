@@ -2,6 +2,7 @@ package io.meshd.daemon.state;
 
 import io.meshd.api.Nodes;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,8 +31,9 @@ public final class NodeLabels {
         : label(engineLabels(node), key.substring(ENGINE.length()));
   }
 
+  /** Earlier versions have stored null values. */
   private static String label(@Nullable Map<String, String> labels, String name) {
-    return labels == null ? "" : labels.getOrDefault(name, "");
+    return labels == null ? "" : Objects.requireNonNullElse(labels.get(name), "");
   }
 
   private static @Nullable Map<String, String> engineLabels(NodeRecord node) {

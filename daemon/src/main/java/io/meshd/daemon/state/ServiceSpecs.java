@@ -51,8 +51,13 @@ public final class ServiceSpecs {
 
     /** Whether a further reservation fits on the node; resources that it does not ask for do. */
     public boolean fits(Reserved wanted, Nodes.Resources all) {
-      return (wanted.nanoCpus == 0 || nanoCpus + wanted.nanoCpus <= all.nanoCpus())
-          && (wanted.memoryBytes == 0 || memoryBytes + wanted.memoryBytes <= all.memoryBytes());
+      return (wanted.nanoCpus == 0 || fits(nanoCpus, wanted.nanoCpus, all.nanoCpus()))
+          && (wanted.memoryBytes == 0 || fits(memoryBytes, wanted.memoryBytes, all.memoryBytes()));
+    }
+
+    /** Whether an amount fits beside another. A negative one is a sum that has overflowed. */
+    public static boolean fits(long used, long wanted, long all) {
+      return used >= 0 && wanted >= 0 && wanted <= all - used;
     }
   }
 
@@ -66,7 +71,7 @@ public final class ServiceSpecs {
   }
 
   private static long number(@Nullable Object value) {
-    return value instanceof Number number ? number.longValue() : 0;
+    return value instanceof Number number ? Math.max(0, number.longValue()) : 0;
   }
 
   /** The mode in the words of Docker's flag {@code --mode}. */

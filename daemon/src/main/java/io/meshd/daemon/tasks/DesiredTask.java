@@ -1,6 +1,7 @@
 package io.meshd.daemon.tasks;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -46,8 +47,9 @@ public record DesiredTask(
     List<Integer> datagramPorts,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Boolean hostNetwork) {
 
-  /** Fills in what files of older daemons lack: ports and names. */
+  /** Fills in what files of older daemons lack: ports and names. Bounds the grace period. */
   public DesiredTask {
+    stopGraceNanos = Math.clamp(stopGraceNanos, 0, MAX_GRACE_NANOS);
     hostPorts = hostPorts == null ? List.of() : hostPorts;
     awaitedPorts = awaitedPorts == null ? List.of() : awaitedPorts;
     names = names == null ? TaskNames.NONE : names;
@@ -56,6 +58,9 @@ public record DesiredTask(
 
   /** Docker's default grace period, 10 s. */
   public static final long DEFAULT_GRACE_NANOS = 10_000_000_000L;
+
+  /** A century: as good as for ever, and deadlines in nanoseconds do not overflow. */
+  private static final long MAX_GRACE_NANOS = Duration.ofDays(36_500).toNanos();
 
   /**
    * An overlay that the task is on.

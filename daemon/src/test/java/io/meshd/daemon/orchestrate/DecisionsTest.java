@@ -18,6 +18,7 @@ import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -115,7 +116,7 @@ class DecisionsTest {
   void manyReplicasAreCreatedInBatches() {
     cluster.done(createService("s", spec("web", 1200)));
     for (Command command : sim.decide().commands()) {
-      assertTrue(((Command.CreateTasks) command).tasks().size() <= Plan.MAX_BATCH);
+      assertTrue(((Command.CreateTasks) command).tasks().size() <= Batches.MAX_TASKS);
     }
     sim.settle();
     assertEquals(1200, sim.running().size());
@@ -145,6 +146,62 @@ class DecisionsTest {
     cluster.done(cluster.update("web", spec("web", 5)));
     sim.settle();
     assertEquals("{n1=2, n2=1, n3=2}", sim.spread());
+  }
+
+  @Test
+  void nodeInStateUnknownKeepsGlobalTasksUntilItIsDown() {
+    cluster.done(createService("g", with(spec("agent", 1), GLOBAL)));
+    cluster.done(createService("s", spec("web", 3)));
+    sim.settle();
+    List<TaskRecord> before = sim.running();
+    cluster.status(2, NodeRecord.NodeState.UNKNOWN);
+    sim.run(Duration.ofDays(3));
+    assertEquals(before, sim.running());
+    cluster.done(createService("g2", with(spec("later", 1), GLOBAL)));
+    sim.settle();
+    assertEquals(2, sim.tasks(t -> t.serviceId().equals("g2")).size());
+    cluster.status(2, NodeRecord.NodeState.READY);
+    sim.settle();
+    assertEquals("{n1=3, n2=3, n3=3}", sim.spread());
+    assertTrue(sim.running().containsAll(before));
+    cluster.status(2, NodeRecord.NodeState.DOWN);
+    sim.settle();
+    assertEquals("{n1=4, n3=3}", sim.spread());
+  }
+
+  @Test
+  void pausedNodeKeepsTasksWhenItsLabelsChange() {
+    cluster.done(createService("s", with(spec("web", 3), constrained("node.labels.x!=y"))));
+    cluster.done(
+        createService("g", with(with(spec("agent", 1), constrained("node.labels.x!=y")), GLOBAL)));
+    sim.settle();
+    nodeSpec(2, Map.of("x", "y"), "pause");
+    sim.run(Duration.ofHours(1));
+    assertEquals("{n1=2, n2=2, n3=2}", sim.spread());
+    nodeSpec(2, Map.of("x", "y"), "active");
+    sim.settle();
+    assertEquals("{n1=3, n3=2}", sim.spread());
+  }
+
+  @Test
+  void storedNullLabelCountsAsEmpty() {
+    nodeSpec(1, Collections.singletonMap("zone", null), "active");
+    cluster.done(createService("s", with(spec("web", 3), constrained("node.labels.zone!=a"))));
+    cluster.done(createService("s2", with(spec("spread", 3), preferring("node.labels.zone"))));
+    sim.settle();
+    assertEquals("{n1=2, n2=2, n3=2}", sim.spread());
+  }
+
+  @Test
+  void fullNetworkIsRetriedByFewTasks() {
+    cluster.done(
+        TestCluster.createNetwork(
+            "tiny", TestCluster.request("tiny", "10.7.0.0/29", null, null, false, Map.of())));
+    cluster.done(createService("s", spec("web", 300, "tiny")));
+    sim.settle();
+    long version = cluster.state().version();
+    sim.run(Duration.ofSeconds(30));
+    assertEquals(100, sim.tasks(t -> t.version() > version).size());
   }
 
   @Test

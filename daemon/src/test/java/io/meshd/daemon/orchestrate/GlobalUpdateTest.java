@@ -8,8 +8,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
+import io.meshd.daemon.state.AwaitedNode;
 import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
 import java.time.Duration;
 import java.util.List;
@@ -168,7 +172,7 @@ class GlobalUpdateTest {
   }
 
   @Test
-  void nodeThatHadNoRoomBeforeGetsNoWaitingTask() {
+  void nodeThatHadNoRoomBeforeKeepsOnePendingTask() {
     cluster.done(createService("s2", reserving("other", 1, "node.labels.agent!=no")));
     sim.settle();
     cluster.done(createService("s", agent(1)));
@@ -180,6 +184,50 @@ class GlobalUpdateTest {
     cluster.done(cluster.update("agent", agent(1)));
     sim.run(HOUR);
     assertEquals("{n1=1, n2=1, n3=1}", sim.spread());
-    assertEquals(List.of(), sim.tasks(task -> task.nodeId().isEmpty()));
+    assertEquals(List.of("n1"), awaitedNodes());
+  }
+
+  private List<String> awaitedNodes() {
+    return sim.tasks(task -> task.nodeId().isEmpty()).stream()
+        .map(AwaitedNode::shownNodeId)
+        .sorted()
+        .toList();
+  }
+
+  @Test
+  void unsuitableNodeHasPendingTaskUntilItCanRunIt() {
+    cluster.done(createService("s2", reserving("two", 1, "node.hostname==host2")));
+    cluster.done(createService("s3", reserving("three", 1, "node.hostname==host3")));
+    sim.settle();
+    cluster.done(createService("s", agent(1)));
+    sim.run(HOUR);
+    assertEquals(List.of("n2", "n3"), awaitedNodes());
+    TaskRecord last = sim.tasks(task -> task.nodeId().isEmpty()).getLast();
+    assertEquals("no suitable node (insufficient resources on 1 node)", last.status().err());
+    cluster.done(new Command.RemoveService(AT, "three"));
+    sim.settle();
+    assertEquals("n3", cluster.task(last.id()).nodeId());
+    assertEquals(List.of("n2"), awaitedNodes());
+    label("n2", "no");
+    assertEquals(List.of(), awaitedNodes());
+  }
+
+  @Test
+  void nodeWithoutEngineHasPendingTaskOnlyIfItRanOne() {
+    cluster.engines();
+    cluster.describe("n3", CommandFormat.labels());
+    Services.ServiceSpec spec = agent(0);
+    cluster.done(
+        createService(
+            "s",
+            spec.withTaskTemplate(
+                spec.taskTemplate().with(TestCluster.container("nginx", null), "container"))));
+    sim.settle();
+    assertEquals("{n1=1, n2=1}", sim.spread());
+    assertEquals(List.of(), awaitedNodes());
+    cluster.describe("n2", CommandFormat.labels());
+    cluster.report(sim.at(), TaskState.FAILED, sim.running().getLast().id());
+    sim.run(HOUR);
+    assertEquals(List.of("n2"), awaitedNodes());
   }
 }

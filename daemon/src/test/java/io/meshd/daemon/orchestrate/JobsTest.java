@@ -181,12 +181,24 @@ class JobsTest {
   }
 
   @Test
-  void taskOfDrainedNodeStartsAgainElsewhere() {
-    create(replicated(1, 1, null));
-    availability(sim.running().getFirst().nodeId(), "drain");
-    assertEquals(1, sim.running().size());
+  void taskFinishesOnDrainedNode() {
+    create(replicated(1, 2, new Services.RestartPolicy("none", null, null, null)));
+    TaskRecord first = sim.running().getFirst();
+    availability(first.nodeId(), "drain");
+    sim.run(Duration.ofHours(1));
+    assertEquals(List.of(first), sim.running());
     endOne(TaskState.COMPLETE);
-    assertEquals(1, completed().size());
+    assertEquals("{n2=1}", sim.spread());
+    endOne(TaskState.COMPLETE);
+    assertEquals(2, completed().size());
+  }
+
+  @Test
+  void taskThatFailsOnDrainedNodeStartsAgainElsewhere() {
+    create(replicated(1, 1, null));
+    availability("n1", "drain");
+    endOne(TaskState.FAILED);
+    assertEquals("{n2=1}", sim.spread());
   }
 
   /** A node that was cut off has completed the task that another node repeats. */

@@ -11,10 +11,11 @@ import java.util.List;
 public final class SimulatedLeader {
   private final TaskStarts starts = new TaskStarts();
   private final RemovedPorts removedPorts = new RemovedPorts();
+  private final ServiceProblems problems = new ServiceProblems();
   private final Decisions decisions;
 
   public SimulatedLeader(Ids ids) {
-    decisions = new Decisions(ids, starts, removedPorts);
+    decisions = new Decisions(ids, starts, removedPorts, new RecentFailures(), problems);
   }
 
   /** Takes every version of the state. */
@@ -28,5 +29,10 @@ public final class SimulatedLeader {
   /** The commands that the leader proposes for this state; none when it has nothing to do. */
   public List<Command> decide(ClusterState state, Instant now) {
     return decisions.decide(state, now).commands();
+  }
+
+  /** Whether the last decision on a service met an exception. */
+  public boolean failed(String serviceId) {
+    return problems.has(serviceId, Step.DECIDE) || problems.has(serviceId, Step.CHECK_NODE);
   }
 }

@@ -1,6 +1,7 @@
 package io.meshd.daemon.orchestrate;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.meshd.api.Services;
 import io.meshd.daemon.command.Ids;
@@ -46,9 +47,11 @@ final class Simulation {
 
   private int next;
   private final Ids ids = () -> String.format("task%04d", next++);
+  private final ServiceProblems problems = new ServiceProblems();
   private TaskStarts starts = new TaskStarts();
   private RemovedPorts removedPorts = new RemovedPorts();
-  private Decisions leader = new Decisions(ids, starts, removedPorts);
+  private RecentFailures failures = new RecentFailures();
+  private Decisions leader = decisions();
 
   Simulation(int nodes) {
     cluster = TestCluster.of(nodes);
@@ -62,9 +65,14 @@ final class Simulation {
     cluster.machine().unsubscribe(removedPorts);
     starts = new TaskStarts();
     removedPorts = new RemovedPorts();
-    leader = new Decisions(ids, starts, removedPorts);
+    failures = new RecentFailures();
+    leader = decisions();
     cluster.machine().subscribe(starts);
     cluster.machine().subscribe(removedPorts);
+  }
+
+  private Decisions decisions() {
+    return new Decisions(ids, starts, removedPorts, failures, problems);
   }
 
   String at() {
@@ -72,12 +80,15 @@ final class Simulation {
   }
 
   /** The leader's decision, which must be the same as if it looked at every service. */
-  Plan.Decision decide() {
+  Decisions.Decision decide() {
     int before = next;
-    Plan.Decision complete = new Decisions(ids, starts, removedPorts).decide(cluster.state(), now);
+    Decisions.Decision complete = decisions().decide(cluster.state(), now);
     next = before;
-    Plan.Decision decision = leader.decide(cluster.state(), now);
+    Decisions.Decision decision = leader.decide(cluster.state(), now);
     assertEquals(complete, decision);
+    for (String id : cluster.state().services().keySet()) {
+      assertFalse(problems.has(id, Step.DECIDE) || problems.has(id, Step.CHECK_NODE), "exception");
+    }
     return decision;
   }
 

@@ -142,6 +142,21 @@ class UpdateFailuresTest {
   }
 
   @Test
+  void lastTaskIsMonitoredLongerThanTheDelay() {
+    Services.UpdateConfig slow =
+        config(Duration.ofSeconds(15), "rollback", Duration.ofSeconds(5), 0);
+    cluster.done(createService("s", service(2, slow, "v1")));
+    sim.settle();
+    cluster.done(cluster.update("web", service(2, slow, "v2")));
+    sim.run(Duration.ofMillis(15_000 + 15_900));
+    assertEquals("updating", updateState());
+    cluster.report(sim.at(), TaskState.FAILED, sim.running().getLast().id());
+    sim.run(Duration.ofHours(1));
+    assertEquals("rollback_completed", updateState());
+    assertEquals(2, running("v1"));
+  }
+
+  @Test
   void endWithinTheMonitorTimeIsAFailure() {
     Services.UpdateConfig slow = config(Duration.ZERO, "rollback", Duration.ofMinutes(5), 0);
     cluster.done(createService("s", service(3, slow, "v1")));

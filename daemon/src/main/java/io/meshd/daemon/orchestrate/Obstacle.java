@@ -1,0 +1,52 @@
+package io.meshd.daemon.orchestrate;
+
+import java.util.List;
+import java.util.Map;
+
+/** The first check that a node fails, in Swarm's order (swarmkit manager/scheduler). */
+enum Obstacle {
+  UNAVAILABLE,
+  RESOURCES,
+  CONSTRAINTS,
+  PLATFORM,
+  NO_ENGINE,
+  NO_PAYLOADS,
+  NO_HOST_NETWORK,
+  NO_SUBNETS,
+  HOST_PORT,
+  MAX_REPLICAS,
+  ERROR;
+
+  private String explain(long count) {
+    String on = count == 1 ? "1 node" : count + " nodes";
+    return switch (this) {
+      case UNAVAILABLE -> on + " not available for new tasks";
+      case RESOURCES -> "insufficient resources on " + on;
+      case CONSTRAINTS -> "scheduling constraints not satisfied on " + on;
+      case PLATFORM -> "unsupported platform on " + on;
+      case NO_ENGINE -> "no Docker Engine on " + on;
+      case NO_PAYLOADS -> "a meshd that knows no secrets and configs on " + on;
+      case NO_HOST_NETWORK -> "a meshd that knows no services on network host on " + on;
+      case NO_SUBNETS -> "a meshd that knows no networks with several subnets on " + on;
+      case HOST_PORT -> "host-mode port already in use on " + on;
+      case MAX_REPLICAS -> "max replicas per node limit exceed";
+      case ERROR -> "internal error on " + on + ", see meshctl doctor";
+    };
+  }
+
+  /** Swarm's explanation of a pending task, from the number of nodes with each obstacle. */
+  static String explain(Map<Obstacle, Long> obstacles) {
+    if (obstacles.isEmpty()) {
+      return "no suitable node";
+    }
+    List<String> reasons =
+        obstacles.entrySet().stream()
+            .sorted(
+                Map.Entry.<Obstacle, Long>comparingByValue()
+                    .reversed()
+                    .thenComparing(Map.Entry.comparingByKey()))
+            .map(entry -> entry.getKey().explain(entry.getValue()))
+            .toList();
+    return "no suitable node (" + String.join("; ", reasons) + ")";
+  }
+}
