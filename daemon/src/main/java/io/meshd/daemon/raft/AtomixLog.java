@@ -656,9 +656,9 @@ public final class AtomixLog implements ReplicatedLog {
     var _ = haltReason.thenAcceptAsync(listener, listeners);
   }
 
-  /** Stops voting and leading until an upgrade. Others continue, and this log stays as it is. */
+  /** Stops voting and leading until a restart. Others continue, and this log stays as it is. */
   private void halt(String reason) {
-    LOG.error("this manager takes no part until it is upgraded: {}", reason);
+    LOG.error("this manager takes no part: {}", reason);
     rules.fallSilent();
     raft.getThreadContext()
         .execute(

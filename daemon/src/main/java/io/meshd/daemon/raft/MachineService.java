@@ -43,7 +43,7 @@ final class MachineService implements PrimitiveService {
 
   /**
    * @param onFailure receives the reason when the state on disk cannot be used
-   * @param onHalt receives the reason when an entry or snapshot has a later format
+   * @param onHalt receives the reason when the machine halts
    */
   MachineService(
       ReplicatedLog.Machine machine,
@@ -68,7 +68,7 @@ final class MachineService implements PrimitiveService {
     }
     try {
       answer = answer(ANSWERED, machine.apply(commit.value()));
-    } catch (ReplicatedLog.LaterFormatException e) {
+    } catch (ReplicatedLog.HaltException e) {
       stop(e);
       onHalt.accept(String.valueOf(e.getMessage()));
       throw e;
@@ -150,7 +150,7 @@ final class MachineService implements PrimitiveService {
         restoredIndex = frame.index();
       }
       advance(frame.index());
-    } catch (ReplicatedLog.LaterFormatException e) {
+    } catch (ReplicatedLog.HaltException e) {
       stop(e);
       onHalt.accept(String.valueOf(e.getMessage()));
       throw e;

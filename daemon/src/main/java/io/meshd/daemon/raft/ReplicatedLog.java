@@ -79,8 +79,8 @@ public interface ReplicatedLog extends AutoCloseable {
 
   /**
    * Adds a listener that receives the reason, once, when this member halts at an entry or snapshot
-   * of a later format than its machine knows. Nothing is lost: it continues from there when a
-   * version that knows the format opens the log.
+   * ({@link HaltException}). Nothing is lost: it continues from there when the log is opened with a
+   * machine that can take it.
    */
   void onHalted(Consumer<String> listener);
 
@@ -90,14 +90,14 @@ public interface ReplicatedLog extends AutoCloseable {
   /** The state machine that entries are applied to. Called by one thread, in log order. */
   interface Machine {
     /**
-     * @throws LaterFormatException when only a later version knows the entry's meaning
+     * @throws HaltException for example when only a later version knows the entry's meaning
      */
     byte[] apply(byte[] entry);
 
     byte[] snapshot();
 
     /**
-     * @throws LaterFormatException as for an entry
+     * @throws HaltException as for an entry
      */
     void restore(byte[] snapshot);
 
@@ -105,7 +105,7 @@ public interface ReplicatedLog extends AutoCloseable {
      * Replaces the state by the one that an {@link Image} wrote. The stream ends with the snapshot;
      * its last read throws if the snapshot is corrupt.
      *
-     * @throws LaterFormatException as for an entry
+     * @throws HaltException as for an entry
      */
     default void restore(InputStream snapshot) throws IOException {
       restore(snapshot.readAllBytes());
@@ -175,8 +175,17 @@ public interface ReplicatedLog extends AutoCloseable {
     }
   }
 
+  /** The machine cannot go on, and the log must stay as it is. The message names the remedy. */
+  class HaltException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    public HaltException(String message) {
+      super(message);
+    }
+  }
+
   /** The machine must stop, because it would come to another state than the other managers. */
-  final class LaterFormatException extends RuntimeException {
+  final class LaterFormatException extends HaltException {
     private static final long serialVersionUID = 1L;
 
     public LaterFormatException(String message) {
