@@ -35,10 +35,14 @@ final class ServiceBody {
    *
    * @param name used when the spec has none
    */
-  static Services.ServiceSpec created(Exchange exchange, String name) {
+  static Services.ServiceSpec created(Exchange exchange, String name, ClusterState state) {
     Services.ServiceSpec spec = read(exchange, name, requested -> {});
-    checkValues(spec, null);
+    checkValues(spec, null, state);
     return spec;
+  }
+
+  static Services.ServiceSpec created(Exchange exchange, String name) {
+    return created(exchange, name, ClusterState.empty());
   }
 
   /** The new spec of an existing service. */
@@ -46,17 +50,19 @@ final class ServiceBody {
     Services.ServiceSpec requested =
         read(exchange, old.name(), tree -> ServiceExtensions.keep(exchange, tree, old.spec()));
     Services.ServiceSpec spec = ServiceEdit.of(requested, old.spec(), state);
-    checkValues(spec, old.spec());
+    checkValues(spec, old, state);
     return spec;
   }
 
   /** Refuses invalid templates, constraints and values, unless the service has them already. */
-  private static void checkValues(Services.ServiceSpec spec, Services.@Nullable ServiceSpec old) {
+  private static void checkValues(Services.ServiceSpec spec, @Nullable ServiceRecord service, ClusterState state) {
+    Services.ServiceSpec old = service == null ? null : service.spec();
     Services.TaskSpec task = spec.taskTemplate();
     try {
       if (old == null || !task.containerSpec().equals(old.taskTemplate().containerSpec())) {
         TaskTemplates.check(spec);
       }
+      TaskTemplates.requireLabels(spec, storedSpecs(service), state.payloads());
       ContainerValues.check(task, old == null ? null : old.taskTemplate());
       Set<String> known = old == null ? Set.of() : Set.copyOf(Constraint.of(old.taskTemplate()));
       Constraint.of(task).stream()
@@ -67,6 +73,14 @@ final class ServiceBody {
           new Outcome.Refused(Outcome.Reason.INVALID_ARGUMENT, String.valueOf(e.getMessage())),
           true);
     }
+  }
+
+  private static List<Services.ServiceSpec> storedSpecs(@Nullable ServiceRecord service) {
+    if (service == null) {
+      return List.of();
+    }
+    Services.ServiceSpec previous = service.rollbackSpec();
+    return previous == null ? List.of(service.spec()) : List.of(service.spec(), previous);
   }
 
   private static Services.ServiceSpec read(

@@ -1,5 +1,7 @@
 package io.meshd.daemon.state;
 
+import java.util.Set;
+import java.util.AbstractMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -66,6 +68,20 @@ final class GoTemplate {
   /** Data with fixed fields, which Go prints in their order: {@code {x86_64 linux}}. */
   record Struct(SequencedMap<String, Object> fields) {}
 
+  /** Labels that are all known when a template is checked, so that a missing one is a mistake. */
+  static final class KnownLabels extends AbstractMap<String, String> {
+    private final Map<String, String> labels;
+
+    KnownLabels(Map<String, String> labels) {
+      this.labels = labels;
+    }
+
+    @Override
+    public Set<Entry<String, String>> entrySet() {
+      return labels.entrySet();
+    }
+  }
+
   /** A mistake and where it is. */
   static final class Mistake extends IllegalArgumentException {
     private static final long serialVersionUID = 1L;
@@ -102,11 +118,13 @@ final class GoTemplate {
    * Fills every branch, to find mistakes in seldom taken ones too.
    *
    * @param functions that look up texts; each finds everything
+   * @return the names that the template reads as fields of {@link KnownLabels} and are not there
    */
-  void check(Struct data, List<String> functions) {
+  Set<String> check(Struct data, List<String> functions) {
     Map<String, Map<String, String>> texts = new HashMap<>();
     functions.forEach(function -> texts.put(function, Map.of()));
     GoTemplateRun run = new GoTemplateRun(definitions, data, texts, true);
     var _ = run.run(parts);
+    return run.missingLabels();
   }
 }

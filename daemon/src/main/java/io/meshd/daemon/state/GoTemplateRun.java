@@ -1,5 +1,7 @@
 package io.meshd.daemon.state;
 
+import java.util.function.Supplier;
+import java.util.TreeSet;
 import io.meshd.daemon.state.GoTemplate.Part;
 import io.meshd.daemon.state.GoTemplate.Struct;
 import io.meshd.daemon.state.GoTemplate.Term;
@@ -50,6 +52,13 @@ final class GoTemplateRun {
   private List<Variable> variables = new ArrayList<>();
   private int uses;
   private int steps;
+  private final Set<String> missingLabels = new TreeSet<>();
+
+  /** How often known labels were read: shows whether a condition depends on them. */
+  private int labelReads;
+
+  /** How many enclosing branches are checked although the known labels rule them out. */
+  private int ruledOut;
 
   GoTemplateRun(
       Map<String, List<Part>> definitions,
@@ -66,6 +75,10 @@ final class GoTemplateRun {
     variables.add(new Variable("$", data));
     var _ = write(parts, data);
     return out.toString();
+  }
+
+  Set<String> missingLabels() {
+    return missingLabels;
   }
 
   /** Writes parts; variables that they declare end with them. */
@@ -121,20 +134,30 @@ final class GoTemplateRun {
 
   private Next choose(Part.Choice choice, Object dot) {
     int outer = variables.size();
+    int readsBefore = labelReads;
     Object value = value(choice.condition(), dot);
+    boolean byLabels = labelReads > readsBefore;
     if (choice.variable() != null) {
       variables.add(new Variable(choice.variable(), value));
     }
     boolean isTrue = GoTemplateFunctions.truth(value);
     Next next = Next.PART;
     if (isTrue || checks) {
-      next = write(choice.then(), choice.with() ? value : dot);
+      next = branch(byLabels && !isTrue, () -> write(choice.then(), choice.with() ? value : dot));
     }
     if (!isTrue || checks) {
-      next = write(choice.otherwise(), dot);
+      next = branch(byLabels && isTrue, () -> write(choice.otherwise(), dot));
     }
     variables.subList(outer, variables.size()).clear();
     return next;
+  }
+
+  /** Runs a branch. A label may be missing in one that no task of the service takes. */
+  private <T> T branch(boolean isRuledOut, Supplier<T> body) {
+    ruledOut += isRuledOut ? 1 : 0;
+    T result = body.get();
+    ruledOut -= isRuledOut ? 1 : 0;
+    return result;
   }
 
   private void loop(Part.Loop loop, Object dot) {
@@ -197,12 +220,28 @@ final class GoTemplateRun {
       case Term.Constant(Object value) -> value;
       case Term.Field(String variable, List<String> names) ->
           field(variable == null ? dot : variable(variable).value, names);
-      case Term.Call(String function, List<Term> terms) -> {
-        List<Object> arguments = new ArrayList<>();
-        terms.forEach(argument -> arguments.add(value(argument, dot)));
-        yield call(function, arguments);
-      }
+      case Term.Call(String function, List<Term> terms) ->
+          call(function, arguments(function, terms, dot));
     };
+  }
+
+  /** Evaluates arguments. As in Go, {@code and} and {@code or} stop at the one that decides. */
+  private List<Object> arguments(String function, List<Term> terms, Object dot) {
+    boolean logical = function.equals("and") || function.equals("or");
+    List<Object> arguments = new ArrayList<>();
+    int readsBefore = labelReads;
+    boolean decidedByLabels = false;
+    for (Term term : terms) {
+      Object argument = branch(decidedByLabels, () -> value(term, dot));
+      arguments.add(argument);
+      if (logical && GoTemplateFunctions.truth(argument) == function.equals("or")) {
+        if (!checks) {
+          break;
+        }
+        decidedByLabels |= labelReads > readsBefore;
+      }
+    }
+    return arguments;
   }
 
   private Object call(String function, List<Object> arguments) {
@@ -220,13 +259,20 @@ final class GoTemplateRun {
     }
   }
 
-  /** Labels have names chosen by the user: one may contain dots, or be missing. */
-  private static Object field(Object of, List<String> names) {
+  /**
+   * Labels have names chosen by the user, which may contain dots. A missing one is empty, because
+   * stored specs may name one; the check reports it.
+   */
+  private Object field(Object of, List<String> names) {
     Object value = of;
     for (int i = 0; i < names.size(); i++) {
       String name = names.get(i);
       if (value instanceof Map<?, ?> labels) {
-        Object label = labels.get(String.join(".", names.subList(i, names.size())));
+        String key = String.join(".", names.subList(i, names.size()));
+        Object label = labels.get(key);
+        if (label == null && labels instanceof GoTemplate.KnownLabels && ruledOut == 0) {
+          missingLabels.add(key);
+        }
         return label == null ? "" : label;
       }
       @Nullable Object next = value instanceof Struct(var fields) ? fields.get(name) : null;
@@ -239,6 +285,7 @@ final class GoTemplateRun {
                     : ""));
       }
       value = next;
+      labelReads += value instanceof GoTemplate.KnownLabels ? 1 : 0;
     }
     return value;
   }

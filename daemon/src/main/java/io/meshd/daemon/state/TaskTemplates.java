@@ -1,5 +1,8 @@
 package io.meshd.daemon.state;
 
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashSet;
+import java.util.Set;
 import io.meshd.api.Containers;
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
@@ -49,7 +52,7 @@ public final class TaskTemplates {
   private TaskTemplates(@Nullable String name, @Nullable Map<String, String> labels) {
     fields =
         all(
-            service("serviceid", String.valueOf(name), labels),
+            service("serviceid", String.valueOf(name), new GoTemplate.KnownLabels(orEmpty(labels))),
             node("nodeid", "nodeHostname", null, new Nodes.Platform("architecture", "os")),
             task("taskid", "taskname", "1"));
   }
@@ -103,9 +106,71 @@ public final class TaskTemplates {
         each(
             spec.taskTemplate(),
             text -> {
-              new GoTemplate(text).check(sample.fields, List.of());
+              var _ = new GoTemplate(text).check(sample.fields, List.of());
               return text;
             });
+  }
+
+  /**
+   * Refuses a spec whose templates, or whose secrets' and configs' templates, read a label that the
+   * service does not have. Swarm's templates have Go's option missingkey=error (swarmkit
+   * template/template.go).
+   *
+   * @param stored the service's present and previous spec. A label that is missing in one of them
+   *     may stay missing: earlier versions accepted it, and it expands to nothing
+   * @throws IllegalArgumentException with a message for the user
+   */
+  public static void requireLabels(
+      Services.ServiceSpec spec, List<Services.ServiceSpec> stored, PayloadStore payloads) {
+    Set<MissingLabel> missing = missingLabels(spec, payloads);
+    for (int i = 0; i < stored.size() && !missing.isEmpty(); i++) {
+      missing.removeAll(missingLabels(stored.get(i), payloads));
+    }
+    if (!missing.isEmpty()) {
+      MissingLabel first = missing.iterator().next();
+      throw new IllegalArgumentException(
+          ("expanding %s: the service has no label %s: add it, or write {{index .Service.Labels"
+                  + " \"NAME\"}} for a label that may be missing")
+              .formatted(
+                  first.place(),
+                  first.ofSecret() ? "that the template names" : '"' + first.name() + '"'));
+    }
+  }
+
+  /** {@code ofSecret}: the name is part of a secret, and must not be shown. */
+  private record MissingLabel(String place, String name, boolean ofSecret) {}
+
+  private static Set<MissingLabel> missingLabels(Services.ServiceSpec spec, PayloadStore payloads) {
+    TaskTemplates sample = new TaskTemplates(spec.name(), spec.labels());
+    Set<MissingLabel> missing = new LinkedHashSet<>();
+    var _ =
+        each(
+            spec.taskTemplate(),
+            text -> {
+              sample
+                  .missingLabels(text)
+                  .forEach(name -> missing.add(new MissingLabel('"' + text + '"', name, false)));
+              return text;
+            });
+    for (PayloadReference reference : PayloadReference.of(spec.taskTemplate())) {
+      PayloadRecord payload = payloads.records().get(reference.id());
+      if (payload != null && payload.complete() && payload.template() != null) {
+        String place = payload.kind().noun() + " " + payload.name();
+        boolean secret = payload.kind() == PayloadKind.SECRET;
+        sample
+            .missingLabels(new String(payloads.content(payload), StandardCharsets.UTF_8))
+            .forEach(name -> missing.add(new MissingLabel(place, name, secret)));
+      }
+    }
+    return missing;
+  }
+
+  private Set<String> missingLabels(String template) {
+    try {
+      return new GoTemplate(template).check(fields, List.copyOf(GoTemplateFunctions.OF_PAYLOADS));
+    } catch (IllegalArgumentException _) {
+      return Set.of(); // a stored template; other mistakes of new ones are refused by their checks
+    }
   }
 
   /**
@@ -116,7 +181,7 @@ public final class TaskTemplates {
   public static @Nullable String mistake(PayloadKind kind, String payload) {
     TaskTemplates sample = new TaskTemplates("service", null);
     try {
-      new GoTemplate(payload).check(sample.fields, List.copyOf(GoTemplateFunctions.OF_PAYLOADS));
+      var _ = new GoTemplate(payload).check(sample.fields, List.copyOf(GoTemplateFunctions.OF_PAYLOADS));
       return null;
     } catch (GoTemplate.Mistake e) {
       String place = "line " + e.line() + " of the template";

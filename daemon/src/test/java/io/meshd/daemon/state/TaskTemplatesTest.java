@@ -85,6 +85,53 @@ class TaskTemplatesTest {
     assertDoesNotThrow(() -> TaskTemplates.check(labelled(template)));
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "data-{{.Service.Labels.none}}",
+        "{{if .Service.Labels.none}}x{{end}}",
+        "{{with .Service.Labels}}{{.none}}{{end}}",
+        "{{$l := .Service.Labels}}{{$l.none}}",
+        "{{or .Service.Labels.none `default`}}",
+        "{{if eq .Task.Slot `2`}}{{.Service.Labels.none}}{{end}}",
+        "{{if .Service.Labels.tier}}{{.Service.Labels.none}}{{end}}"
+      })
+  void missingLabelIsRefusedUnlessStored(String template) {
+    Services.ServiceSpec spec = labelled("A=" + template);
+    assertEquals(
+        "expanding \"A=%s\": the service has no label \"none\": add it, or write".formatted(template)
+            + " {{index .Service.Labels \"NAME\"}} for a label that may be missing",
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> TaskTemplates.requireLabels(spec, List.of(labelled("A=")), PayloadStore.EMPTY))
+            .getMessage());
+    assertDoesNotThrow(() -> TaskTemplates.requireLabels(spec, List.of(spec), PayloadStore.EMPTY));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "{{.Service.Labels.tier}}{{.Service.Labels.com.example.zone}}",
+        "{{index .Service.Labels `none`}}",
+        "{{if index .Service.Labels `none`}}{{.Service.Labels.none}}{{end}}",
+        "{{or .Service.Labels.tier .Service.Labels.none}}",
+        "{{.Node.Labels.rack}}"
+      })
+  void presentAndOptionalLabelsAreAccepted(String template) {
+    assertDoesNotThrow(
+        () -> TaskTemplates.requireLabels(labelled("A=" + template), List.of(), PayloadStore.EMPTY));
+  }
+
+  @Test
+  void andAndOrStopAtDecidingArgument() {
+    assertEquals(
+        "set false",
+        new TaskTemplates(cluster.task("t2"), cluster.state())
+            .fill(
+                "{{or (env `A`) (secret `none`)}} {{and false (secret `none`)}}",
+                Map.of("env", Map.of("A", "set"), "secret", Map.of())));
+  }
+
   private static Services.TaskSpec withVolume(String slot, String service) {
     Services.TaskSpec task = labelled("A=").taskTemplate();
     Containers.Mount mount =
