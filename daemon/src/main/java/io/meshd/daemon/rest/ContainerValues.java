@@ -1,5 +1,6 @@
 package io.meshd.daemon.rest;
 
+import java.util.List;
 import io.meshd.api.Containers;
 import io.meshd.api.Json;
 import io.meshd.api.Services;
@@ -45,6 +46,10 @@ final class ContainerValues {
       throw new IllegalArgumentException(
           "ContainerSpec: \"" + image + "\" is not a valid repository/tag");
     }
+    List<Containers.Mount> known = old == null ? List.of() : mounts(old);
+    mounts(task).stream()
+        .filter(mount -> !known.contains(mount))
+        .forEach(ContainerValues::checkMountType);
     Containers.HealthConfig health = task.containerSpec().healthcheck();
     if (health != null && (old == null || !health.equals(old.containerSpec().healthcheck()))) {
       checkHealth(health);
@@ -52,6 +57,24 @@ final class ContainerValues {
     if (task.resources() != null
         && (old == null || !Objects.equals(task.resources(), old.resources()))) {
       checkAmounts(Json.MAPPER.convertValue(task.resources(), Containers.Resources.class));
+    }
+  }
+
+  private static List<Containers.Mount> mounts(Services.TaskSpec task) {
+    return Objects.requireNonNullElse(task.containerSpec().mounts(), List.of());
+  }
+
+  private static void checkMountType(Containers.Mount mount) {
+    String why =
+        switch (Objects.requireNonNullElse(mount.type(), "")) {
+          case "cluster" -> "meshd has no cluster (CSI) volumes";
+          case "npipe" -> "named pipes are for Windows";
+          default -> null;
+        };
+    if (why != null) {
+      throw new IllegalArgumentException(
+          "ContainerSpec: mount %s has type %s, and %s: use volume, bind or tmpfs"
+              .formatted(mount.target(), mount.type(), why));
     }
   }
 

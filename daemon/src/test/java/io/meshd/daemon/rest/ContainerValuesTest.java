@@ -52,6 +52,19 @@ final class ContainerValuesTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"cluster, meshd has no cluster (CSI) volumes", "npipe, named pipes are for Windows"})
+  void refusesMountsThatCannotWorkUnlessServiceHasThem(String type, String why)
+      throws JsonProcessingException {
+    Services.TaskSpec task =
+        task("busybox", ",\"Mounts\":[{\"Type\":\"%s\",\"Target\":\"/d\"}]".formatted(type));
+    assertEquals(
+        "ContainerSpec: mount /d has type %s, and %s: use volume, bind or tmpfs".formatted(type, why),
+        assertThrows(IllegalArgumentException.class, () -> ContainerValues.check(task, null))
+            .getMessage());
+    assertDoesNotThrow(() -> ContainerValues.check(task, task));
+  }
+
+  @ParameterizedTest
   @CsvSource({
     "Interval,    999999, Interval in HealthConfig cannot be less than 1ms",
     "Timeout,     1,      Timeout in HealthConfig cannot be less than 1ms",
