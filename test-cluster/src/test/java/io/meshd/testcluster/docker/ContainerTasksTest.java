@@ -295,7 +295,10 @@ class ContainerTasksTest {
     for (Task old : before) {
       // The old container is kept for its logs as long as the task history has the task.
       assertEquals("exited", inspect(old, "{{.State.Status}}"));
+      docker(old.node(), "rm", containerName(old)).orFail();
     }
+    // As after a prune: the logs of the containers that are left, without an error.
+    assertEquals("begun\nbegun", cluster.meshctl(List.of("service", "logs", "--raw", "web")));
   }
 
   private static int countPages(Path output) {
@@ -328,7 +331,7 @@ class ContainerTasksTest {
     awaitError("big", "Pending", "insufficient resources on 2 nodes");
     awaitError("three", "Failed", "task: non-zero exit (3)");
     awaitError("nothing", "Failed", "starting container failed: ");
-    awaitError("nope", "Rejected", "No such image: " + UNREACHABLE_REGISTRY + "nope:1");
+    awaitError("nope", "Rejected", "connection refused");
     awaitTrue(
         "done is complete",
         () -> services.all("done").stream().anyMatch(one -> one.state().equals("Complete")));

@@ -120,7 +120,7 @@ final class ContainerLog {
     }
   }
 
-  /** Reads the log as {@link TaskLogs#logs} describes. */
+  /** Reads the log as {@link TaskLogs#logs} describes. That of a removed container is empty. */
   void read(TaskLogs.Selection selection, TaskLogs.LogSink sink) throws IOException {
     try (EngineAnswer answer = engine.stream("/containers/" + id + "/logs?" + query(selection))) {
       if (!answer.ok()) {
@@ -136,8 +136,15 @@ final class ContainerLog {
       out.end();
       err.end();
     } catch (ApiException e) {
-      throw new RefusedException(e.status(), e.text());
+      if (!isRemoved(e)) {
+        throw new RefusedException(e.status(), e.text());
+      }
     }
+  }
+
+  /** The Engine responds 409 for a container that is dead or being removed (moby daemon/logs.go). */
+  private static boolean isRemoved(ApiException e) {
+    return e.status() == 404 || e.status() == 409;
   }
 
   private static String query(TaskLogs.Selection selection) {

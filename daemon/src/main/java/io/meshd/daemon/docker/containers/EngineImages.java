@@ -66,7 +66,7 @@ final class EngineImages {
    * @param registryAuth the value of {@code X-Registry-Auth} for the pull, or null; secret
    * @param pulling gets the duration of a pull in parts, in nanoseconds, perhaps on another thread.
    *     The Engine's silence before an error is not part of it
-   * @throws RefusedException {@code No such image}, when it cannot be pulled
+   * @throws RefusedException with the registry's error, when the image cannot be pulled
    * @throws IOException also when the Engine ends during the pull
    */
   void ensure(String image, @Nullable String registryAuth, LongConsumer pulling)
@@ -86,7 +86,7 @@ final class EngineImages {
       throw new IOException("the Docker Engine has ended during the pull of image " + image);
     }
     LOG.info("image {} cannot be pulled: {}", image, pulled.message());
-    throw new RefusedException(404, "No such image: " + image);
+    throw new RefusedException(404, pulled.message());
   }
 
   private boolean isSilent(String registry) {

@@ -93,10 +93,10 @@ class EngineImagesTest {
   }
 
   @Test
-  void missingImageIsRefused() {
+  void missingImageIsRefusedWithErrorOfRegistry() {
     release.countDown();
     assertEquals(
-        "No such image: app:1",
+        "manifest unknown",
         assertThrows(RefusedException.class, () -> engine.ensure("app:1", null, _ -> {}))
             .getMessage());
     assertEquals(List.of("app 1"), pulled);
