@@ -48,10 +48,16 @@ public final class Tasks {
 
   public record PortStatus(@JsonProperty("Ports") @Nullable List<Services.PortConfig> ports) {}
 
-  /** {@code addresses}: with prefix length, as in 10.0.1.3/24. */
+  /**
+   * @param addresses the one IPv4 address with its prefix length, as in 10.0.1.3/24. Proxies such
+   *     as Traefik use the last one of the list
+   * @param ipv6Address meshd's own field, on a network with IPv6
+   */
+  @JsonInclude(JsonInclude.Include.NON_NULL)
   public record NetworkAttachment(
       @JsonProperty("Network") AttachedNetwork network,
-      @JsonProperty("Addresses") List<String> addresses) {}
+      @JsonProperty("Addresses") List<String> addresses,
+      @JsonProperty("IPv6Address") @Nullable String ipv6Address) {}
 
   public record AttachedNetwork(
       @JsonProperty("ID") String id,

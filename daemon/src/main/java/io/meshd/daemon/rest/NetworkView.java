@@ -207,13 +207,6 @@ final class NetworkView {
     return attachments.stream().anyMatch(one -> one.networkId().equals(network.id()));
   }
 
-  /** The IPv4 address and the IPv6 address that belongs to it, with prefix lengths. */
-  static List<String> addresses(String address, NetworkRecord network) {
-    String ipv4 = network.withPrefix(address);
-    String ipv6 = network.ipv6WithPrefix(address);
-    return ipv6 == null ? List.of(ipv4) : List.of(ipv4, ipv6);
-  }
-
   /** The four networks that every node has, with constant IDs. */
   static List<Networks.Network> local(String nodeName, HostNetworks host) {
     return List.of(

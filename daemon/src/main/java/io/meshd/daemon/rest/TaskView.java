@@ -106,6 +106,7 @@ final class TaskView {
             spec,
             new Tasks.NetworkDriver("overlay", NetworkView.options(network)),
             new Tasks.IpamOptions(Map.of("Name", "default"), NetworkView.subnets(network))),
-        NetworkView.addresses(attachment.address(), network));
+        List.of(network.withPrefix(attachment.address())),
+        network.ipv6WithPrefix(attachment.address()));
   }
 }

@@ -1,5 +1,7 @@
 package io.meshd.testcluster.swarm;
 
+import io.meshd.testcluster.harness.NodeApi;
+import com.fasterxml.jackson.databind.JsonNode;
 import static io.meshd.testcluster.harness.SharedCluster.NODES;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -48,7 +50,7 @@ class Ipv6NetworkTest {
 
   /** Returns the IPv6 virtual IP of {@code web}. */
   private String vip() {
-    String shown = services.inspect("web", "{{json .Endpoint.VirtualIPs}}");
+    String shown = services.inspect("web", "{{json .Endpoint}}");
     assertTrue(shown.matches("(?s).*\"10\\.9\\.0\\.\\d+/24\".*\"fd00:9::[0-9a-f]+/64\".*"), shown);
     return shown.replaceFirst("(?s).*\"(fd00:9::[0-9a-f]+)/64\".*", "$1");
   }
@@ -71,6 +73,18 @@ class Ipv6NetworkTest {
         cluster
             .meshctl(List.of("network", "ls", "--filter", "name=net", "--format", "{{.IPv6}}"))
             .strip());
+  }
+
+  /** Traefik takes the last of a task's addresses. */
+  @Test
+  void taskListsOneAddressAndIpv6InItsOwnField() {
+    JsonNode attachments =
+        new NodeApi(cluster.state(), "n1").get("/tasks/" + one.id()).path("NetworksAttachments");
+    assertEquals(
+        "[\"%s\"]".formatted(services.addressWithPrefix(one, "eth0")),
+        attachments.at("/0/Addresses").toString());
+    assertEquals(ipv6(one) + "/64", attachments.at("/0/IPv6Address").asText());
+    assertTrue(attachments.at("/1/IPv6Address").isMissingNode(), attachments.toString());
   }
 
   @Test
