@@ -98,6 +98,7 @@ final class SwarmImportTest {
     for (String name : List.of("Swarm", "Networks", "Configs", "Secrets", "Nodes", "Services")) {
       engine.answer("GET /" + name.toLowerCase(Locale.ROOT), 200, saved.path(name).toString());
     }
+    engine.answer("GET /tasks", 200, "[]");
     for (String predefined : List.of("host", "bridge")) {
       engine.answer("GET /networks/" + predefined, 200, "{}");
     }

@@ -327,8 +327,14 @@ public class ExistingSwarmTest {
         List.of(image, "sh", "-c", "cp /run/secrets/key /w/key; exec httpd -f -p 80 -h /w"));
     docker("n1", create.toArray(String[]::new)).orFail();
 
+    String once = "service create -d --no-resolve-image --name seed --restart-condition none ";
+    docker("n1", (once + image + " true").split(" ", -1)).orFail();
+    CommandWait.await("seed completes")
+        .until(() -> docker("n1", "service", "ps", "seed").out().contains("Complete"));
+
     String preview = "meshctl swarm import --dry-run --secrets " + secrets;
     String plan = cluster.run("n2", preview.split(" ", -1)).orFail();
+    assertTrue(plan.contains("(with 0 replicas, because its tasks had finished"), plan);
     assertTrue(plan.contains("service  shop     would be made\n"), plan);
     assertTrue(plan.contains("node     n1       would be changed (zone=a"), plan);
     String engine = "unix://" + cluster.inside("n2", "/run/docker.sock");
@@ -351,6 +357,7 @@ public class ExistingSwarmTest {
                           .out()
                           .equals("s3cret"));
     }
+    assertEquals("", cluster.meshctl("n2", List.of("service", "ps", "-q", "seed")));
     String again = importSwarm(file).orFail();
     assertTrue(again.strip().endsWith("Nothing was changed."), again);
   }

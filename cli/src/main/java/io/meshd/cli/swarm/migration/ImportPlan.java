@@ -271,15 +271,32 @@ final class ImportPlan {
           new ImportStep.LeftOut(
               "service", name, "it is a job, which would run again: create it when it is to run"));
     } else {
-      ServiceTranslation.Translated translated = translation.translate(service);
-      steps.add(
-          new ImportStep.Create(
-              "service",
-              name,
-              service.path("ID").asText(),
-              Paths.SERVICES + "/create",
-              translated.spec(),
-              translated.notes()));
+      steps.add(creation(name, service, translation));
     }
+  }
+
+  /** A service whose tasks must not start is made without replicas, or left out if it is global. */
+  private ImportStep creation(String name, JsonNode service, ServiceTranslation translation) {
+    ServiceProgress progress = ServiceProgress.of(service, swarm);
+    ServiceTranslation.Translated translated = translation.translate(service, progress.spec());
+    List<String> notes = new ArrayList<>(progress.notes());
+    if (progress.hold() != null) {
+      if (!(translated.spec().at("/Mode/Replicated") instanceof ObjectNode replicated)) {
+        return new ImportStep.LeftOut(
+            "service", name, progress.hold() + ": create it when it is to run");
+      }
+      notes.add(
+          "with 0 replicas, because %s; to run it: meshctl service scale %s=%d"
+              .formatted(progress.hold(), name, replicated.path("Replicas").asLong(1)));
+      replicated.put("Replicas", 0);
+    }
+    notes.addAll(translated.notes());
+    return new ImportStep.Create(
+        "service",
+        name,
+        service.path("ID").asText(),
+        Paths.SERVICES + "/create",
+        translated.spec(),
+        notes);
   }
 }

@@ -34,9 +34,10 @@ final class ServiceTranslation {
   /** {@code notes}: what is not as it was. */
   record Translated(ObjectNode spec, List<String> notes) {}
 
-  Translated translate(JsonNode service) {
+  /** {@code chosen}: the service's present or previous spec. */
+  Translated translate(JsonNode service, JsonNode chosen) {
     ObjectNode spec =
-        service.path("Spec") instanceof ObjectNode found
+        chosen instanceof ObjectNode found
             ? found.deepCopy()
             : Json.MAPPER.createObjectNode();
     List<String> notes = new ArrayList<>();

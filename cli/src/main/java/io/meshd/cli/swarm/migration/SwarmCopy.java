@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 
 /**
  * A Docker Swarm as its API describes it, in one JSON object: {@code Swarm}, and lists of {@code
- * Networks}, {@code Configs}, {@code Secrets}, {@code Nodes} and {@code Services}. Saved to a file
+ * Networks}, {@code Configs}, {@code Secrets}, {@code Nodes}, {@code Services} and {@code Tasks}. Saved to a file
  * it has the number of its {@code Format}, which later versions read as well.
  */
 record SwarmCopy(JsonNode root) {
@@ -71,6 +71,18 @@ record SwarmCopy(JsonNode root) {
 
   Stream<JsonNode> services() {
     return sorted("Services", "/Spec/Name");
+  }
+
+  /** Whether the tasks are known: files of earlier versions do not have them. */
+  boolean hasTasks() {
+    return root.has("Tasks");
+  }
+
+  /** A service's tasks, ended ones too, with their place and state only. */
+  Stream<JsonNode> tasksOf(JsonNode service) {
+    return root.path("Tasks")
+        .valueStream()
+        .filter(task -> task.path("ServiceID").equals(service.path("ID")));
   }
 
   /** Sorts a list by name: an Engine gives it in another order each time. */

@@ -81,6 +81,12 @@ final class SwarmSource {
       }
     }
     list(copy, "Services", Paths.SERVICES);
+    ArrayNode tasks = copy.putArray("Tasks");
+    for (JsonNode task : get(Paths.TASKS)) {
+      if (task instanceof ObjectNode object) {
+        tasks.add(object.retain("ServiceID", "Slot", "NodeID", "DesiredState", "Status"));
+      }
+    }
     return SwarmCopy.of(copy);
   }
 

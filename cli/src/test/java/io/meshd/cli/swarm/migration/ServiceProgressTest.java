@@ -1,0 +1,122 @@
+package io.meshd.cli.swarm.migration;
+
+import static java.util.Objects.requireNonNull;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Imports a file that commit cbce2524 saved from a Docker Swarm, and that never changes. Its
+ * service seed had completed, with restart condition none; the update of app was paused.
+ */
+final class ServiceProgressTest {
+  private static final String FILE = "/released/saved-swarm-1-cbce2524.json";
+
+  private final SwarmCopy swarm;
+
+  ServiceProgressTest() throws IOException {
+    try (InputStream in = getClass().getResourceAsStream(FILE)) {
+      swarm = SwarmCopy.parse(Path.of(FILE), requireNonNull(in).readAllBytes());
+    }
+  }
+
+  private ObjectNode service(String name) {
+    return (ObjectNode)
+        swarm.services().filter(s -> s.at("/Spec/Name").asText().equals(name)).toList().getFirst();
+  }
+
+  private ImportStep step(String name) {
+    return new ImportPlan(swarm, ClusterObjects.ofNewSwarm(swarm))
+        .steps().stream().filter(step -> step.name().equals(name)).toList().getFirst();
+  }
+
+  private ImportStep.Create created(String name) {
+    return assertInstanceOf(ImportStep.Create.class, step(name));
+  }
+
+  private static long replicas(ImportStep.Create step) {
+    return step.body().at("/Mode/Replicated/Replicas").asLong();
+  }
+
+  @Test
+  void pausedUpdateGetsPreviousSpec() {
+    ImportStep.Create app = created("app");
+    assertEquals("[\"OK=1\"]", app.body().at("/TaskTemplate/ContainerSpec/Env").toString());
+    assertEquals(3, replicas(app));
+    assertEquals(
+        List.of("its update was paused after failures, so it gets its previous spec"), app.notes());
+  }
+
+  @Test
+  void pausedUpdateWithoutPreviousSpecStartsNoTask() {
+    service("app").remove("PreviousSpec");
+    assertEquals(0, replicas(created("app")));
+  }
+
+  @Test
+  void oneShotServiceOfFileWithoutTasksStartsNoTask() {
+    ImportStep.Create seed = created("seed");
+    assertEquals(0, replicas(seed));
+    assertEquals(
+        List.of(
+            "with 0 replicas, because its restart condition is none, and the file does not say"
+                + " whether it had finished; to run it: meshctl service scale seed=1"),
+        seed.notes());
+  }
+
+  @Test
+  void finishedGlobalServiceIsLeftOut() {
+    service("seed").withObject("/Spec").putObject("Mode").putObject("Global");
+    addTasks("0:shutdown:complete");
+    assertEquals(
+        new ImportStep.LeftOut(
+            "service",
+            "seed",
+            "its tasks had finished, and would run again: create it when it is to run"),
+        step("seed"));
+  }
+
+  /** A task is {@code SLOT:DESIRED:STATE}. */
+  @ParameterizedTest
+  @CsvSource({
+    "none,       1:shutdown:complete,                   0, 1",
+    "none,       1:shutdown:failed,                     0, 1",
+    "on-failure, 1:shutdown:failed 1:shutdown:complete, 0, 1",
+    "none,       1:running:running,                     1, 0",
+    "none,       1:shutdown:complete 1:running:running, 1, 0",
+    "none,       1:shutdown:complete 2:running:running, 1, 1",
+    "on-failure, 1:shutdown:failed 1:ready:ready,       1, 0",
+    "any,        1:running:complete,                    1, 0"
+  })
+  void onlyFinishedServicesAreHeld(String condition, String tasks, int replicas, int notes) {
+    service("seed").withObject("/Spec/TaskTemplate/RestartPolicy").put("Condition", condition);
+    addTasks(tasks);
+    ImportStep.Create seed = created("seed");
+    assertEquals(replicas, replicas(seed));
+    assertEquals(notes, seed.notes().size(), seed.notes().toString());
+  }
+
+  private void addTasks(String tasks) {
+    JsonNode id = service("seed").path("ID");
+    ArrayNode list = ((ObjectNode) swarm.root()).putArray("Tasks");
+    for (String text : tasks.split(" ", -1)) {
+      String[] parts = text.split(":", -1);
+      ObjectNode task = list.addObject().put("NodeID", "n1").put("DesiredState", parts[1]);
+      task.set("ServiceID", id);
+      task.putObject("Status").put("State", parts[2]);
+      if (!parts[0].equals("0")) {
+        task.put("Slot", Integer.parseInt(parts[0]));
+      }
+    }
+  }
+}
