@@ -1,5 +1,6 @@
 package io.meshd.cli.endpoint;
 
+import io.meshd.cli.http.ApiFailure;
 import io.meshd.api.Mesh;
 import io.meshd.api.Paths;
 import io.meshd.cli.grammar.Failure;
@@ -22,7 +23,7 @@ public final class NamespaceFlags {
     return netns != null || pid != null;
   }
 
-  /** Attaches the namespace to a network and returns the endpoint's ID. */
+  /** Attaches the namespace to a network and returns the endpoint's ID once its interface works. */
   public String attach(
       ApiClient api,
       String network,
@@ -35,10 +36,25 @@ public final class NamespaceFlags {
     if (pid != null && pid <= 0) {
       throw new Failure("invalid process ID: " + pid);
     }
-    return api.post(
+    String id = api.post(
             Paths.ENDPOINTS,
             new Mesh.EndpointAttachRequest(network, service, name, netns, pid, address),
             Mesh.Endpoint.class)
         .id();
+    awaitInterface(api, Paths.ENDPOINTS + "/" + ApiClient.encode(id));
+    return id;
+  }
+
+  /** Detaches an endpoint that gets no interface, so that a failed command leaves nothing. */
+  private static void awaitInterface(ApiClient api, String endpoint) {
+    try {
+      api.call("POST", endpoint + "/wait", null);
+    } catch (ApiFailure e) {
+      if (e.notFound()) {
+        return; // a daemon of an earlier version has no such route
+      }
+      api.call("DELETE", endpoint, null);
+      throw e;
+    }
   }
 }

@@ -43,6 +43,7 @@ final class EndpointTaps {
   private final Map<String, Placed> placed;
   private final Set<String> attached = new HashSet<>();
   private final ReplyPaths replyPaths;
+  private final NamespaceEndpoints endpoints = new NamespaceEndpoints();
 
   /** {@code inode}: of the namespace; tells it from another one at the same path. */
   private record Placed(
@@ -65,6 +66,10 @@ final class EndpointTaps {
     this.placed = new TreeMap<>(known);
   }
 
+  NamespaceEndpoints endpoints() {
+    return endpoints;
+  }
+
   /**
    * Attaches this node's endpoints and sets their addresses. First removes the devices of others,
    * whose names new ones may get.
@@ -72,38 +77,46 @@ final class EndpointTaps {
   void attach(ClusterState state, String nodeId) throws IOException {
     ErrorList problems = new ErrorList();
     problems.attempt(() -> removeOthers(state, nodeId));
+    endpoints.retain(state.endpoints().keySet());
     for (EndpointRecord endpoint : state.endpoints().values()) {
       NetworkRecord network = state.networks().get(endpoint.attachment().networkId());
       if (endpoint.nodeId().equals(nodeId) && endpoint.container() == null && network != null) {
-        problems.attempt(() -> attach(endpoint, network));
-        problems.attempt(() -> installReplyPaths(endpoint, state));
+        problems.attempt(() -> connect(endpoint, network, state));
       }
     }
     problems.throwIfAny();
   }
 
-  private void installReplyPaths(EndpointRecord endpoint, ClusterState state) throws IOException {
-    Placed place = placed.get(endpoint.id());
-    if (place != null && attached.contains(endpoint.id())) {
+  private void connect(EndpointRecord endpoint, NetworkRecord network, ClusterState state)
+      throws IOException {
+    try {
+      String device = attach(endpoint, network);
       replyPaths.bring(
           endpoint.id(),
           Path.of(endpoint.netns()),
-          place.device(),
+          device,
           endpoint.attachment(),
           endpoint.serviceId(),
           state);
+      endpoints.works(endpoint.id(), device);
+    } catch (IOException e) {
+      endpoints.failed(endpoint.id(), String.valueOf(e.getMessage()));
+      throw e;
     }
   }
 
-  private void attach(EndpointRecord endpoint, NetworkRecord network) throws IOException {
+  /** Returns the name of the endpoint's device. */
+  private String attach(EndpointRecord endpoint, NetworkRecord network) throws IOException {
     OverlayNetwork.check(network);
     Path netns = Path.of(endpoint.netns());
-    if (!Files.exists(netns)) {
+    if (Files.notExists(netns)) {
       forget(endpoint.id());
+      endpoints.namespaceIsGone(endpoint);
       throw new IOException(
           "endpoint " + endpoint.name() + ": the network namespace " + netns + " is gone");
     }
     String device = place(endpoint, netns).device();
+    endpoints.namespaceExists(endpoint.id());
     TapAttachment tap = new TapAttachment(PortNames.endpoint(endpoint.id()), netns, device);
     boolean opened;
     try {
@@ -120,7 +133,7 @@ final class EndpointTaps {
       forget(endpoint.id());
     }
     if (attached.contains(endpoint.id())) {
-      return;
+      return device;
     }
     int mtu = OverlayNetwork.mtu(network, dataplane.underlay());
     String address = endpoint.attachment().address();
@@ -141,6 +154,7 @@ final class EndpointTaps {
       Ipv6Interface.configure(netns, device, ipv6);
     }
     attached.add(endpoint.id());
+    return device;
   }
 
   /** Finds the place of the endpoint's device, and records a new one. */
@@ -156,6 +170,7 @@ final class EndpointTaps {
     } else {
       forget(endpoint.id());
       if (before != null && netns.startsWith("/proc")) {
+        endpoints.namespaceIsGone(endpoint);
         throw new IOException(
             "endpoint %s: the process of %s has ended; another one has its number"
                 .formatted(endpoint.name(), netns));

@@ -1,5 +1,7 @@
 package io.meshd.daemon.rest;
 
+import java.io.IOException;
+import java.util.Map;
 import io.meshd.api.Mesh;
 import io.meshd.api.Paths;
 import io.meshd.daemon.command.Ids;
@@ -26,16 +28,20 @@ import org.jspecify.annotations.Nullable;
  * requests it. That node checks that the namespace exists; the leader does the rest.
  */
 final class EndpointRoutes {
+  private static final Path OWN_NETNS = Path.of("/proc/self/ns/net");
 
   private final ClusterAccess cluster;
   private final Ids ids;
+  private final EndpointInterfaces interfaces;
 
-  EndpointRoutes(ClusterAccess cluster, Ids ids) {
+  EndpointRoutes(ClusterAccess cluster, Ids ids, EndpointInterfaces interfaces) {
+    this.interfaces = interfaces;
     this.cluster = cluster;
     this.ids = ids;
   }
 
   void addTo(Routes routes) {
+    interfaces.addTo(routes);
     cluster.addForNodes(routes, "GET", Paths.ENDPOINTS, this::list);
     cluster.addForNodes(routes, "DELETE", Paths.ENDPOINTS + "/{id}", this::detach);
     routes.add(
@@ -72,9 +78,15 @@ final class EndpointRoutes {
     return "/proc/" + pid + "/ns/net";
   }
 
-  private static void requireOnThisNode(String namespace) {
-    if (!Files.exists(Path.of(namespace))) {
+  private static void requireOnThisNode(String namespace) throws IOException {
+    Path path = Path.of(namespace);
+    if (!Files.exists(path)) {
       throw new ApiException(404, "there is no network namespace " + namespace + " on this node");
+    }
+    // All namespaces are files of one file system, nsfs.
+    if (!Files.getAttribute(path, "unix:dev").equals(Files.getAttribute(OWN_NETNS, "unix:dev"))) {
+      throw new ApiException(
+          400, namespace + " is no network namespace: use /run/netns/NAME or /proc/PID/ns/net");
     }
   }
 
@@ -124,17 +136,22 @@ final class EndpointRoutes {
     };
   }
 
-  private void list(Exchange exchange, Proposer proposer) {
+  private void list(Exchange exchange, Proposer proposer) throws InterruptedException {
     ClusterState state = proposer.state();
+    Map<String, String> names = interfaces.names(state);
     exchange.respond(
         200,
         state.endpoints().values().stream()
             .sorted(Comparator.comparing(EndpointRecord::createdAt))
-            .map(endpoint -> view(endpoint, state))
+            .map(one -> view(one, names.getOrDefault(one.id(), one.interfaceName()), state))
             .toList());
   }
 
   static Mesh.Endpoint view(EndpointRecord endpoint, ClusterState state) {
+    return view(endpoint, endpoint.interfaceName(), state);
+  }
+
+  private static Mesh.Endpoint view(EndpointRecord endpoint, String device, ClusterState state) {
     String networkId = endpoint.attachment().networkId();
     @Nullable NetworkRecord network = state.networks().get(networkId);
     @Nullable NodeRecord node = state.nodes().get(endpoint.nodeId());
@@ -147,7 +164,7 @@ final class EndpointRoutes {
         endpoint.nodeId(),
         node == null ? "" : node.hostname(),
         endpoint.netns(),
-        endpoint.interfaceName(),
+        device,
         network == null
             ? endpoint.attachment().address()
             : network.withPrefix(endpoint.attachment().address()),

@@ -1,5 +1,7 @@
 package io.meshd.daemon.rest;
 
+import io.meshd.daemon.control.NodeRequests;
+import io.meshd.daemon.reconcile.NamespaceEndpoints;
 import io.meshd.api.Mesh;
 import io.meshd.api.Paths;
 import io.meshd.daemon.command.Ids;
@@ -68,11 +70,16 @@ public record RestApi(
   }
 
   public void addTo(Routes routes) {
-    addTo(routes, PortSurvey.LIMIT);
+    addTo(routes, () -> null);
+  }
+
+  /** {@code endpoints}: gives null while this node is in no cluster. */
+  public void addTo(Routes routes, Supplier<@Nullable NamespaceEndpoints> endpoints) {
+    addTo(routes, endpoints, PortSurvey.LIMIT);
   }
 
   /** {@code surveyLimit}: how long nodes may take to say whether a port is free. */
-  void addTo(Routes routes, Duration surveyLimit) {
+  void addTo(Routes routes, Supplier<@Nullable NamespaceEndpoints> endpoints, Duration surveyLimit) {
     Ids ids = Ids.random();
     SwarmControl control = cluster.control();
     LocalContainers containers = new LocalContainers(localTasks, control, engine);
@@ -116,7 +123,7 @@ public record RestApi(
     new LogRoutes(cluster, logs, nodes).addTo(routes);
     new ContainerRoutes(containers, engine, mirror, clock).addTo(routes);
     new ExecRoutes(containers, engine, ids).addTo(routes);
-    new EndpointRoutes(cluster, ids).addTo(routes);
+    new EndpointRoutes(cluster, ids, new EndpointInterfaces(new NodeRequests(control, nodes), endpoints)).addTo(routes);
     new ContainerEndpointRoutes(cluster, ids).addTo(routes);
     new SwarmNetworkRoutes(cluster, ids).addTo(routes);
     routes.add(

@@ -85,7 +85,7 @@ abstract class ApiOnSocket {
             events,
             Clock.systemUTC())
         // A busy node would be skipped after a second.
-        .addTo(server.routes(), Duration.ofSeconds(90));
+        .addTo(server.routes(), () -> null, Duration.ofSeconds(90));
     server.openUnix(socket);
   }
 

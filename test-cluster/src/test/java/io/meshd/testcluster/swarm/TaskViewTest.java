@@ -1,5 +1,6 @@
 package io.meshd.testcluster.swarm;
 
+import java.util.Map;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -297,6 +298,33 @@ class TaskViewTest {
             .getFirst();
     cluster.meshctl("n2", List.of("endpoint", "detach", id));
     await().until(() -> !cluster.run("n2", "ip", "-n", "mine", "link", "show", "eth0").ok());
+  }
+
+  @Test
+  void attachReturnsWithInterfaceAndEndpointGoesWithItsNamespace() {
+    cluster.sh("n2", "ip netns add busy && ip -n busy link add eth0 type bridge");
+    cluster.meshctl(
+        "n2",
+        List.of(
+            "endpoint attach --network net --name busy --netns /run/netns/busy".split(" ", -1)));
+    String device = cluster.sh("n2", "ip -n busy -4 -o address show up dev eth1");
+    List<String> list = List.of("endpoint", "ls", "--format", "{{.Name}} {{.Interface}} {{.Address}}");
+    String address = device.replaceFirst(".* inet (\\S+) .*", "$1").strip();
+    assertEquals("busy eth1 " + address, cluster.meshctl(list));
+    cluster.sh("n2", "ip netns delete busy");
+    await().untilAsserted(() -> assertEquals("", cluster.meshctl(list)));
+  }
+
+  @Test
+  void attachThatGetsNoInterfaceFailsAndLeavesNothing() {
+    Map.of("/etc/hostname", "is no network namespace", "/proc/1/ns/uts", "has no interface: ")
+        .forEach(
+            (path, error) -> {
+              String printed =
+                  cluster.meshctl("n2", "endpoint", "attach", "--network", "net", "--netns", path).err();
+              assertTrue(printed.contains(error), printed);
+              assertEquals("", cluster.meshctl(List.of("endpoint", "ls", "-q")));
+            });
   }
 
   @Test
