@@ -32,7 +32,8 @@ class PackageArrowsTest {
   private static final Map<String, Set<String>> ARROWS =
       Map.ofEntries(
           Map.entry(
-              "rest", Set.of("command", "control", "docker.engine", "http", "reconcile", "state", "tasks")),
+              "rest",
+              Set.of("command", "control", "docker.engine", "http", "reconcile", "state", "tasks")),
           Map.entry(
               "observe.doctor",
               Set.of("command", "control", "host.linux", "http", "ingress", "reconcile", "state")),

@@ -1,10 +1,10 @@
 package io.meshd.cli.endpoint;
 
-import io.meshd.cli.http.ApiFailure;
 import io.meshd.api.Mesh;
 import io.meshd.api.Paths;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.http.ApiClient;
+import io.meshd.cli.http.ApiFailure;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -36,11 +36,12 @@ public final class NamespaceFlags {
     if (pid != null && pid <= 0) {
       throw new Failure("invalid process ID: " + pid);
     }
-    String id = api.post(
-            Paths.ENDPOINTS,
-            new Mesh.EndpointAttachRequest(network, service, name, netns, pid, address),
-            Mesh.Endpoint.class)
-        .id();
+    String id =
+        api.post(
+                Paths.ENDPOINTS,
+                new Mesh.EndpointAttachRequest(network, service, name, netns, pid, address),
+                Mesh.Endpoint.class)
+            .id();
     awaitInterface(api, Paths.ENDPOINTS + "/" + ApiClient.encode(id));
     return id;
   }

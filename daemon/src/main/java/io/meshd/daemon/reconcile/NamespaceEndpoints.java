@@ -126,7 +126,8 @@ public final class NamespaceEndpoints {
       if (answer.status() == 204) {
         LOG.info("endpoint {} detached: namespace {} is gone", endpoint.name(), endpoint.netns());
       } else if (answer.status() != 404) {
-        LOG.warn("cannot detach endpoint {}, will retry: HTTP {}", endpoint.name(), answer.status());
+        LOG.warn(
+            "cannot detach endpoint {}, will retry: HTTP {}", endpoint.name(), answer.status());
       }
     } catch (IOException e) {
       LOG.warn("cannot detach endpoint {}, will retry: {}", endpoint.name(), e.getMessage());

@@ -1,10 +1,10 @@
 package io.meshd.daemon.rest;
 
-import java.util.List;
 import io.meshd.api.Containers;
 import io.meshd.api.Json;
 import io.meshd.api.Services;
 import java.math.BigDecimal;
+import java.util.List;
 import java.util.Objects;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,5 @@
 package io.meshd.daemon.rest;
 
-import java.io.IOException;
-import java.util.Map;
 import io.meshd.api.Mesh;
 import io.meshd.api.Paths;
 import io.meshd.daemon.command.Ids;
@@ -18,9 +16,11 @@ import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Outcome;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,12 +1,11 @@
 package io.meshd.daemon.rest;
 
-import io.meshd.daemon.control.NodeRequests;
-import io.meshd.daemon.reconcile.NamespaceEndpoints;
 import io.meshd.api.Mesh;
 import io.meshd.api.Paths;
 import io.meshd.daemon.command.Ids;
 import io.meshd.daemon.control.ClusterAccess;
 import io.meshd.daemon.control.NodeReader;
+import io.meshd.daemon.control.NodeRequests;
 import io.meshd.daemon.control.SwarmControl;
 import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.http.ApiException;
@@ -14,6 +13,7 @@ import io.meshd.daemon.http.ApiServer;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
+import io.meshd.daemon.reconcile.NamespaceEndpoints;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.PayloadKind;
 import io.meshd.daemon.state.StateCodec;
@@ -79,7 +79,8 @@ public record RestApi(
   }
 
   /** {@code surveyLimit}: how long nodes may take to say whether a port is free. */
-  void addTo(Routes routes, Supplier<@Nullable NamespaceEndpoints> endpoints, Duration surveyLimit) {
+  void addTo(
+      Routes routes, Supplier<@Nullable NamespaceEndpoints> endpoints, Duration surveyLimit) {
     Ids ids = Ids.random();
     SwarmControl control = cluster.control();
     LocalContainers containers = new LocalContainers(localTasks, control, engine);
@@ -123,7 +124,9 @@ public record RestApi(
     new LogRoutes(cluster, logs, nodes).addTo(routes);
     new ContainerRoutes(containers, engine, mirror, clock).addTo(routes);
     new ExecRoutes(containers, engine, ids).addTo(routes);
-    new EndpointRoutes(cluster, ids, new EndpointInterfaces(new NodeRequests(control, nodes), endpoints)).addTo(routes);
+    new EndpointRoutes(
+            cluster, ids, new EndpointInterfaces(new NodeRequests(control, nodes), endpoints))
+        .addTo(routes);
     new ContainerEndpointRoutes(cluster, ids).addTo(routes);
     new SwarmNetworkRoutes(cluster, ids).addTo(routes);
     routes.add(

@@ -55,7 +55,8 @@ final class ServiceBody {
   }
 
   /** Refuses invalid templates, constraints and values, unless the service has them already. */
-  private static void checkValues(Services.ServiceSpec spec, @Nullable ServiceRecord service, ClusterState state) {
+  private static void checkValues(
+      Services.ServiceSpec spec, @Nullable ServiceRecord service, ClusterState state) {
     Services.ServiceSpec old = service == null ? null : service.spec();
     Services.TaskSpec task = spec.taskTemplate();
     try {

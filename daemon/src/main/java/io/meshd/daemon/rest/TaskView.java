@@ -3,6 +3,7 @@ package io.meshd.daemon.rest;
 import io.meshd.api.Services;
 import io.meshd.api.Tasks;
 import io.meshd.daemon.state.Attachment;
+import io.meshd.daemon.state.AwaitedNode;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.TaskRecord;
@@ -18,6 +19,7 @@ final class TaskView {
   private TaskView() {}
 
   static Tasks.Task of(TaskRecord task, ClusterState state) {
+    String nodeId = AwaitedNode.shownNodeId(task);
     return new Tasks.Task(
         task.id(),
         new Services.Version(task.version()),
@@ -27,7 +29,7 @@ final class TaskView {
         ProcessImage.toImage(task.spec()),
         task.serviceId(),
         task.slot() > 0 ? task.slot() : null,
-        task.nodeId().isEmpty() ? null : task.nodeId(),
+        nodeId.isEmpty() ? null : nodeId,
         status(task),
         desiredState(task).word(),
         attachments(task, state),

@@ -1,11 +1,11 @@
 package io.meshd.daemon.state;
 
-import java.util.Set;
 import java.util.AbstractMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SequencedMap;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,7 +1,5 @@
 package io.meshd.daemon.state;
 
-import java.util.function.Supplier;
-import java.util.TreeSet;
 import io.meshd.daemon.state.GoTemplate.Part;
 import io.meshd.daemon.state.GoTemplate.Struct;
 import io.meshd.daemon.state.GoTemplate.Term;
@@ -11,6 +9,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,18 +1,18 @@
 package io.meshd.daemon.state;
 
-import java.nio.charset.StandardCharsets;
-import java.util.LinkedHashSet;
-import java.util.Set;
 import io.meshd.api.Containers;
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
 import io.meshd.daemon.state.GoTemplate.Struct;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SequencedMap;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -181,7 +181,9 @@ public final class TaskTemplates {
   public static @Nullable String mistake(PayloadKind kind, String payload) {
     TaskTemplates sample = new TaskTemplates("service", null);
     try {
-      var _ = new GoTemplate(payload).check(sample.fields, List.copyOf(GoTemplateFunctions.OF_PAYLOADS));
+      var _ =
+          new GoTemplate(payload)
+              .check(sample.fields, List.copyOf(GoTemplateFunctions.OF_PAYLOADS));
       return null;
     } catch (GoTemplate.Mistake e) {
       String place = "line " + e.line() + " of the template";

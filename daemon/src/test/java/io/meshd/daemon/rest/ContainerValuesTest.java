@@ -58,7 +58,8 @@ final class ContainerValuesTest {
     Services.TaskSpec task =
         task("busybox", ",\"Mounts\":[{\"Type\":\"%s\",\"Target\":\"/d\"}]".formatted(type));
     assertEquals(
-        "ContainerSpec: mount /d has type %s, and %s: use volume, bind or tmpfs".formatted(type, why),
+        "ContainerSpec: mount /d has type %s, and %s: use volume, bind or tmpfs"
+            .formatted(type, why),
         assertThrows(IllegalArgumentException.class, () -> ContainerValues.check(task, null))
             .getMessage());
     assertDoesNotThrow(() -> ContainerValues.check(task, task));

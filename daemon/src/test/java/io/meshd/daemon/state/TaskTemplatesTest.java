@@ -99,11 +99,13 @@ class TaskTemplatesTest {
   void missingLabelIsRefusedUnlessStored(String template) {
     Services.ServiceSpec spec = labelled("A=" + template);
     assertEquals(
-        "expanding \"A=%s\": the service has no label \"none\": add it, or write".formatted(template)
+        "expanding \"A=%s\": the service has no label \"none\": add it, or write"
+                .formatted(template)
             + " {{index .Service.Labels \"NAME\"}} for a label that may be missing",
         assertThrows(
                 IllegalArgumentException.class,
-                () -> TaskTemplates.requireLabels(spec, List.of(labelled("A=")), PayloadStore.EMPTY))
+                () ->
+                    TaskTemplates.requireLabels(spec, List.of(labelled("A=")), PayloadStore.EMPTY))
             .getMessage());
     assertDoesNotThrow(() -> TaskTemplates.requireLabels(spec, List.of(spec), PayloadStore.EMPTY));
   }
@@ -119,7 +121,8 @@ class TaskTemplatesTest {
       })
   void presentAndOptionalLabelsAreAccepted(String template) {
     assertDoesNotThrow(
-        () -> TaskTemplates.requireLabels(labelled("A=" + template), List.of(), PayloadStore.EMPTY));
+        () ->
+            TaskTemplates.requireLabels(labelled("A=" + template), List.of(), PayloadStore.EMPTY));
   }
 
   @Test

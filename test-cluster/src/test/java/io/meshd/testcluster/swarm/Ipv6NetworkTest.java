@@ -1,14 +1,14 @@
 package io.meshd.testcluster.swarm;
 
-import io.meshd.testcluster.harness.NodeApi;
-import com.fasterxml.jackson.databind.JsonNode;
 import static io.meshd.testcluster.harness.SharedCluster.NODES;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
+import io.meshd.testcluster.harness.NodeApi;
 import io.meshd.testcluster.harness.PortClient;
 import io.meshd.testcluster.harness.ServiceCommands;
 import io.meshd.testcluster.harness.SharesCluster;

@@ -1,6 +1,5 @@
 package io.meshd.testcluster.swarm;
 
-import java.util.Map;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -15,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
@@ -308,7 +308,8 @@ class TaskViewTest {
         List.of(
             "endpoint attach --network net --name busy --netns /run/netns/busy".split(" ", -1)));
     String device = cluster.sh("n2", "ip -n busy -4 -o address show up dev eth1");
-    List<String> list = List.of("endpoint", "ls", "--format", "{{.Name}} {{.Interface}} {{.Address}}");
+    List<String> list =
+        List.of("endpoint", "ls", "--format", "{{.Name}} {{.Interface}} {{.Address}}");
     String address = device.replaceFirst(".* inet (\\S+) .*", "$1").strip();
     assertEquals("busy eth1 " + address, cluster.meshctl(list));
     cluster.sh("n2", "ip netns delete busy");
@@ -321,7 +322,9 @@ class TaskViewTest {
         .forEach(
             (path, error) -> {
               String printed =
-                  cluster.meshctl("n2", "endpoint", "attach", "--network", "net", "--netns", path).err();
+                  cluster
+                      .meshctl("n2", "endpoint", "attach", "--network", "net", "--netns", path)
+                      .err();
               assertTrue(printed.contains(error), printed);
               assertEquals("", cluster.meshctl(List.of("endpoint", "ls", "-q")));
             });

@@ -37,9 +37,7 @@ final class ServiceTranslation {
   /** {@code chosen}: the service's present or previous spec. */
   Translated translate(JsonNode service, JsonNode chosen) {
     ObjectNode spec =
-        chosen instanceof ObjectNode found
-            ? found.deepCopy()
-            : Json.MAPPER.createObjectNode();
+        chosen instanceof ObjectNode found ? found.deepCopy() : Json.MAPPER.createObjectNode();
     List<String> notes = new ArrayList<>();
     nameNetworks(spec.path("Networks"));
     nameNetworks(spec.path("TaskTemplate").path("Networks"));

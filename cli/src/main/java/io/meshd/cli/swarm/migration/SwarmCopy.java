@@ -11,8 +11,8 @@ import java.util.stream.Stream;
 
 /**
  * A Docker Swarm as its API describes it, in one JSON object: {@code Swarm}, and lists of {@code
- * Networks}, {@code Configs}, {@code Secrets}, {@code Nodes}, {@code Services} and {@code Tasks}. Saved to a file
- * it has the number of its {@code Format}, which later versions read as well.
+ * Networks}, {@code Configs}, {@code Secrets}, {@code Nodes}, {@code Services} and {@code Tasks}.
+ * Saved to a file it has the number of its {@code Format}, which later versions read as well.
  */
 record SwarmCopy(JsonNode root) {
   private static final int FORMAT = 1;

@@ -142,7 +142,9 @@ final class ContainerLog {
     }
   }
 
-  /** The Engine responds 409 for a container that is dead or being removed (moby daemon/logs.go). */
+  /**
+   * The Engine responds 409 for a container that is dead or being removed (moby daemon/logs.go).
+   */
   private static boolean isRemoved(ApiException e) {
     return e.status() == 404 || e.status() == 409;
   }
