@@ -1,5 +1,6 @@
 package io.meshd.daemon.http;
 
+import io.meshd.dataplane.sys.Supervisor;
 import io.meshd.api.Paths;
 import io.meshd.daemon.host.epoll.HalfCloseIoHandler;
 import io.meshd.dataplane.loop.IdleLoops;
@@ -131,6 +132,7 @@ public final class ApiServer implements AutoCloseable {
   public ApiServer(Settings settings) {
     this.settings = settings;
     this.versions = new ApiVersions(settings.oldestVersion(), settings.newestVersion());
+    Supervisor.exitOnDeath("the API", loops);
   }
 
   public Routes routes() {
@@ -153,7 +155,7 @@ public final class ApiServer implements AutoCloseable {
       throw new IllegalStateException("the unix socket is open already");
     }
     UnixSocketFile file = new UnixSocketFile(path, group);
-    unix = bind(file);
+    unix = bind(file, false);
     socketFile = file;
   }
 
@@ -171,12 +173,12 @@ public final class ApiServer implements AutoCloseable {
       throw new IllegalStateException("the lasting unix socket is open already");
     }
     UnixSocketFile file = new UnixSocketFile(path, group);
-    Listener listener = earlier.isPresent() ? adopt(file, earlier.getAsInt()) : bind(file);
+    Listener listener = earlier.isPresent() ? adopt(file, earlier.getAsInt()) : bind(file, true);
     lasting = listener;
     return ((UnixChannel) listener.channel()).fd().intValue();
   }
 
-  private Listener bind(UnixSocketFile file) throws IOException {
+  private Listener bind(UnixSocketFile file, boolean forTasks) throws IOException {
     file.prepare();
     AtomicReference<@Nullable SocketUsers> users = new AtomicReference<>();
     Listener listener =
@@ -186,7 +188,7 @@ public final class ApiServer implements AutoCloseable {
                     .channel(EpollServerDomainSocketChannel.class)
                     .bind(new DomainSocketAddress(file.bindPath().toFile())),
             file.toString(),
-            local(users));
+            local(users, forTasks));
     users.set(new SocketUsers(file.path(), file.restrict(), refusedUsers));
     file.publish();
     return listener;
@@ -201,12 +203,12 @@ public final class ApiServer implements AutoCloseable {
                 .channelFactory(() -> new EpollServerDomainSocketChannel(descriptor, true))
                 .register(),
         file.toString(),
-        local(new AtomicReference<>(users)));
+        local(new AtomicReference<>(users), true));
   }
 
-  private static ListenerOptions local(AtomicReference<@Nullable SocketUsers> users) {
+  private static ListenerOptions local(AtomicReference<@Nullable SocketUsers> users, boolean forTasks) {
     return new ListenerOptions(
-        null, Map.of(), null, CallerIdentity::local, channel -> refusal(users, channel));
+        null, Map.of(), null, channel -> CallerIdentity.local(channel, forTasks), channel -> refusal(users, channel));
   }
 
   /** The refusal, or null. {@code users} is set before the socket gets its public name. */

@@ -12,12 +12,12 @@ final class CallerIdentity {
   private CallerIdentity() {}
 
   /** The process on a unix socket, by SO_PEERCRED (unix(7)). */
-  static Caller local(Channel channel) {
+  static Caller local(Channel channel, boolean task) {
     try {
       PeerCredentials credentials = ((EpollDomainSocketChannel) channel).peerCredentials();
       int[] gids = credentials.gids();
       return new Caller.Local(
-          credentials.uid(), gids.length == 0 ? -1 : gids[0], credentials.pid());
+          credentials.uid(), gids.length == 0 ? -1 : gids[0], credentials.pid(), task);
     } catch (IOException e) {
       throw new ApiException(403, "the caller's credentials cannot be read");
     }

@@ -8,7 +8,6 @@ import io.meshd.daemon.command.Proposer;
 import io.meshd.daemon.command.Requester;
 import io.meshd.daemon.control.ClusterAccess;
 import io.meshd.daemon.http.ApiException;
-import io.meshd.daemon.http.Caller;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
@@ -59,7 +58,7 @@ final class KeyRoutes {
     }
     Requester requester = cluster.requester(exchange);
     Change read = new Change("show", "gossip-keys", "", record.id());
-    if (!(exchange.peer() instanceof Caller.Local local) || local.uid() != 0) {
+    if (!exchange.peer().isRoot()) {
       String reason = "permission denied: only root may see the keys of the gossip";
       AuditLog.refused(requester, read, state.version(), reason);
       throw new ApiException(403, reason);

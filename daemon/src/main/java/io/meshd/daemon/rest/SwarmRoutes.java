@@ -1,5 +1,6 @@
 package io.meshd.daemon.rest;
 
+import io.meshd.daemon.state.Heap;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Paths;
 import io.meshd.api.Swarm;
@@ -105,8 +106,37 @@ final class SwarmRoutes {
             "backup",
             () ->
                 new Result<>(
-                    control().backup(exchange.flag("locked")), control().membership().clusterId()));
+                    backupFor(exchange), control().membership().clusterId()));
     exchange.respondRaw(200, "application/octet-stream", file);
+  }
+
+  private byte[] backupFor(Exchange exchange) {
+    refuseTasks(exchange);
+    boolean unlocked = !exchange.flag("locked");
+    boolean root = exchange.peer().isRoot();
+    ClusterRecord record = control().state().cluster();
+    if (unlocked && !root && record != null && record.unlockKey() != null) {
+      throw new ApiException(
+          403,
+          "permission denied: with autolock only root gets a backup that opens without the unlock"
+              + " key: run this as root, or leave out --passphrase-file (locked=true in the API)");
+    }
+    try {
+      // Locking has no effect without autolock, and covers autolock that was just turned on.
+      return control().backup(!unlocked || !root);
+    } catch (Heap.TooSmallException e) {
+      throw new ApiException(503, String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** Docker's socket gives out neither secrets nor the CA's key, and proxies rely on that. */
+  private static void refuseTasks(Exchange exchange) {
+    if (exchange.peer().isTask()) {
+      throw new ApiException(
+          403,
+          "permission denied: backups are not served on the socket that tasks mount: run meshctl"
+              + " on the node");
+    }
   }
 
   private void restore(Exchange exchange) {
@@ -116,6 +146,7 @@ final class SwarmRoutes {
             exchange,
             "restore",
             () -> {
+              refuseTasks(exchange);
               String created =
                   control()
                       .restore(
