@@ -1,5 +1,8 @@
 package io.meshd.daemon.backup;
 
+import java.io.InputStream;
+import io.meshd.daemon.state.Heap;
+import io.meshd.daemon.state.StateSize;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
@@ -21,7 +24,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.security.KeyPair;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +38,8 @@ public record Backup(Head head, ClusterState state) {
 
   /** Size of the records in one command; leaves room in the log's entries of 256 KiB. */
   private static final int COMMAND_BYTES = 128 << 10;
+
+  private static final int MAX_HEAD_BYTES = 1 << 20;
 
   /**
    * The first line of the content.
@@ -93,17 +97,20 @@ public record Backup(Head head, ClusterState state) {
    * Returns the file's bytes, sealed.
    *
    * @param locked whether only the swarm's unlock key opens them; without effect if it has none
+   * @throws Heap.TooSmallException when the file does not fit into the heap
    */
   public byte[] toFile(boolean locked) {
-    ByteArrayOutputStream content = new ByteArrayOutputStream();
     try {
-      content.writeBytes(MAPPER.writeValueAsBytes(head));
-    } catch (JsonProcessingException e) {
+      return BackupFile.write(
+          out -> {
+            out.write(MAPPER.writeValueAsBytes(head));
+            out.write('\n');
+            StateCodec.encode(state, out);
+          },
+          locked ? unlockKey() : null);
+    } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    content.write('\n');
-    content.writeBytes(StateCodec.encode(state));
-    return BackupFile.write(content.toByteArray(), locked ? unlockKey() : null);
   }
 
   /** The unlock key of the swarm's managers; null without autolock. */
@@ -118,26 +125,42 @@ public record Backup(Head head, ClusterState state) {
    * @throws IOException in a sentence when this meshd cannot use the file
    */
   public static Backup ofFile(byte[] file, @Nullable UnlockKey key) throws IOException {
-    byte[] content = BackupFile.read(file, key);
-    int end = 0;
-    while (end < content.length && content[end] != '\n') {
-      end++;
-    }
-    if (end == content.length) {
-      throw new IOException("the backup holds no state");
-    }
     try {
-      Head head = MAPPER.readValue(content, 0, end, Head.class);
-      ClusterState state = StateCodec.decode(Arrays.copyOfRange(content, end + 1, content.length));
+      Backup backup = read(file, key);
+      // The log makes a second copy of the state while this one is still needed.
+      if (!Heap.hasRoom(StateSize.inHeap(backup.state))) {
+        throw new Heap.TooSmallException("restoring this backup");
+      }
+      return backup;
+    } catch (Heap.TooSmallException e) {
+      throw new IOException(e.getMessage(), e);
+    }
+  }
+
+  private static Backup read(byte[] file, @Nullable UnlockKey key) throws IOException {
+    try (InputStream content = BackupFile.read(file, key)) {
+      Head head = MAPPER.readValue(firstLine(content), Head.class);
+      ClusterState state = StateCodec.decode(content);
       ClusterRecord cluster = state.cluster();
       if (cluster == null || !cluster.id().equals(head.clusterId())) {
         throw new IOException("the backup holds the state of another swarm");
       }
       var _ = ca(cluster);
       return new Backup(head, state);
-    } catch (JsonProcessingException | UncheckedIOException e) {
+    } catch (JsonProcessingException e) {
       throw new IOException("the backup holds what this meshd cannot read", e);
     }
+  }
+
+  private static byte[] firstLine(InputStream content) throws IOException {
+    ByteArrayOutputStream line = new ByteArrayOutputStream();
+    for (int next = content.read(); next != '\n'; next = content.read()) {
+      if (next < 0 || line.size() > MAX_HEAD_BYTES) {
+        throw new IOException("the backup holds no state");
+      }
+      line.write(next);
+    }
+    return line.toByteArray();
   }
 
   private static ClusterCa ca(ClusterRecord cluster) throws IOException {

@@ -1,9 +1,13 @@
 package io.meshd.daemon.backup;
 
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.BufferedOutputStream;
+import java.io.BufferedInputStream;
+import java.util.zip.Deflater;
 import io.meshd.daemon.host.disk.DataKeys;
 import io.meshd.daemon.security.UnlockKey;
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
@@ -43,29 +47,45 @@ final class BackupFile {
   /** Bytes of a data key in clear; a sealed one is longer. */
   private static final int KEY_BYTES = 32;
 
-  /** Largest content after decompression. */
-  private static final int MOST_CONTENT = 512 << 20;
+  private static final int BLOCK_BYTES = 64 << 10;
 
   private BackupFile() {}
 
+  @FunctionalInterface
+  interface Content {
+    void writeTo(OutputStream out) throws IOException;
+  }
+
   /**
+   * Only the compressed content is ever in memory. Files are written one at a time, so that
+   * concurrent requests do not add up.
+   *
    * @param lock the unlock key that opens the file, or null for a data key in clear
    */
-  static byte[] write(byte[] content, @Nullable UnlockKey lock) {
+  static synchronized byte[] write(Content content, @Nullable UnlockKey lock) throws IOException {
     DataKeys data = DataKeys.drawn();
     byte[] key = lock == null ? data.encoded() : lock.sealing().seal(KEY, data.encoded());
-    byte[] sealed = data.seal(CONTENT, packed(content));
-    int length = 1 + key.length + sealed.length;
-    ByteBuffer file =
-        ByteBuffer.allocate(HEADER_BYTES + length)
-            .put(MAGIC)
-            .putInt(FORMAT)
-            .putInt(length)
-            .position(HEADER_BYTES)
-            .put((byte) key.length)
-            .put(key)
-            .put(sealed);
-    return file.put(DIGEST, digest(file.array())).array();
+    BlockBuffer blocks = new BlockBuffer();
+    blocks.write(new byte[HEADER_BYTES]);
+    blocks.write(key.length);
+    blocks.write(key);
+    try (OutputStream out =
+        new FastGzip(new BufferedOutputStream(data.sealing(CONTENT, blocks), BLOCK_BYTES))) {
+      content.writeTo(out);
+    }
+    byte[] file = blocks.toArray();
+    ByteBuffer header = ByteBuffer.wrap(file);
+    header.put(MAGIC).putInt(FORMAT).putInt(file.length - HEADER_BYTES);
+    header.put(digest(file));
+    return file;
+  }
+
+  /** Secrets hardly compress, and task records do so at any level. */
+  private static final class FastGzip extends GZIPOutputStream {
+    FastGzip(OutputStream out) throws IOException {
+      super(out, BLOCK_BYTES);
+      def.setLevel(Deflater.BEST_SPEED);
+    }
   }
 
   /**
@@ -73,7 +93,7 @@ final class BackupFile {
    * @throws LockedBackupException when the file is locked and this is not its key
    * @throws IOException in a sentence: no backup, of a newer format, cut short, damaged
    */
-  static byte[] read(byte[] file, @Nullable UnlockKey lock) throws IOException {
+  static InputStream read(byte[] file, @Nullable UnlockKey lock) throws IOException {
     ByteBuffer header = ByteBuffer.wrap(file);
     if (file.length < MAGIC.length || !Arrays.equals(file, 0, MAGIC.length, MAGIC, 0, 8)) {
       throw new IOException("the file is no backup of a swarm");
@@ -97,17 +117,21 @@ final class BackupFile {
     if (present > length || !MessageDigest.isEqual(expected, digest(file))) {
       throw new IOException("the backup is damaged: its checksum does not match");
     }
-    byte[] body = Arrays.copyOfRange(file, HEADER_BYTES, file.length);
-    return unpacked(format == 1 ? body : opened(body, lock));
+    InputStream packed =
+        format == 1
+            ? new ByteArrayInputStream(file, HEADER_BYTES, length)
+            : new ByteArrayInputStream(opened(file, lock));
+    return new BufferedInputStream(new GZIPInputStream(packed, BLOCK_BYTES));
   }
 
   /** Opens what follows the digest in format 2. */
-  private static byte[] opened(byte[] body, @Nullable UnlockKey lock) throws IOException {
-    int end = 1 + (body.length == 0 ? 0 : body[0]);
-    if (end <= KEY_BYTES || end > body.length) {
+  private static byte[] opened(byte[] file, @Nullable UnlockKey lock) throws IOException {
+    int start = HEADER_BYTES + 1;
+    int end = start + (file.length < start ? 0 : file[HEADER_BYTES]);
+    if (end - start < KEY_BYTES || end > file.length) {
       throw new IOException("the backup holds no data key");
     }
-    byte[] key = Arrays.copyOfRange(body, 1, end);
+    byte[] key = Arrays.copyOfRange(file, start, end);
     if (key.length > KEY_BYTES) {
       if (lock == null) {
         throw new LockedBackupException(
@@ -120,7 +144,7 @@ final class BackupFile {
       }
     }
     try {
-      return DataKeys.of(key).open(CONTENT, Arrays.copyOfRange(body, end, body.length));
+      return DataKeys.of(key).open(CONTENT, file, end);
     } catch (DataKeys.UnknownKeyException | IllegalArgumentException e) {
       throw new IOException("the backup does not open with its own data key", e);
     }
@@ -134,26 +158,6 @@ final class BackupFile {
       return digest.digest();
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("this JVM has no SHA-256", e);
-    }
-  }
-
-  private static byte[] packed(byte[] content) {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    try (GZIPOutputStream gzip = new GZIPOutputStream(bytes)) {
-      gzip.write(content);
-    } catch (IOException e) {
-      throw new IllegalStateException("memory cannot be written", e);
-    }
-    return bytes.toByteArray();
-  }
-
-  private static byte[] unpacked(byte[] packed) throws IOException {
-    try (GZIPInputStream gzip = new GZIPInputStream(new ByteArrayInputStream(packed))) {
-      byte[] content = gzip.readNBytes(MOST_CONTENT);
-      if (gzip.read() >= 0) {
-        throw new IOException("the backup is too large");
-      }
-      return content;
     }
   }
 }

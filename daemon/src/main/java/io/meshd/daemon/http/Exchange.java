@@ -44,7 +44,7 @@ public interface Exchange {
   /** Whether the handler has to read the body through {@link #takeOver}. */
   boolean bodyUnread();
 
-  /** The request's body; empty when {@link #bodyUnread}. */
+  /** The request's body; empty when {@link #bodyUnread}. It is not a copy. */
   byte[] body();
 
   /**
@@ -65,7 +65,10 @@ public interface Exchange {
    */
   void onDisconnect(Runnable action);
 
-  /** Responds with a JSON body, or with none when {@code json} is null. */
+  /**
+   * Responds with a JSON body, or with none when {@code json} is null. A body of more than 1 MiB is
+   * sent in chunks while it is encoded, and blocks while the peer does not read.
+   */
   void respond(int status, @Nullable Object json);
 
   /** Responds with raw bytes. */

@@ -1,5 +1,8 @@
 package io.meshd.daemon.http;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import com.fasterxml.jackson.core.JsonProcessingException;
 import io.meshd.api.Json;
 import io.meshd.api.Swarm;
 import io.netty.buffer.Unpooled;
@@ -41,6 +44,7 @@ final class NettyExchange implements Exchange {
   private final AtomicReference<@Nullable Runnable> onDisconnect = new AtomicReference<>();
   private volatile @Nullable ChunkedOutput streaming;
   private volatile boolean upgraded;
+  private volatile boolean longResponse;
   private volatile @Nullable RawStreams unreadBody;
   private String path = "";
   private String rawQuery = "";
@@ -152,7 +156,7 @@ final class NettyExchange implements Exchange {
 
   @Override
   public byte[] body() {
-    return request.body().clone();
+    return request.body();
   }
 
   @Override
@@ -199,7 +203,7 @@ final class NettyExchange implements Exchange {
 
   /** The peer has half-closed the connection, which ends a stream. Event loop. */
   void inputEnded() {
-    if (streaming != null) {
+    if (streaming != null && !longResponse) {
       disconnected();
     }
   }
@@ -208,14 +212,47 @@ final class NettyExchange implements Exchange {
   public void respond(int status, @Nullable Object json) {
     if (json == null) {
       write(status, null, new byte[0]);
-    } else {
-      write(status, "application/json", jsonLine(json));
+      return;
     }
+    send(
+        status,
+        "application/json",
+        out -> {
+          Json.MAPPER.writeValue(out, json);
+          out.write('\n');
+        });
   }
 
   @Override
   public void respondRaw(int status, String contentType, byte[] body) {
-    write(status, contentType, body);
+    if (body.length <= ResponseBody.LONGEST_WHOLE) {
+      write(status, contentType, body);
+    } else {
+      send(status, contentType, out -> out.write(body));
+    }
+  }
+
+  @FunctionalInterface
+  private interface BodyWriter {
+    void writeTo(OutputStream out) throws IOException;
+  }
+
+  private void send(int status, String contentType, BodyWriter writer) {
+    ResponseBody body =
+        new ResponseBody(
+            whole -> write(status, contentType, whole),
+            () -> {
+              longResponse = true;
+              return stream(status, contentType);
+            });
+    try {
+      writer.writeTo(body);
+      body.finish();
+    } catch (JsonProcessingException e) {
+      throw new UncheckedIOException(e);
+    } catch (IOException _) {
+      connection.gate().end(); // the peer has disconnected
+    }
   }
 
   private void write(int status, @Nullable String contentType, byte[] body) {

@@ -31,9 +31,9 @@ final class RequestReader extends ChannelInboundHandlerAdapter {
   /** Most bytes of a request's body. */
   static final int MAX_BODY = 4 << 20;
 
-  /** Most bytes of a backup. Restoring one takes up to eight times as much memory. */
+  /** Most bytes of a backup. Restoring one takes up to five times as much memory. */
   private static final int MAX_BACKUP =
-      Math.clamp(Runtime.getRuntime().maxMemory() / 8, MAX_BODY, 512 << 20);
+      Math.clamp(Runtime.getRuntime().maxMemory() / 5, MAX_BODY, 1 << 30);
 
   /** An invalid or refused request: the error to send before closing. */
   record Malformed(int status, String message) {}
@@ -137,10 +137,12 @@ final class RequestReader extends ChannelInboundHandlerAdapter {
       if (deadline != null) {
         deadline.requestRead();
       }
+      byte[] whole = body.toByteArray();
+      body = new ByteArrayOutputStream(0);
       context.fireChannelRead(
           rawRequest(
               request,
-              body.toByteArray(),
+              whole,
               HttpUtil.isKeepAlive(request) && !unauthenticated.getAsBoolean()));
     }
   }
@@ -175,7 +177,10 @@ final class RequestReader extends ChannelInboundHandlerAdapter {
         new Malformed(
             413,
             "the request's body is larger than "
-                + (maxBody >= 1 << 20 ? (maxBody >> 20) + " MiB" : (maxBody >> 10) + " KiB")));
+                + (maxBody >= 1 << 20 ? (maxBody >> 20) + " MiB" : (maxBody >> 10) + " KiB")
+                + (maxBody > MAX_BODY
+                    ? ", a fifth of meshd's heap: set a larger -Xmx in MESHD_OPTS to restore it"
+                    : "")));
   }
 
   private int maxBody(String target) {

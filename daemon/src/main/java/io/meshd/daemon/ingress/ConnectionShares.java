@@ -1,5 +1,7 @@
 package io.meshd.daemon.ingress;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
 import io.meshd.daemon.host.linux.DescriptorLimit;
 import java.io.IOException;
 import java.util.Map;
@@ -26,6 +28,12 @@ final class ConnectionShares {
 
   private static final int BYTES_PER_CONNECTION = 512;
 
+  /** Connections may take half of the machine's memory; the kernel keeps 8 KiB for an idle one. */
+  private static final int MEMORY_PER_CONNECTION = 16 << 10;
+
+  /** Connections that the machine's memory never rules out. */
+  private static final int ON_ANY_MACHINE = 81_920;
+
   /** Assumed where the descriptor limit cannot be read. */
   private static final long DEFAULT_DESCRIPTORS = 1024;
 
@@ -40,10 +48,24 @@ final class ConnectionShares {
 
   /**
    * The limit for this process: two descriptors for each connection, with an eighth of all
-   * descriptors left for other things, and a quarter of the heap.
+   * descriptors left for other things, a quarter of the heap, and half of the machine's memory.
    */
   static int limitOfThisProcess() {
-    return limit(descriptors(), Runtime.getRuntime().maxMemory());
+    return Math.min(limit(descriptors(), Runtime.getRuntime().maxMemory()), limitOfMachine(memory()));
+  }
+
+  static int limitOfMachine(long memory) {
+    return Math.clamp(memory / MEMORY_PER_CONNECTION, ON_ANY_MACHINE, Integer.MAX_VALUE);
+  }
+
+  /** MemTotal, the first line of proc_meminfo(5); 0 where it cannot be read. */
+  private static long memory() {
+    try {
+      String total = Files.readAllLines(Path.of("/proc/meminfo")).getFirst();
+      return Long.parseLong(total.replaceAll("\\D", "")) << 10;
+    } catch (IOException | NumberFormatException _) {
+      return 0;
+    }
   }
 
   static int limit(long descriptors, long heap) {

@@ -1,5 +1,6 @@
 package io.meshd.daemon.rest;
 
+import com.google.common.collect.Lists;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Json;
 import io.meshd.api.Paths;
@@ -59,13 +60,13 @@ final class PayloadRoutes {
   private void list(Exchange exchange, Proposer proposer) {
     Filters filters = Filters.of(exchange, FILTERS);
     ClusterState state = proposer.state();
-    List<Secrets.Secret> found =
+    List<PayloadRecord> found =
         state.payloads().of(kind).values().stream()
             .filter(payload -> matches(payload, filters))
             .sorted(Comparator.comparing(PayloadRecord::createdAt).thenComparing(PayloadRecord::id))
-            .map(payload -> view(payload, state))
             .toList();
-    exchange.respond(200, found);
+    // Each view, with its copy of the content, exists only while it is sent.
+    exchange.respond(200, Lists.transform(found, payload -> view(payload, state)));
   }
 
   /** Names and IDs are alternatives here (swarmkit manager/controlapi, ListSecrets). */

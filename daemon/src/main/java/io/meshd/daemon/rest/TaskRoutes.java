@@ -1,7 +1,7 @@
 package io.meshd.daemon.rest;
 
+import com.google.common.collect.Lists;
 import io.meshd.api.Paths;
-import io.meshd.api.Tasks;
 import io.meshd.daemon.command.Proposer;
 import io.meshd.daemon.control.ClusterAccess;
 import io.meshd.daemon.http.Exchange;
@@ -53,7 +53,7 @@ final class TaskRoutes {
             .map(reference -> node(state, reference, requestingNode))
             .collect(Collectors.toSet());
     Boolean upToDate = filters.flag("_up-to-date");
-    List<Tasks.Task> tasks =
+    List<TaskRecord> tasks =
         state.tasks().values().stream()
             .filter(task -> services.isEmpty() || services.contains(task.serviceId()))
             .filter(task -> nodes.isEmpty() || nodes.contains(task.nodeId()))
@@ -62,9 +62,9 @@ final class TaskRoutes {
             .filter(task -> upToDate == null || upToDate == upToDate(task, state))
             .filter(task -> matches(task, filters, state.services().get(task.serviceId())))
             .sorted(Comparator.comparing(TaskRecord::createdAt).thenComparing(TaskRecord::id))
-            .map(task -> TaskView.of(task, state))
             .toList();
-    exchange.respond(200, tasks);
+    // Each view exists only while it is sent.
+    exchange.respond(200, Lists.transform(tasks, task -> TaskView.of(task, state)));
   }
 
   private static String node(ClusterState state, String reference, String requestingNode) {

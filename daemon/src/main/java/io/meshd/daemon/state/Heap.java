@@ -18,13 +18,15 @@ public final class Heap {
   public static final class TooSmallException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /** {@code what}: completes "the heap is too small for". */
     public TooSmallException(String what) {
-      super(
-          ("the heap of %s is too small for %s: give this machine more memory or set a larger -Xmx"
-                  + " in MESHD_OPTS, and restart meshd")
-              .formatted(StateSize.text(ceiling()), what));
+      super(tooSmallFor(what));
     }
+  }
+
+  static String tooSmallFor(String what) {
+    return ("the heap of %s is too small for %s: give this machine more memory or set a larger -Xmx"
+            + " in MESHD_OPTS, and restart meshd")
+        .formatted(StateSize.text(ceiling()), what);
   }
 
   static long ceiling() {

@@ -1,7 +1,18 @@
 package io.meshd.daemon.state;
 
-import io.meshd.daemon.raft.ReplicatedLog;
 import java.io.UncheckedIOException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.CharConversionException;
+import java.util.Objects;
+import java.util.zip.CheckedInputStream;
+import java.util.zip.CheckedOutputStream;
+import com.google.common.io.CountingInputStream;
+import com.google.common.io.CountingOutputStream;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import io.meshd.daemon.raft.ReplicatedLog;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
@@ -23,52 +34,79 @@ final class Snapshot {
   private static final int MAGIC = 0x4d534844;
   private static final int HEADER_BYTES = 16;
 
-  static byte[] write(ClusterState state) {
-    byte[] json = StateCodec.encode(state);
+  /** Encodes the state twice, first for the header, and so keeps no copy of it in memory. */
+  static void write(ClusterState state, OutputStream out) throws IOException {
     // The state has no content above the agreed format.
     int format = Math.min(CommandFormat.agreed(state), CommandFormat.CURRENT);
-    return ByteBuffer.allocate(HEADER_BYTES + json.length)
-        .putInt(MAGIC)
-        .putInt(format)
-        .putInt(crc(format, json))
-        .putInt(json.length)
-        .put(json)
-        .array();
+    CRC32C crc = crc(format);
+    CountingOutputStream json =
+        new CountingOutputStream(new CheckedOutputStream(OutputStream.nullOutputStream(), crc));
+    StateCodec.encode(state, json);
+    if (json.getCount() > Integer.MAX_VALUE) {
+      throw new IOException("the state has more than the 2 GiB that fit into a snapshot");
+    }
+    out.write(
+        ByteBuffer.allocate(HEADER_BYTES)
+            .putInt(MAGIC)
+            .putInt(format)
+            .putInt((int) crc.getValue())
+            .putInt((int) json.getCount())
+            .array());
+    StateCodec.encode(state, out);
+  }
+
+  static byte[] write(ClusterState state) {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try {
+      write(state, bytes);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return bytes.toByteArray();
   }
 
   /**
+   * Reads the stream to its end.
+   *
    * @throws SnapshotException when the bytes are not exactly what {@link #write} made
    * @throws ReplicatedLog.LaterFormatException when a later version made them
+   * @throws Heap.TooSmallException when the state does not fit into this process
    */
-  static ClusterState read(byte[] snapshot) {
-    ByteBuffer buffer = ByteBuffer.wrap(snapshot);
-    if (snapshot.length < HEADER_BYTES || buffer.getInt() != MAGIC) {
+  static ClusterState read(InputStream in) throws IOException {
+    ByteBuffer header = ByteBuffer.wrap(in.readNBytes(HEADER_BYTES));
+    if (header.remaining() < HEADER_BYTES || header.getInt() != MAGIC) {
       throw new SnapshotException("the snapshot is no snapshot of a meshd state");
     }
-    int format = buffer.getInt();
-    int crc = buffer.getInt();
-    int length = buffer.getInt();
-    if (length != buffer.remaining()) {
-      throw new SnapshotException(
-          "the snapshot holds " + buffer.remaining() + " bytes where " + length + " belong");
+    int format = header.getInt();
+    int expectedCrc = header.getInt();
+    int length = header.getInt();
+    CRC32C crc = crc(format);
+    CountingInputStream json = new CountingInputStream(new CheckedInputStream(in, crc));
+    ClusterState state = null;
+    IOException unreadable = null;
+    try {
+      state = format > CommandFormat.CURRENT ? null : StateCodec.decode(json);
+    } catch (JsonProcessingException | CharConversionException e) {
+      unreadable = e; // the checksum says whether corruption is the reason
     }
-    byte[] json = new byte[length];
-    buffer.get(json);
-    if (crc(format, json) != crc) {
+    json.transferTo(OutputStream.nullOutputStream());
+    if (length != json.getCount()) {
+      throw new SnapshotException(
+          "the snapshot holds " + json.getCount() + " bytes where " + length + " belong");
+    }
+    if ((int) crc.getValue() != expectedCrc) {
       throw new SnapshotException("the snapshot is damaged: its checksum does not match");
     }
     CommandFormat.requireKnown("the snapshot of the cluster's state", format);
-    try {
-      return StateCodec.decode(json);
-    } catch (UncheckedIOException e) {
-      throw new SnapshotException("the snapshot holds no state", e);
+    if (state == null) {
+      throw new SnapshotException("the snapshot holds no state", Objects.requireNonNull(unreadable));
     }
+    return state;
   }
 
-  private static int crc(int format, byte[] json) {
+  private static CRC32C crc(int format) {
     CRC32C crc = new CRC32C();
     crc.update(ByteBuffer.allocate(Integer.BYTES).putInt(0, format));
-    crc.update(json);
-    return (int) crc.getValue();
+    return crc;
   }
 }

@@ -1,5 +1,8 @@
 package io.meshd.daemon.state;
 
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.ByteArrayInputStream;
 import io.meshd.daemon.raft.ReplicatedLog;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -53,9 +56,11 @@ public final class StateMachine implements ReplicatedLog.Machine {
    *     agreed format
    * @throws ReplicatedLog.LaterFormatException when this meshd does not know the entry's format,
    *     but all managers of the cluster are meant to
+   * @throws ReplicatedLog.LaterFormatException when the state has outgrown the heap
    */
   @Override
   public byte[] apply(byte[] entry) {
+    requireHeap();
     Command command;
     int format;
     try {
@@ -117,16 +122,54 @@ public final class StateMachine implements ReplicatedLog.Machine {
   }
 
   @Override
+  public ReplicatedLog.Image image() {
+    ClusterState captured = state;
+    return out -> Snapshot.write(captured, out);
+  }
+
+  /**
+   * The state stays as it is after an exception.
+   *
+   * @throws SnapshotException when the snapshot is damaged
+   * @throws ReplicatedLog.LaterFormatException when it is of a later format, or too large for the heap
+   */
+  @Override
+  public void restore(InputStream snapshot) throws IOException {
+    try {
+      publish(Snapshot.read(snapshot));
+    } catch (Heap.TooSmallException e) {
+      throw new ReplicatedLog.LaterFormatException(String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** The {@link #image} in memory, for small states. */
+  @SuppressWarnings("MissingOverride") // the log needs only the streams
   public byte[] snapshot() {
     return Snapshot.write(state);
   }
 
-  /**
-   * @throws SnapshotException when the snapshot is damaged; the state stays
-   * @throws ReplicatedLog.LaterFormatException when it is of a later format; the state stays
-   */
-  @Override
+  /** Restores what {@link #snapshot} returned. */
+  @SuppressWarnings("MissingOverride") // the log needs only the streams
   public void restore(byte[] snapshot) {
-    publish(Snapshot.read(snapshot));
+    try {
+      restore(new ByteArrayInputStream(snapshot));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /**
+   * Halts a manager whose state has outgrown its heap. It would otherwise exit, replay the log, and
+   * exit again, and its tasks' traffic would stop each time.
+   */
+  private void requireHeap() {
+    if (!Heap.looksFull(0)) {
+      return;
+    }
+    long size = StateSize.of(state);
+    if (size > Heap.capacity(Heap.ceiling()) && !Heap.hasRoom(0)) {
+      throw new ReplicatedLog.LaterFormatException(
+          Heap.tooSmallFor("the swarm's state of more than " + StateSize.text(size)));
+    }
   }
 }

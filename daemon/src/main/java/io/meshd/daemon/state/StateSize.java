@@ -51,6 +51,11 @@ public final class StateSize {
     return RecordMap.sum(state.tasks(), StateSize::ofTask);
   }
 
+  /** Like {@link #of}, but without the specs of tasks, which are shared in the heap. */
+  public static long inHeap(ClusterState state) {
+    return of(state) - ofTasks(state) + (long) state.tasks().size() * TASK_BYTES;
+  }
+
   /** A new task of that spec, without addresses. */
   public static long ofNewTask(Services.TaskSpec spec) {
     return (long) TASK_BYTES + SPEC_BYTES.computeIfAbsent(spec, StateCodec::encodedBytes);

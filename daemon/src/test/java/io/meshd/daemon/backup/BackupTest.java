@@ -165,7 +165,7 @@ class BackupTest {
   }
 
   @Test
-  void errorNamesNewerFormatAndForeignFile() {
+  void errorNamesNewerFormatAndForeignFile() throws IOException {
     byte[] newer = file.clone();
     ByteBuffer.wrap(newer).putInt(8, 3);
     assertEquals(
@@ -178,10 +178,10 @@ class BackupTest {
     assertEquals(
         "the backup holds the state of another swarm", refusal(backup("another").toFile(false)));
     assertTrue(
-        refusal(BackupFile.write("{}".getBytes(StandardCharsets.UTF_8), null))
+        refusal(BackupFile.write(out -> out.write("{}".getBytes(StandardCharsets.UTF_8)), null))
             .contains("no state"));
     assertTrue(
-        refusal(BackupFile.write("{}\n{}".getBytes(StandardCharsets.UTF_8), null))
+        refusal(BackupFile.write(out -> out.write("{}\n{}".getBytes(StandardCharsets.UTF_8)), null))
             .startsWith("the backup holds "));
   }
 

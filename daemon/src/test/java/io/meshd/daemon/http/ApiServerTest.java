@@ -1,5 +1,6 @@
 package io.meshd.daemon.http;
 
+import java.util.Collections;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -248,6 +249,20 @@ class ApiServerTest {
     RawHttpClient.Answer answer = call("POST", "/spec", body);
     assertEquals(400, answer.status(), answer.text());
     assertEquals(message, answer.message());
+  }
+
+  @Test
+  void sendsLongResponseInChunksAlsoAfterHalfClose() throws Exception {
+    List<String> items = Collections.nCopies(3000, "x".repeat(1000));
+    server.routes().add(Access.LOCAL, "GET", "/long", e -> e.respond(200, items));
+    try (RawHttpClient http = RawHttpClient.connect(socket)) {
+      RawHttpClient.Answer first = http.call("GET", "/long", "");
+      assertEquals("chunked", first.headers().get("transfer-encoding"));
+      assertEquals(items.size(), first.json().size());
+      http.send("GET /long HTTP/1.1\r\nHost: x\r\n\r\n");
+      http.shutdownOutput();
+      assertEquals(first.text(), http.read(false).text());
+    }
   }
 
   @Test

@@ -55,7 +55,9 @@ class ConnectionSharesTest {
   @Test
   void limitFollowsDescriptorsAndHeap() {
     assertEquals(28_672, ConnectionShares.limit(65_536, 1L << 30));
-    assertEquals(81_920, ConnectionShares.limit(1 << 20, 160L << 20), "as the package has it");
+    assertEquals(81_920, ConnectionShares.limit(1 << 20, 160L << 20));
+    assertEquals(81_920, ConnectionShares.limitOfMachine(1L << 30));
+    assertEquals(262_144, ConnectionShares.limitOfMachine(4L << 30));
     assertEquals(458_752, ConnectionShares.limit(1 << 20, 1L << 30));
     assertEquals(1, ConnectionShares.limit(0, 1L << 30));
   }

@@ -1,5 +1,8 @@
 package io.meshd.daemon.host.disk;
 
+import java.io.IOException;
+import java.io.OutputStream;
+import javax.crypto.CipherOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
@@ -132,17 +135,36 @@ public final class DataKeys {
     }
   }
 
+  /** Writes what {@link #seal} returns for the bytes of the returned stream, once it is closed. */
+  public OutputStream sealing(String kind, OutputStream sealed) throws IOException {
+    Key key = ring.getFirst();
+    byte[] nonce = new byte[NONCE_BYTES];
+    RANDOM.nextBytes(nonce);
+    sealed.write(ByteBuffer.allocate(HEADER_BYTES).putInt(key.number).put(nonce).array());
+    try {
+      return new CipherOutputStream(sealed, cipher(Cipher.ENCRYPT_MODE, key, nonce, kind));
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("this JVM cannot seal", e);
+    }
+  }
+
   /**
    * @throws UnknownKeyException when none of the keys has sealed it
    * @throws IllegalArgumentException when it was changed, or is of another kind
    */
   public byte[] open(String kind, byte[] sealed) {
-    if (sealed.length < OVERHEAD_BYTES) {
-      throw new IllegalArgumentException("a sealed piece of " + sealed.length + " bytes");
+    return open(kind, sealed, 0);
+  }
+
+  /** Opens the piece from that offset to the array's end. */
+  public byte[] open(String kind, byte[] sealed, int offset) {
+    int length = sealed.length - offset;
+    if (length < OVERHEAD_BYTES) {
+      throw new IllegalArgumentException("a sealed piece of " + length + " bytes");
     }
-    int number = ByteBuffer.wrap(sealed).getInt();
+    int number = ByteBuffer.wrap(sealed).getInt(offset);
     byte[] nonce = new byte[NONCE_BYTES];
-    ByteBuffer.wrap(sealed).get(4, nonce);
+    ByteBuffer.wrap(sealed).get(offset + 4, nonce);
     Key key =
         ring.stream()
             .filter(each -> each.number == number)
@@ -150,7 +172,7 @@ public final class DataKeys {
             .orElseThrow(UnknownKeyException::new);
     try {
       return cipher(Cipher.DECRYPT_MODE, key, nonce, kind)
-          .doFinal(sealed, HEADER_BYTES, sealed.length - HEADER_BYTES);
+          .doFinal(sealed, offset + HEADER_BYTES, length - HEADER_BYTES);
     } catch (AEADBadTagException e) {
       throw new IllegalArgumentException("a sealed piece was changed", e);
     } catch (GeneralSecurityException e) {
