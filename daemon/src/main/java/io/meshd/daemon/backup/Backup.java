@@ -1,8 +1,5 @@
 package io.meshd.daemon.backup;
 
-import java.io.InputStream;
-import io.meshd.daemon.state.Heap;
-import io.meshd.daemon.state.StateSize;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
@@ -16,11 +13,14 @@ import io.meshd.daemon.state.Authority;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.Heap;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.RestoredState;
 import io.meshd.daemon.state.StateCodec;
+import io.meshd.daemon.state.StateSize;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.security.KeyPair;
 import java.util.ArrayList;

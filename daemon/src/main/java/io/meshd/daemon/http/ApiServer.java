@@ -1,9 +1,9 @@
 package io.meshd.daemon.http;
 
-import io.meshd.dataplane.sys.Supervisor;
 import io.meshd.api.Paths;
 import io.meshd.daemon.host.epoll.HalfCloseIoHandler;
 import io.meshd.dataplane.loop.IdleLoops;
+import io.meshd.dataplane.sys.Supervisor;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -206,9 +206,14 @@ public final class ApiServer implements AutoCloseable {
         local(new AtomicReference<>(users), true));
   }
 
-  private static ListenerOptions local(AtomicReference<@Nullable SocketUsers> users, boolean forTasks) {
+  private static ListenerOptions local(
+      AtomicReference<@Nullable SocketUsers> users, boolean forTasks) {
     return new ListenerOptions(
-        null, Map.of(), null, channel -> CallerIdentity.local(channel, forTasks), channel -> refusal(users, channel));
+        null,
+        Map.of(),
+        null,
+        channel -> CallerIdentity.local(channel, forTasks),
+        channel -> refusal(users, channel));
   }
 
   /** The refusal, or null. {@code users} is set before the socket gets its public name. */

@@ -141,9 +141,7 @@ final class RequestReader extends ChannelInboundHandlerAdapter {
       body = new ByteArrayOutputStream(0);
       context.fireChannelRead(
           rawRequest(
-              request,
-              whole,
-              HttpUtil.isKeepAlive(request) && !unauthenticated.getAsBoolean()));
+              request, whole, HttpUtil.isKeepAlive(request) && !unauthenticated.getAsBoolean()));
     }
   }
 

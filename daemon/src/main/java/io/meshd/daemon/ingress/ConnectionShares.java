@@ -1,9 +1,9 @@
 package io.meshd.daemon.ingress;
 
-import java.nio.file.Files;
-import java.nio.file.Path;
 import io.meshd.daemon.host.linux.DescriptorLimit;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
@@ -51,7 +51,8 @@ final class ConnectionShares {
    * descriptors left for other things, a quarter of the heap, and half of the machine's memory.
    */
   static int limitOfThisProcess() {
-    return Math.min(limit(descriptors(), Runtime.getRuntime().maxMemory()), limitOfMachine(memory()));
+    return Math.min(
+        limit(descriptors(), Runtime.getRuntime().maxMemory()), limitOfMachine(memory()));
   }
 
   static int limitOfMachine(long memory) {

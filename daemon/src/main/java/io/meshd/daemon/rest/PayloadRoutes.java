@@ -1,7 +1,7 @@
 package io.meshd.daemon.rest;
 
-import com.google.common.collect.Lists;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.collect.Lists;
 import io.meshd.api.Json;
 import io.meshd.api.Paths;
 import io.meshd.api.Secrets;

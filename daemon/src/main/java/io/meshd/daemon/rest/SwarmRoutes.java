@@ -1,6 +1,5 @@
 package io.meshd.daemon.rest;
 
-import io.meshd.daemon.state.Heap;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Paths;
 import io.meshd.api.Swarm;
@@ -21,6 +20,7 @@ import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.state.Authority;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.Heap;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.SwarmSettings;
 import java.util.List;
@@ -104,9 +104,7 @@ final class SwarmRoutes {
         audited(
             exchange,
             "backup",
-            () ->
-                new Result<>(
-                    backupFor(exchange), control().membership().clusterId()));
+            () -> new Result<>(backupFor(exchange), control().membership().clusterId()));
     exchange.respondRaw(200, "application/octet-stream", file);
   }
 

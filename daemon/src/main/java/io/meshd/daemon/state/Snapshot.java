@@ -1,20 +1,20 @@
 package io.meshd.daemon.state;
 
-import java.io.UncheckedIOException;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.google.common.io.CountingInputStream;
+import com.google.common.io.CountingOutputStream;
+import io.meshd.daemon.raft.ReplicatedLog;
+import java.io.ByteArrayOutputStream;
+import java.io.CharConversionException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.CharConversionException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.util.Objects;
+import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
 import java.util.zip.CheckedOutputStream;
-import com.google.common.io.CountingInputStream;
-import com.google.common.io.CountingOutputStream;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import io.meshd.daemon.raft.ReplicatedLog;
-import java.nio.ByteBuffer;
-import java.util.zip.CRC32C;
 
 /**
  * A state as bytes with a checksum, because Atomix stores none with its snapshots.
@@ -99,7 +99,8 @@ final class Snapshot {
     }
     CommandFormat.requireKnown("the snapshot of the cluster's state", format);
     if (state == null) {
-      throw new SnapshotException("the snapshot holds no state", Objects.requireNonNull(unreadable));
+      throw new SnapshotException(
+          "the snapshot holds no state", Objects.requireNonNull(unreadable));
     }
     return state;
   }

@@ -1,9 +1,9 @@
 package io.meshd.daemon.state;
 
+import io.meshd.daemon.raft.ReplicatedLog;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.ByteArrayInputStream;
-import io.meshd.daemon.raft.ReplicatedLog;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -131,7 +131,8 @@ public final class StateMachine implements ReplicatedLog.Machine {
    * The state stays as it is after an exception.
    *
    * @throws SnapshotException when the snapshot is damaged
-   * @throws ReplicatedLog.LaterFormatException when it is of a later format, or too large for the heap
+   * @throws ReplicatedLog.LaterFormatException when it is of a later format, or too large for the
+   *     heap
    */
   @Override
   public void restore(InputStream snapshot) throws IOException {

@@ -1,20 +1,20 @@
 package io.meshd.daemon.rest;
 
-import io.meshd.daemon.http.ApiServer;
-import io.meshd.daemon.control.ClusterAccess;
-import io.meshd.daemon.command.Ids;
-import java.time.Clock;
-import io.meshd.daemon.state.Command;
-import io.meshd.daemon.state.TestCluster;
-import java.nio.file.Files;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.nio.charset.StandardCharsets;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.api.Paths;
+import io.meshd.daemon.command.Ids;
+import io.meshd.daemon.control.ClusterAccess;
+import io.meshd.daemon.http.ApiServer;
 import io.meshd.daemon.http.RawHttpClient;
+import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.TestCluster;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Clock;
 import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
 
@@ -40,7 +40,8 @@ final class KeyAccessTest extends ApiOnSocket {
     Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
     server.close();
     server = new ApiServer(RestApi.serverSettings(HostFacts.read("0.1.0")));
-    ClusterAccess cluster = new ClusterAccess(TestSwarm.leader(machine), _ -> {}, Clock.systemUTC());
+    ClusterAccess cluster =
+        new ClusterAccess(TestSwarm.leader(machine), _ -> {}, Clock.systemUTC());
     new SwarmRoutes(cluster, Ids.random()).addTo(server.routes());
     server.openUnix(socket, "audio"); // a group that every Debian has
     assertEquals("200", statusForGroupMember(Paths.BACKUP));
