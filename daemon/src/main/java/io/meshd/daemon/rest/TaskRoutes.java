@@ -6,6 +6,7 @@ import io.meshd.daemon.command.Proposer;
 import io.meshd.daemon.control.ClusterAccess;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
+import io.meshd.daemon.state.AwaitedNode;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Constraint;
 import io.meshd.daemon.state.ServiceRecord;
@@ -56,7 +57,7 @@ final class TaskRoutes {
     List<TaskRecord> tasks =
         state.tasks().values().stream()
             .filter(task -> services.isEmpty() || services.contains(task.serviceId()))
-            .filter(task -> nodes.isEmpty() || nodes.contains(task.nodeId()))
+            .filter(task -> nodes.isEmpty() || nodes.contains(AwaitedNode.shownNodeId(task)))
             .filter(
                 task -> desired.isEmpty() || desired.contains(TaskView.desiredState(task).word()))
             .filter(task -> upToDate == null || upToDate == upToDate(task, state))
