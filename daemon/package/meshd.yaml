@@ -59,3 +59,7 @@
 # where it can, which is faster and goes on while meshd restarts. New tasks get it; see NETWORKING.md in
 # /usr/share/doc/meshd/docs.
 #flow-cache: off
+
+# If meshd has to turn IP forwarding on, it sets the policy of iptables' FORWARD chain to DROP, as Docker
+# does, so that the host does not become a router. true leaves the policy alone.
+#ip-forward-no-drop: false

@@ -30,7 +30,11 @@ public enum ConfigKey {
   FLOW_CACHE(
       "flow-cache",
       "WHERE",
-      "who carries the frames of open flows: off, meshd alone; or kernel (default: off)");
+      "who carries the frames of open flows: off, meshd alone; or kernel (default: off)"),
+  IP_FORWARD_NO_DROP(
+      "ip-forward-no-drop",
+      "BOOL",
+      "true: do not drop other forwarded traffic when meshd enables forwarding (default: false)");
 
   private final String key;
   private final String placeholder;

@@ -196,7 +196,15 @@ public final class ConfigReader {
         path(values.get(ConfigKey.DOCKER_SOCKET), Path.of("/var/run/docker.sock")),
         path(values.get(ConfigKey.PLUGIN_SOCKET), Path.of("/run/docker/plugins/meshd.sock")),
         word(values.get(ConfigKey.TASK_SOCKET), TaskSocket.SWARM, "swarm or engine"),
-        word(values.get(ConfigKey.FLOW_CACHE), FlowCache.OFF, "off or kernel"));
+        word(values.get(ConfigKey.FLOW_CACHE), FlowCache.OFF, "off or kernel"),
+        isTrue(values.get(ConfigKey.IP_FORWARD_NO_DROP)));
+  }
+
+  private static boolean isTrue(@Nullable Value value) throws StartupException {
+    if (value != null && !value.text().matches("(?i)true|false")) {
+      throw error(value, "true or false");
+    }
+    return value != null && Boolean.parseBoolean(value.text());
   }
 
   private static Path path(@Nullable Value value, Path otherwise) throws StartupException {

@@ -34,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  * @param taskSocket {@code task-socket}: what a container task finds where it mounts the Engine's
  *     socket; default swarm
  * @param flowCache {@code flow-cache}: who carries the frames of open flows; default off
+ * @param ipForwardNoDrop {@code ip-forward-no-drop}: leaves FORWARD's policy alone when meshd turns
+ *     IP forwarding on; default false
  */
 public record MeshdConfig(
     Path dataDir,
@@ -51,7 +53,8 @@ public record MeshdConfig(
     Path dockerSocket,
     Path pluginSocket,
     TaskSocket taskSocket,
-    FlowCache flowCache) {
+    FlowCache flowCache,
+    boolean ipForwardNoDrop) {
 
   /** Whether the kernel carries frames by itself; lower case in the file. */
   public enum FlowCache {

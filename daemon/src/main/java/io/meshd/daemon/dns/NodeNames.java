@@ -9,6 +9,8 @@ import io.meshd.daemon.host.linux.ResolvConf;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.dataplane.sys.DescriptorKeeper;
+import io.meshd.dataplane.sys.Failures;
+import io.meshd.dataplane.sys.Supervisor;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -67,7 +69,8 @@ public final class NodeNames implements StateListener, AutoCloseable {
     this.resolvers = new NodeResolvers(ResolvConf.HOST);
     this.server = NameServer.open(PORT, nodeNamespaceThreads, resolvers, keeper);
     // A virtual thread would keep one of the few carriers from the API's calls while it compiles.
-    this.thread = Thread.ofPlatform().daemon().name("names").unstarted(this::run);
+    this.thread =
+        Thread.ofPlatform().daemon().name("names").unstarted(Supervisor.restarting(this::run));
   }
 
   /**
@@ -102,13 +105,24 @@ public final class NodeNames implements StateListener, AutoCloseable {
   private void listenOnBridges(NodeBridges.Subnets subnets) throws IOException {
     String gateway = NodeBridges.gatewayOf(subnets.local());
     NameServer.OutsidePorts anyones = server.listenForOutside(gateway, "0.0.0.0/0");
+    // A neighbour can route to the bridge's address, and must not find an open resolver there.
     String rules =
         """
+          chain input {
+            type filter hook input priority filter; policy accept;
+            ct status dnat accept
+            ip daddr %s udp dport %d drop
+            ip daddr %s tcp dport %d drop
+          }
           chain prerouting {
             type nat hook prerouting priority dstnat; policy accept;
         %s%s%s%s%s  }
         """
             .formatted(
+                gateway,
+                anyones.udp(),
+                gateway,
+                anyones.tcp(),
                 rules(NodeBridges.LOCAL, subnets.local()),
                 rules(NodeBridges.GATEWAY, subnets.gateway()),
                 rules("docker0", gateway, anyones),
@@ -210,7 +224,7 @@ public final class NodeNames implements StateListener, AutoCloseable {
         LOG.warn("{}; will retry", lastProblem);
       }
     } catch (RuntimeException | Error e) { // the thread must go on, and retries
-      LOG.error("cannot compile DNS names of state version {}", state.version(), e);
+      Failures.record("DNS", e);
     }
     return false;
   }

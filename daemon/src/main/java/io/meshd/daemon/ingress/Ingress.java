@@ -1,12 +1,15 @@
 package io.meshd.daemon.ingress;
 
+import io.meshd.daemon.host.linux.ListeningPort;
 import io.meshd.daemon.host.linux.SocketKeeper;
+import io.meshd.dataplane.sys.Failures;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -23,8 +26,6 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The published ports of this node: one listener for each port in the host namespace, upstream
@@ -36,8 +37,6 @@ import org.slf4j.LoggerFactory;
  * and accepted sockets belong to their listener's namespace.
  */
 public final class Ingress implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(Ingress.class);
-
   private static final long RETRY_MILLIS = 1000;
 
   /**
@@ -67,6 +66,8 @@ public final class Ingress implements AutoCloseable {
   private boolean applied;
 
   private boolean handedOver;
+
+  private Consumer<Set<ListeningPort>> firewall = _ -> {};
 
   /** Host thread only, after the constructor. */
   private Future<?> next;
@@ -114,6 +115,26 @@ public final class Ingress implements AutoCloseable {
         new ConnectionShares(connections),
         keeper,
         main);
+  }
+
+  /**
+   * Tells the firewall which ports are the ingress's: new ones before they are bound, and after
+   * each change those that it holds. A port that another program has is left out, so rules for
+   * published ports never apply to that program, which may be sshd.
+   */
+  public void reportPortsTo(Consumer<Set<ListeningPort>> listener) {
+    runOnHost(() -> firewall = listener);
+  }
+
+  private void reportPorts(List<IngressPort> coming) {
+    Set<ListeningPort> all = new HashSet<>();
+    ports.values().forEach(port -> all.addAll(port.addresses().held(port.desired)));
+    for (IngressPort port : coming) {
+      if (!ports.containsKey(port.key())) {
+        all.add(new ListeningPort(port.protocol().label(), port.hostIp(), port.publishedPort()));
+      }
+    }
+    firewall.accept(all);
   }
 
   /**
@@ -168,9 +189,11 @@ public final class Ingress implements AutoCloseable {
     if (closed && applied && !ports.keySet().containsAll(byKey.keySet())) {
       keeper.settle(); // frees the closed ports first: a new port may need the same number
     }
+    reportPorts(wanted);
     byKey.forEach((key, port) -> ports.computeIfAbsent(key, k -> open(port)).apply(port));
     applied = true;
     keeper.settle();
+    reportPorts(List.of());
     planRetry();
   }
 
@@ -185,9 +208,12 @@ public final class Ingress implements AutoCloseable {
       if (applied) { // settling before would close sockets that the last process left for apply()
         ports.values().forEach(PublishedPort::retry);
         keeper.settle();
+        if (!handedOver) {
+          reportPorts(List.of());
+        }
       }
     } catch (RuntimeException | Error e) {
-      LOG.error("could not retry all published ports that failed to bind", e);
+      Failures.record("published ports", e);
     } finally {
       planRetry();
     }

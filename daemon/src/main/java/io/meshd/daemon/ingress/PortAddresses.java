@@ -1,5 +1,6 @@
 package io.meshd.daemon.ingress;
 
+import io.meshd.daemon.host.linux.ListeningPort;
 import io.meshd.daemon.host.linux.ListeningSockets;
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
@@ -179,6 +180,18 @@ final class PortAddresses<S extends PortAddresses.Sockets> {
   /** The sockets that are open. */
   Collection<S> sockets() {
     return open.values();
+  }
+
+  /** The port on each address that is open. */
+  List<ListeningPort> held(IngressPort port) {
+    return open.keySet().stream()
+        .map(
+            address ->
+                new ListeningPort(
+                    port.protocol().label(),
+                    address.equals(ALL) ? port.hostIp() : address,
+                    port.publishedPort()))
+        .toList();
   }
 
   /** The addresses that another program has, or had until lately, while others answer. */

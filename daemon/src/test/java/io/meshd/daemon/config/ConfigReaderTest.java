@@ -39,7 +39,8 @@ class ConfigReaderTest {
             Path.of("/var/run/docker.sock"),
             Path.of("/run/docker/plugins/meshd.sock"),
             TaskSocket.SWARM,
-            FlowCache.OFF),
+            FlowCache.OFF,
+            false),
         read());
     assertEquals(4, new ConfigReader(file(), "m", 16).read().dataLoops());
   }
@@ -65,6 +66,7 @@ class ConfigReaderTest {
         plugin-socket: /p
         task-socket: engine
         flow-cache: kernel
+        ip-forward-no-drop: true
         """);
     assertEquals(
         new MeshdConfig(
@@ -83,7 +85,8 @@ class ConfigReaderTest {
             Path.of("/e"),
             Path.of("/p"),
             TaskSocket.ENGINE,
-            FlowCache.KERNEL),
+            FlowCache.KERNEL,
+            true),
         read());
   }
 
@@ -121,7 +124,8 @@ class ConfigReaderTest {
         file()
             + " line 3: unknown key data-dirr (allowed are data-dir, run-dir, socket, listen-addr,"
             + " gossip-port, data-loops, ingress-loops, log-level, hostname, health-addr,"
-            + " metrics-addr, page-addr, docker-socket, plugin-socket, task-socket, flow-cache)",
+            + " metrics-addr, page-addr, docker-socket, plugin-socket, task-socket, flow-cache,"
+            + " ip-forward-no-drop)",
         failure());
   }
 
@@ -135,6 +139,7 @@ class ConfigReaderTest {
     assertWrong("data-loops: 0", "data-loops must be a whole number from 1 to 64, not \"0\"");
     assertWrong(
         "ingress-loops: 65", "ingress-loops must be a whole number from 1 to 64, not \"65\"");
+    assertWrong("ip-forward-no-drop: 1", "ip-forward-no-drop must be true or false, not \"1\"");
     assertWrong("task-socket: no", "task-socket must be swarm or engine, not \"no\"");
     assertWrong("flow-cache: on", "flow-cache must be off or kernel, not \"on\"");
     assertWrong(

@@ -379,7 +379,8 @@ class ReconcilerTest {
     assertEquals(List.of(), n1.namespaces().list());
     String links = ip(n1.host, "link");
     assertFalse(links.contains("mesh_") || links.contains("mv"), links);
-    assertEquals("", ScratchNamespaces.in(n1.host, "/usr/sbin/nft", "list", "ruleset").out());
+    String rules = ScratchNamespaces.in(n1.host, "/usr/sbin/nft", "list", "ruleset").out();
+    assertFalse(rules.matches("(?is).*mesh.*"), rules);
     n1.start(); // and can begin again
     running(task("n1", "10.0.1.7", "sleep", "1000"));
   }

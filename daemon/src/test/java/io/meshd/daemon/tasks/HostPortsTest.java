@@ -86,11 +86,11 @@ class HostPortsTest {
   @Test
   void rulesReturnAfterFirewallReload() throws Exception {
     String id = started(new HostPort("tcp", null, 5300, 53));
-    String rules = nft("list");
+    String rules = ownTables();
     assertTrue(rules.contains("table inet meshd ") && rules.contains("dnat to"), rules);
     nft("flush");
     node.bridges.restoreRules();
-    assertEquals(rules, nft("list"));
+    assertEquals(rules, ownTables());
     node.tasks.stop(id);
     node.awaitPhase(id, Phase.SHUTDOWN);
     nft("flush");
@@ -138,6 +138,11 @@ class HostPortsTest {
           "udp", new String(packet.getData(), 0, packet.getLength(), StandardCharsets.UTF_8));
       assertNotNull(servers);
     }
+  }
+
+  private String ownTables() throws IOException {
+    return ScratchNamespaces.in(node.host, "/usr/sbin/nft", "list table inet meshd").out()
+        + ScratchNamespaces.in(node.host, "/usr/sbin/nft", "list table ip meshd_ports").out();
   }
 
   private String nft(String verb) throws IOException {

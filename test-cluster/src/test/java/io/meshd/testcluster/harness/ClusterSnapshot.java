@@ -48,7 +48,7 @@ record ClusterSnapshot(List<String> records, List<String> hosts) {
   private static final Pattern OMITTED =
       Pattern.compile(
           "runs (ps .*|awk .*|sh .*(read -r script|/scripts/).*|.*<defunct>|.* meshd-sockets .*)"
-              + "|runs /.*/(nft|iptables|jspawnhelper) .*"
+              + "|runs /.*/(nft|ip6?tables[a-z-]*|jspawnhelper) .*"
               + "|device .*(gwbridge|mesh_bridge|docker0).*"
               + "|address fe80.*"
               + "|nft .*meshd.*"

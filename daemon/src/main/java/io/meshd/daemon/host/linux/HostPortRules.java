@@ -69,8 +69,8 @@ public final class HostPortRules {
   }
 
   /**
-   * Lets replies to 127.0.0.1 in from the bridges; the chain "loopback" drops requests. A bridge
-   * that was made again has lost this setting.
+   * Lets replies to 127.0.0.1 in from the bridges; a rule of {@link NodeBridges} drops requests. A
+   * bridge that was made again has lost this setting.
    */
   public void admitLoopback() throws IOException {
     Map<String, String> settings = new LinkedHashMap<>();
@@ -83,9 +83,12 @@ public final class HostPortRules {
   private String body(Set<Rule> rules) {
     StringBuilder statements = new StringBuilder();
     rules.forEach(rule -> statements.append(rule.statement()));
+    // NAT comes before the kernel refuses loopback addresses from other machines, so prerouting
+    // has to leave them alone.
     return """
       chain prerouting {
         type nat hook prerouting priority dstnat; policy accept;
+        ip daddr 127.0.0.0/8 accept
     %1$s  }
       chain output {
         type nat hook output priority -100; policy accept;
@@ -95,10 +98,6 @@ public final class HostPortRules {
         ct status dnat ip saddr 127.0.0.0/8 oifname { "%4$s", "%5$s" } masquerade
         ct status dnat ip saddr %2$s oifname "%4$s" masquerade
         ct status dnat ip saddr %3$s oifname "%5$s" masquerade
-      }
-      chain loopback {
-        type filter hook prerouting priority raw; policy accept;
-        iifname { "%4$s", "%5$s" } ip daddr 127.0.0.0/8 drop
       }
     """
         .formatted(

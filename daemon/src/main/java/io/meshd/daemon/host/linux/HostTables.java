@@ -43,6 +43,18 @@ public final class HostTables {
     all.put(line(family, name), new Table(script, onRestored));
   }
 
+  /** Like {@link #replace}, but starts no program if the table was last made with this body. */
+  synchronized void ensure(String family, String name, String body) throws IOException {
+    Table known = all.get(line(family, name));
+    if (known == null || !known.script.equals(NftScript.replaceTable(family, name, body))) {
+      replace(family, name, body);
+    }
+  }
+
+  synchronized boolean has(String family, String name) {
+    return all.containsKey(line(family, name));
+  }
+
   /** Removes a table, if it exists. */
   public synchronized void remove(String family, String name) throws IOException {
     all.remove(line(family, name));

@@ -41,6 +41,11 @@ public record NftScript(String text) {
     return nft(netns, "", "list", "tables").lines().map(String::strip).toList();
   }
 
+  /** The lines of {@code nft list chains}: tables, their chains, and each chain's hook. */
+  static List<String> chains(@Nullable Path netns) throws IOException {
+    return nft(netns, "", "list", "chains").lines().map(String::strip).toList();
+  }
+
   private static String nft(@Nullable Path netns, String input, String... arguments)
       throws IOException {
     List<String> command = new ArrayList<>(NetworkNamespaces.enter(netns));

@@ -17,18 +17,33 @@ public record NodePlumbing(
     @Nullable Path hostNetns,
     NodeBridges.Subnets subnets) {
 
+  private static final Path DOCKER_CONFIG = Path.of("/etc/docker/daemon.json");
+
+  /** With the default forwarding policy. */
+  public static NodePlumbing ensure(Path netnsBase, @Nullable Path hostNetns, Path dataDir)
+      throws IOException {
+    return ensure(netnsBase, hostNetns, dataDir, false);
+  }
+
   /**
    * Makes the parts that are missing.
    *
    * @param netnsBase folder of the namespace files, /run/meshd/netns
    * @param dataDir where the subnets are kept
+   * @param noDrop the setting {@code ip-forward-no-drop}
    */
-  public static NodePlumbing ensure(Path netnsBase, @Nullable Path hostNetns, Path dataDir)
-      throws IOException {
+  public static NodePlumbing ensure(
+      Path netnsBase, @Nullable Path hostNetns, Path dataDir, boolean noDrop) throws IOException {
     NetworkNamespaces namespaces = new NetworkNamespaces(netnsBase);
     NodeNamespace node = new NodeNamespace(namespaces);
     node.ensure();
-    NodeBridges bridges = new NodeBridges(hostNetns, dataDir.resolve("bridges.json"));
+    IpForwarding forwarding =
+        new IpForwarding(
+            hostNetns,
+            netnsBase.resolveSibling(netnsBase.getFileName() + ".ip-forward"),
+            noDrop || IpForwarding.dockerDoesNotDrop(DOCKER_CONFIG));
+    NodeBridges bridges =
+        new NodeBridges(hostNetns, dataDir.resolve("bridges.json"), forwarding, Iptables.DEFAULT);
     return new NodePlumbing(namespaces, node, bridges, hostNetns, bridges.ensure());
   }
 

@@ -2,6 +2,7 @@ package io.meshd.daemon.host.linux;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -154,10 +155,6 @@ class NodeBridgesTest {
     awaitAnswer(task("g1", NodeBridges.GATEWAY, subnets.gateway(), "172.18.0.2"), "198.51.100.2");
     bridges.restoreRules();
     assertEquals(rules, iptables("-S", "FORWARD"));
-    // Docker makes its own chain for such rules.
-    iptables("-N", "DOCKER-USER");
-    bridges.restoreRules();
-    assertEquals(rules.replace("-P FORWARD DROP", "-N DOCKER-USER"), forDocker());
     bridges.remove();
     assertEquals("-P FORWARD DROP\n", iptables("-S", "FORWARD"));
     assertEquals("-N DOCKER-USER\n", iptables("-S", "DOCKER-USER"));
@@ -170,7 +167,8 @@ class NodeBridgesTest {
     ScratchNamespaces.in(host, "/usr/sbin/nft", "add chain ip filter own");
     ScratchNamespaces.in(host, "/usr/sbin/nft", "add rule ip filter own ct state new accept");
     bridges.ensure();
-    String rules = iptables("-S", "FORWARD");
+    assertTrue(iptables("-S", "FORWARD").contains("-j MESHD-FORWARD"));
+    String rules = iptables("-S", "MESHD-FORWARD");
     assertTrue(rules.contains("-i " + NodeBridges.LOCAL + " -j ACCEPT"), rules);
   }
 
@@ -210,10 +208,6 @@ class NodeBridgesTest {
         });
   }
 
-  private String forDocker() throws IOException {
-    return iptables("-S", "DOCKER-USER").replace("-A DOCKER-USER", "-A FORWARD");
-  }
-
   private String iptables(String... arguments) throws IOException {
     List<String> command = new ArrayList<>(List.of("/usr/sbin/iptables"));
     command.addAll(List.of(arguments));
@@ -228,7 +222,8 @@ class NodeBridgesTest {
     BridgePort.remove("mtg1", host);
     bridges.remove();
     bridges.remove();
-    assertEquals("", ScratchNamespaces.in(host, "/usr/sbin/nft", "list", "ruleset").out());
+    String rules = ScratchNamespaces.in(host, "/usr/sbin/nft", "list", "ruleset").out();
+    assertFalse(rules.matches("(?is).*mesh.*"), rules);
     assertEquals(1, ScratchNamespaces.in(host, "/usr/sbin/ip", "-o", "link").out().lines().count());
   }
 

@@ -1,0 +1,264 @@
+package io.meshd.daemon.host.linux;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.meshd.dataplane.sys.LegacyFilterTable;
+import io.meshd.dataplane.sys.NftTable;
+import io.meshd.dataplane.sys.Supervisor;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps meshd's rules in the host's firewall: {@link ForwardPolicy}, {@link ForwardFilter}, {@link
+ * IngressFilter} and the tables of {@link HostTables}.
+ *
+ * <p>Administrators, Docker and firewall reloads change the same chains. So a thread asks the
+ * kernel every second whether any rule has changed, which starts no program. If one has, it lists
+ * the rules and repairs the difference, in one transaction for each iptables program. The rules
+ * stay when the daemon stops.
+ */
+public final class HostFirewall implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(HostFirewall.class);
+  private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** A huge ruleset that keeps changing takes at most about a tenth of the thread's time. */
+  private static final int PAUSE_FACTOR = 10;
+
+  private static final long LONGEST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  /** Differs after a change of any nftables rule, and after most of iptables-legacy. */
+  private record Revision(int nftables, int legacy, int legacyIpv6) {}
+
+  private final @Nullable Path netns;
+  private final HostTables tables;
+  private final IpForwarding forwarding;
+  private final ForwardPolicy policy;
+  private final String program;
+  private final Semaphore wakeUps = new Semaphore(0);
+  private @Nullable Thread watcher;
+  private volatile boolean closed;
+
+  /** Null until the first {@link #filter}: the last daemon's sockets may still be listening. */
+  private volatile @Nullable Set<ListeningPort> ports;
+
+  /** Whether DOCKER-USER denied anything at the last update, or may have. */
+  private volatile boolean denying = true;
+
+  private volatile @Nullable String failure;
+
+  // Guarded by this.
+  private boolean active;
+  private @Nullable Revision checked;
+  private @Nullable Set<ListeningPort> filtered;
+
+  /** {@code program}: the host's default iptables for IPv4. */
+  HostFirewall(@Nullable Path netns, HostTables tables, IpForwarding forwarding, String program) {
+    this.netns = netns;
+    this.tables = tables;
+    this.forwarding = forwarding;
+    this.policy = new ForwardPolicy(netns, tables, forwarding);
+    this.program = program;
+  }
+
+  /** Adds the rules, and only then turns forwarding on. Call it before the bridges are created. */
+  synchronized void install() throws IOException {
+    forwarding.examine();
+    active = true;
+    ErrorList iptables = new ErrorList();
+    update(iptables);
+    attempt(iptables::throwIfAny); // the node works without; the watcher retries
+    forwarding.enable();
+  }
+
+  /** Starts the thread that follows changes, until {@link #close}. */
+  public HostFirewall watch() {
+    watcher = Thread.ofVirtual().name("firewall").start(Supervisor.restarting(this::run));
+    return this;
+  }
+
+  private void run() {
+    long pause = POLL_NANOS;
+    while (!closed) {
+      if (Uninterruptibles.tryAcquireUninterruptibly(wakeUps, pause, TimeUnit.NANOSECONDS)) {
+        wakeUps.drainPermits();
+      }
+      long began = System.nanoTime();
+      attempt(() -> refresh(false));
+      long took = System.nanoTime() - began;
+      pause = Math.clamp(PAUSE_FACTOR * took - POLL_NANOS, POLL_NANOS, LONGEST_PAUSE_NANOS);
+    }
+  }
+
+  /**
+   * Sets the ingress ports that DOCKER-USER applies to. If that chain denies anything, they are
+   * filtered when this returns; otherwise a moment later.
+   */
+  public void filter(Set<ListeningPort> listening) {
+    if (listening.equals(ports)) {
+      return;
+    }
+    ports = Set.copyOf(listening);
+    if (denying) {
+      attempt(() -> refresh(false));
+    } else {
+      wakeUps.release();
+    }
+  }
+
+  /** Logs a repeated failure once, and keeps it for {@link #review}. */
+  private void attempt(ErrorList.Step step) {
+    try {
+      step.run();
+      failure = null;
+    } catch (IOException | RuntimeException e) {
+      String text = e instanceof IOException ? String.valueOf(e.getMessage()) : e.toString();
+      if (!text.equals(failure)) {
+        LOG.warn("cannot update the firewall rules, will retry: {}", text);
+      }
+      failure = text;
+    }
+  }
+
+  /**
+   * Repairs the rules if something has changed.
+   *
+   * @param thorough also lists the rules of iptables-legacy if their size is the same
+   */
+  synchronized void refresh(boolean thorough) throws IOException {
+    if (!active) {
+      return;
+    }
+    Revision now =
+        new Revision(
+            NftTable.generation(netns),
+            LegacyFilterTable.size(netns, false),
+            LegacyFilterTable.size(netns, true));
+    Set<ListeningPort> wanted = ports;
+    if (now.equals(checked)
+        && (wanted == null || wanted.equals(filtered))
+        && !(thorough && now.legacy + now.legacyIpv6 > 0)) {
+      return;
+    }
+    checked = null;
+    ErrorList errors = new ErrorList();
+    errors.attempt(() -> update(errors));
+    errors.attempt(tables::restore);
+    errors.throwIfAny();
+    checked = now;
+  }
+
+  /**
+   * Collects the errors of iptables in {@code errors}.
+   *
+   * @throws IOException if forwarded packets may be unfiltered
+   */
+  private void update(ErrorList errors) throws IOException {
+    Set<ListeningPort> wanted = ports;
+    Set<Boolean> denyingFamilies = new HashSet<>();
+    List<FilterTable> withPolicy = new ArrayList<>();
+    List<FilterTable> all = read(program, netns);
+    for (FilterTable table : all) {
+      Iptables iptables = table.iptables();
+      errors.attempt(
+          () -> {
+            table.create(DockerUserChain.NAME);
+            if (!iptables.ipv6()) {
+              ForwardFilter.apply(table, iptables.standard() && policy.apply(table));
+            }
+            table.commit(); // by itself: it must not fail with a copy of the administrator's rules
+            if (iptables.standard() && !iptables.ipv6()) {
+              withPolicy.add(table);
+            }
+          });
+    }
+    SwarmView view = SwarmView.of(netns);
+    for (FilterTable table : all) {
+      DockerUserChain user = new DockerUserChain(table, view);
+      if (user.denies()) {
+        denyingFamilies.add(table.iptables().ipv6());
+      }
+      if (wanted != null) {
+        errors.attempt(() -> filterIngress(table, user, wanted));
+      }
+    }
+    denying = !denyingFamilies.isEmpty();
+    if (wanted != null) {
+      String guard = IngressFilter.guard(all.isEmpty() ? Set.of() : wanted, denyingFamilies);
+      errors.attempt(() -> tables.ensure("inet", IngressFilter.TABLE, guard));
+    }
+    filtered = wanted;
+    policy.finish(!withPolicy.isEmpty());
+  }
+
+  private static void filterIngress(
+      FilterTable table, DockerUserChain user, Set<ListeningPort> wanted) throws IOException {
+    IngressFilter.apply(table, user, wanted);
+    table.commit();
+  }
+
+  /** The filter tables of the default backend, and those of the other that have DOCKER-USER. */
+  static List<FilterTable> read(String program, @Nullable Path netns) throws IOException {
+    List<FilterTable> all = new ArrayList<>();
+    for (Iptables iptables : Iptables.installed(program, netns)) {
+      FilterTable table = FilterTable.read(iptables);
+      if (table != null && (iptables.standard() || table.has(DockerUserChain.NAME))) {
+        all.add(table);
+      }
+    }
+    return all;
+  }
+
+  /** Examines the host's rules as they are now. */
+  public synchronized List<FirewallFinding> review() throws IOException {
+    List<FilterTable> all = read(program, netns);
+    List<FirewallFinding> findings = new ArrayList<>(policy.review(all));
+    Set<ListeningPort> listening = ports;
+    if (listening != null) {
+      findings.addAll(DockerUserReview.examine(all, netns, listening));
+    }
+    if (failure != null) {
+      findings.add(
+          new FirewallFinding(
+              true,
+              "meshd cannot update its firewall rules: " + failure,
+              "correct the rule or install the kernel module that the error names; ingress ports"
+                  + " may not answer until then"));
+    }
+    return findings;
+  }
+
+  /** Removes meshd's rules. Forwarding stays on, and so does what drops forwarded packets. */
+  synchronized void remove() throws IOException {
+    active = false;
+    checked = null;
+    ErrorList errors = new ErrorList();
+    errors.attempt(() -> tables.remove("inet", IngressFilter.TABLE));
+    for (FilterTable table : read(program, netns)) {
+      errors.attempt(
+          () -> {
+            IngressFilter.remove(table);
+            ForwardFilter.remove(table);
+            table.commit();
+          });
+    }
+    errors.throwIfAny();
+  }
+
+  /** Stops the thread, after a last update for ports that have just closed. */
+  @Override
+  public void close() {
+    closed = true;
+    wakeUps.release();
+    if (watcher != null) {
+      Uninterruptibles.joinUninterruptibly(watcher);
+    }
+  }
+}

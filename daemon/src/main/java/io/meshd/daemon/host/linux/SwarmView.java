@@ -1,0 +1,141 @@
+package io.meshd.daemon.host.linux;
+
+import io.meshd.daemon.host.linux.IptablesRule.Option;
+import io.meshd.ipam.Cidr;
+import io.meshd.ipam.Ipv4;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How DOCKER-USER sees a packet to an ingress port in a Docker Swarm: after destination NAT to the
+ * ingress sandbox, on its way out of docker_gwbridge, with the published port unchanged (moby:
+ * libnetwork/service_linux.go). Rules are written for that view; ufw-docker, for example, drops
+ * connections to 172.16.0.0/12. In INPUT the packet has the host's address and no output interface,
+ * so this class decides such matches in advance.
+ *
+ * @param gateway the subnet of docker_gwbridge, whose second host address is the sandbox's
+ */
+record SwarmView(Cidr gateway) {
+  private static final String BRIDGE = "docker_gwbridge";
+  private static final Cidr DEFAULT_GATEWAY = Cidr.parse("172.18.0.0/16");
+
+  /** A Swarm has no ingress over IPv6. Docker's IPv6 networks are in fd00::/8 by default. */
+  private static final String SANDBOX_IPV6 = "fd00::2";
+
+  /** Matches on the translated destination or on the route that are not decided here. */
+  private static final Set<String> UNDECIDED =
+      Set.of("--dst-range", "--dst-type", "--dst-group", "--realm", "--u32", "--bytecode");
+
+  /**
+   * @param rule for INPUT; null if the rule matches no packet to an ingress port
+   * @param doubt why the rule may have had another effect in a Swarm; null if it had the same
+   */
+  record Translation(@Nullable IptablesRule rule, @Nullable String doubt) {}
+
+  /** {@code netns}: null for the daemon's own. */
+  static SwarmView of(@Nullable Path netns) throws IOException {
+    return new SwarmView(
+        HostSubnets.hostRoutes(netns).stream()
+            .filter(route -> route.device().equals(BRIDGE))
+            .map(HostSubnets.Route::destination)
+            .filter(destination -> destination.matches("[0-9.]+/[12]?[0-9]"))
+            .map(Cidr::parse)
+            .findFirst()
+            .orElse(DEFAULT_GATEWAY));
+  }
+
+  Translation translate(IptablesRule rule) {
+    List<Option> kept = new ArrayList<>();
+    String doubt = null;
+    boolean inTarget = false;
+    for (Option option : rule.options()) {
+      inTarget |= option.isJump();
+      Boolean matches = inTarget ? null : decide(option);
+      if (matches == null) {
+        kept.add(inTarget ? option : withoutOwnMark(option, kept));
+        if (!inTarget && isUndecided(option)) {
+          doubt = "`" + option + "` depends on the packet being forwarded to a container";
+        }
+      } else if (matches == option.negated()) {
+        return new Translation(null, namesTask(option));
+      }
+    }
+    for (int i = kept.size() - 1; i >= 0; i--) {
+      boolean bare = i + 1 == kept.size() || !kept.get(i + 1).name().startsWith("--");
+      if (bare && kept.get(i).toString().equals("-m conntrack")) {
+        kept.remove(i);
+      }
+    }
+    return new Translation(new IptablesRule(List.copyOf(kept)), doubt);
+  }
+
+  /** Whether an option matches, before its negation; null if INPUT can tell by itself. */
+  private @Nullable Boolean decide(Option option) {
+    String value = option.value();
+    return switch (option.name()) {
+      case "-o" ->
+          value.endsWith("+")
+              ? BRIDGE.startsWith(value.substring(0, value.length() - 1))
+              : BRIDGE.equals(value);
+      case "-d", "--ctreplsrc" ->
+          covers(value, value.contains(":") ? SANDBOX_IPV6 : Ipv4.format(gateway.at(2)));
+      case "--ctstate", "--state" -> value.contains("DNAT") ? true : null;
+      default -> null;
+    };
+  }
+
+  private static boolean isUndecided(Option option) {
+    return UNDECIDED.contains(option.name())
+        || (option.name().equals("--match-set") && option.value().matches("\\S+ dst.*"));
+  }
+
+  /** Explains an option that misses the sandbox but seems to be meant for a service. */
+  private @Nullable String namesTask(Option option) {
+    if (option.negated() || !option.name().equals("-d")) {
+      return null;
+    }
+    String address = option.value().split("/", 2)[0];
+    boolean task =
+        address.contains(":") ? address.startsWith("fd") : covers(gateway.toString(), address);
+    return task ? "`" + option + "` names a container's address" : null;
+  }
+
+  /** Keeps {@link IngressFilter#PENDING} out of the administrator's comparisons of marks. */
+  private static Option withoutOwnMark(Option option, List<Option> before) {
+    if (!option.name().equals("--mark") || !before.getLast().toString().equals("-m mark")) {
+      return option;
+    }
+    String[] parts = option.value().split("/", 2);
+    long mask = parts.length > 1 ? Long.decode(parts[1]) : 0xffffffffL;
+    long masked = mask & ~Long.decode(IngressFilter.PENDING);
+    return masked == mask
+        ? option
+        : new Option(option.negated(), option.name(), "%s/0x%x".formatted(parts[0], masked));
+  }
+
+  /** {@code network}: an address alone, with a prefix length, or with any mask. */
+  private static boolean covers(String network, String address) {
+    String[] parts = network.split("/", 2);
+    byte[] base = InetAddress.ofLiteral(parts[0]).getAddress();
+    byte[] bytes = InetAddress.ofLiteral(address).getAddress();
+    if (base.length != bytes.length) {
+      return false;
+    }
+    String length = parts.length > 1 ? parts[1] : String.valueOf(base.length * Byte.SIZE);
+    for (int i = 0; i < base.length; i++) {
+      int mask =
+          length.matches("[0-9]+")
+              ? 0xff00 >> Math.clamp(Long.parseLong(length) - (long) i * Byte.SIZE, 0, Byte.SIZE)
+              : InetAddress.ofLiteral(length).getAddress()[i];
+      if (((base[i] ^ bytes[i]) & mask & 0xff) != 0) {
+        return false;
+      }
+    }
+    return true;
+  }
+}

@@ -1,0 +1,53 @@
+package io.meshd.daemon.observe.doctor;
+
+import io.meshd.api.Checkups.Checkup;
+import io.meshd.daemon.host.linux.DockerUserReview;
+import io.meshd.daemon.host.linux.FirewallFinding;
+import io.meshd.daemon.host.linux.ListeningPort;
+import io.meshd.daemon.http.ApiException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Reports where the host's firewall rules leave it more open than it was with Docker. */
+final class FirewallRulesCheck {
+  private static final int LAST_PORT = 65_535;
+
+  private FirewallRulesCheck() {}
+
+  /** Adds nothing if all is well: {@link FirewallCheck} reports under the same name. */
+  static void report(List<FirewallFinding> findings, Notes notes) {
+    for (FirewallFinding finding : findings) {
+      if (finding.error()) {
+        notes.error(finding.text(), finding.fix());
+      } else {
+        notes.warning(finding.text(), finding.fix());
+      }
+    }
+  }
+
+  /**
+   * Examines DOCKER-USER for ports that are not published yet. The node need not be in a cluster.
+   *
+   * @param ports such as 8080/tcp,53/udp
+   */
+  static Checkup ofPlannedPorts(String hostname, String ports) {
+    List<ListeningPort> planned = new ArrayList<>();
+    for (String port : ports.split(",", -1)) {
+      String[] parts = port.split("/", 2);
+      if (!port.matches("[1-9][0-9]{0,4}/(tcp|udp)") || Integer.parseInt(parts[0]) > LAST_PORT) {
+        throw new ApiException(
+            400, "ingress-ports must be a list such as 8080/tcp,53/udp, not \"" + port + "\"");
+      }
+      planned.add(new ListeningPort(parts[1], null, Integer.parseInt(parts[0])));
+    }
+    Notes notes = new Notes(hostname, "firewall");
+    try {
+      report(DockerUserReview.examine(null, planned), notes);
+    } catch (IOException e) {
+      notes.error(
+          "cannot read the firewall rules: " + e.getMessage(), "check that `iptables -S` works");
+    }
+    return new Checkup(List.of(hostname), notes.findings());
+  }
+}
