@@ -1,5 +1,7 @@
 package io.meshd.daemon;
 
+import java.security.cert.X509Certificate;
+import io.meshd.daemon.control.CertificateRenewal;
 import io.meshd.api.Checkups.Finding;
 import io.meshd.api.Mesh;
 import io.meshd.daemon.config.MeshdConfig;
@@ -227,6 +229,7 @@ final class ActiveNode implements AutoCloseable {
 
   /** All that the metrics show except the counters. */
   MetricsSnapshot.Node readings() {
+    X509Certificate certificate = member.credentials().certificate();
     return new MetricsSnapshot.Node(
         member.identity().nodeId(),
         member.state(),
@@ -234,7 +237,10 @@ final class ActiveNode implements AutoCloseable {
         components.ports(),
         components.passes(),
         gossip(),
-        member.log());
+        member.log(),
+        new MetricsSnapshot.Certificate(
+            CertificateRenewal.dueAt(certificate, member.state()),
+            certificate.getNotAfter().toInstant()));
   }
 
   HostNetworks hostNetworks() {

@@ -1,5 +1,6 @@
 package io.meshd.daemon;
 
+import io.meshd.daemon.state.StateLimit;
 import io.meshd.api.Nodes;
 import io.meshd.api.Version;
 import io.meshd.daemon.config.MeshdConfig;
@@ -220,6 +221,7 @@ final class MeshdNode implements AutoCloseable {
 
   private Map<String, String> labels() {
     Map<String, String> labels = new TreeMap<>(CommandFormat.labels());
+    labels.putAll(StateLimit.labels());
     InetSocketAddress page = config.pageAddr();
     if (page != null && !page.getAddress().isLoopbackAddress()) {
       labels.put(NodeRecord.PAGE, page.getAddress().getHostAddress() + ":" + page.getPort());

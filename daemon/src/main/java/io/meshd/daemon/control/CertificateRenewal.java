@@ -59,6 +59,16 @@ public final class CertificateRenewal implements StateListener, AutoCloseable {
     this.store = store;
   }
 
+  /** When the renewal of a certificate is due, in a cluster with this state. */
+  public static Instant dueAt(X509Certificate certificate, ClusterState state) {
+    ClusterRecord cluster = state.cluster();
+    return RenewalTime.of(
+        certificate,
+        cluster == null
+            ? Duration.ofNanos(ClusterRecord.DEFAULT_CERT_EXPIRY)
+            : cluster.certificateLife());
+  }
+
   public void start() {
     Thread.ofVirtual().name("certificate-renewal").start(Supervisor.restarting(this::run));
   }

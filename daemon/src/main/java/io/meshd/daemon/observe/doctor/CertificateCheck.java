@@ -1,35 +1,37 @@
 package io.meshd.daemon.observe.doctor;
 
+import io.meshd.daemon.control.CertificateRenewal;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 
 /**
- * Checks that the node's certificate is renewed, which happens before half of its life is over. One
- * in its last quarter was not renewed.
+ * Checks that the node's certificate is renewed, which happens before half of its life is over. It
+ * warns when a tenth of the time between then and the expiry has passed without a renewal.
  */
 final class CertificateCheck implements Check {
-  private static final int LAST_PART = 4;
+  private static final int TOLERATED_PART = 10;
 
   @Override
   public void run(CheckContext context, Notes notes) {
     X509Certificate certificate = context.certificate();
     judge(
         certificate.getNotBefore().toInstant(),
+        CertificateRenewal.dueAt(certificate, context.state()),
         certificate.getNotAfter().toInstant(),
         Instant.now(),
         notes);
   }
 
-  static void judge(Instant begin, Instant end, Instant now, Notes notes) {
+  static void judge(Instant begin, Instant due, Instant end, Instant now, Notes notes) {
     Duration left = Duration.between(now, end);
-    String fix = "see why in this node's log; it is renewed as soon as a manager answers it";
+    String fix = "see why in this node's log; it is renewed as soon as the node reaches the leader (TCP 2377)";
     if (now.isBefore(begin)) {
       notes.error(
           "this node's certificate begins at %s only".formatted(begin), "set this node's clock");
     } else if (left.isNegative()) {
       notes.error("this node's certificate ended at %s".formatted(end), fix);
-    } else if (left.compareTo(Duration.between(begin, end).dividedBy(LAST_PART)) < 0) {
+    } else if (now.isAfter(due.plus(Duration.between(due, end).dividedBy(TOLERATED_PART)))) {
       notes.warning(
           "this node's certificate ends in %s, and was not renewed".formatted(words(left)), fix);
     } else {

@@ -30,6 +30,7 @@ public final class NodeDoctor {
           new Named("names", new NamesCheck()),
           new Named("flows", new FlowCheck()),
           new Named("disk", new DiskCheck()),
+          new Named("state", new StateSizeCheck()),
           new Named("limits", new DescriptorCheck()),
           new Named("internal", new FailureCheck()),
           new Named("rights", new RightsCheck()),

@@ -84,12 +84,12 @@ class DoctorChecksTest {
     "-1, ERROR, begins at",
     "0, OK, valid for another 90 days",
     "45, OK, 45 days",
-    "70, WARNING, ends in 20 days",
+    "50, WARNING, ends in 40 days",
     "89, WARNING, ends in 24 hours",
     "91, ERROR, ended at",
   })
   void reportsCertificateThatWasNotRenewed(int day, Result result, String words) {
-    CertificateCheck.judge(BEGIN, END, BEGIN.plus(Duration.ofDays(day)), notes);
+    CertificateCheck.judge(BEGIN, BEGIN.plus(Duration.ofDays(45)), END, BEGIN.plus(Duration.ofDays(day)), notes);
     assertEquals(result, only().result());
     assertTrue(only().text().contains(words), only().text());
   }
