@@ -80,6 +80,16 @@ public final class AgentMessages {
   /** {@code POST /mesh/v1/agent/describe}: the caller's description of itself. */
   public record DescribeCall(Nodes.NodeDescription description) {}
 
-  /** {@code POST /mesh/v1/agent/report}; an empty list is a heartbeat. */
-  public record ReportCall(List<Command.Report> reports) {}
+  /**
+   * {@code POST /mesh/v1/agent/report}; an empty list is a heartbeat.
+   *
+   * @param relayed in a follower's heartbeat: IDs of the workers whose heartbeats came to it
+   */
+  public record ReportCall(
+      List<Command.Report> reports,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<String> relayed) {
+    public ReportCall(List<Command.Report> reports) {
+      this(reports, null);
+    }
+  }
 }

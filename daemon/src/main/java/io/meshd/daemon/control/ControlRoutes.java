@@ -1,5 +1,6 @@
 package io.meshd.daemon.control;
 
+import java.util.Objects;
 import io.meshd.api.Nodes;
 import io.meshd.daemon.command.AuditLog;
 import io.meshd.daemon.command.Change;
@@ -203,13 +204,27 @@ public final class ControlRoutes {
     String nodeId = member(exchange);
     AgentMessages.ReportCall call = exchange.json(AgentMessages.ReportCall.class);
     if (call.reports().isEmpty()) {
-      liveness.returned(nodeId);
-      var _ = leading(); // a follower refuses heartbeats, so that the node finds the leader
+      heartbeat(nodeId, Objects.requireNonNullElse(call.relayed(), List.of()));
     } else {
       liveness.heard(nodeId);
     }
     reports.accept(nodeId, call.reports());
     exchange.respond(200, null);
+  }
+
+  private void heartbeat(String nodeId, List<String> relayed) {
+    Map<String, NodeRecord> nodes = feed.current().nodes();
+    NodeRecord caller = nodes.get(nodeId);
+    boolean manager = caller != null && caller.manager();
+    liveness.returned(nodeId);
+    if (proposer.get() == null && !manager) {
+      liveness.relay(nodeId); // not a manager's, which gets no state unless it reaches the leader
+    }
+    var _ = leading(); // a follower refuses heartbeats, so that the node finds the leader
+    if (manager) {
+      // They may be a second old, so they do not end a pause that the worker announced since.
+      relayed.stream().filter(nodes::containsKey).forEach(liveness::heard);
+    }
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.meshd.daemon.control;
 
+import java.util.function.Supplier;
 import io.meshd.dataplane.sys.AlignedSleep;
 import io.meshd.dataplane.sys.Supervisor;
 import java.io.IOException;
@@ -24,17 +25,24 @@ public final class Heartbeat implements AutoCloseable {
 
   private final RemoteReports managers;
   private final BooleanSupplier leads;
+  private final Supplier<List<String>> relayed;
   private final Thread thread;
   private @Nullable BeatLine line;
   private long nextLine = System.nanoTime();
 
   /** The heartbeat of a worker. */
   public Heartbeat(RemoteReports managers) {
-    this(managers, () -> false);
+    this(managers, () -> false, List::of);
   }
 
-  /** {@code leads}: whether this node is the leader itself, which needs no beats. */
-  public Heartbeat(RemoteReports managers, BooleanSupplier leads) {
+  /**
+   * The heartbeat of a manager.
+   *
+   * @param leads whether this node is the leader itself, which needs no beats
+   * @param relayed takes the IDs of the workers whose beats came here instead of to the leader
+   */
+  public Heartbeat(RemoteReports managers, BooleanSupplier leads, Supplier<List<String>> relayed) {
+    this.relayed = relayed;
     this.managers = managers;
     this.leads = leads;
     // A virtual thread would be woken by way of the JDK's timer and poller threads.
@@ -54,12 +62,24 @@ public final class Heartbeat implements AutoCloseable {
         } else if (!beatOnLine()) {
           report();
         }
+        relay();
         AlignedSleep.await(INTERVAL);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // closed
     } finally {
       closeLine();
+    }
+  }
+
+  private void relay() throws InterruptedException {
+    List<String> workers = relayed.get();
+    try {
+      if (!workers.isEmpty() && !leads.getAsBoolean()) {
+        managers.relayHeartbeats(workers);
+      }
+    } catch (IOException e) {
+      LOG.debug("no leader receives the heartbeats of {}: {}", workers, ErrorText.of(e));
     }
   }
 

@@ -59,7 +59,7 @@ public final class LongAnswer {
   private void closeOnceDown(String nodeId, InputStream answer, AtomicBoolean down) {
     try {
       NodeRecord node = leader.state().nodes().get(nodeId);
-      while (node != null && node.status() != NodeRecord.NodeState.DOWN) {
+      while (node != null && !node.lost()) {
         Thread.sleep(POLL);
         node = leader.state().nodes().get(nodeId);
       }

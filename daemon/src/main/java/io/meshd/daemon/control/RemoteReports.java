@@ -60,7 +60,18 @@ public final class RemoteReports {
    * @throws IOException when no manager accepted them; the caller tries again
    */
   public void send(List<Command.Report> reports) throws IOException, InterruptedException {
-    var _ = post(AgentMessages.REPORT, Json.bytes(new AgentMessages.ReportCall(reports)), limit);
+    report(new AgentMessages.ReportCall(reports));
+  }
+
+  /** Tells the leader that these workers have sent their heartbeats to this follower. */
+  void relayHeartbeats(List<String> workers) throws IOException, InterruptedException {
+    report(new AgentMessages.ReportCall(List.of(), workers));
+  }
+
+  private void report(AgentMessages.ReportCall call) throws IOException, InterruptedException {
+    // A heartbeat waits for no commit, and must find another manager before the node is down.
+    Duration wait = call.reports().isEmpty() ? limit.dividedBy(2) : limit;
+    var _ = post(AgentMessages.REPORT, Json.bytes(call), wait);
   }
 
   /**

@@ -62,7 +62,7 @@ import org.slf4j.LoggerFactory;
 public final class ManagerMember extends ClusterMember {
   private static final Logger LOG = LoggerFactory.getLogger(ManagerMember.class);
 
-  /** Silence after which a node's tasks are placed elsewhere. */
+  /** Silence after which traffic avoids a node that gossip suspects. */
   public static final Duration NODE_GRACE = Duration.ofSeconds(3);
 
   /** After so long without the other managers, the node works with the state on disk. */
@@ -132,7 +132,7 @@ public final class ManagerMember extends ClusterMember {
     StateFeed feed = new StateFeed();
     machine.subscribe(feed);
     reportHandler = new TaskReportHandler(this::reportProposer);
-    heartbeat = new Heartbeat(remote, log::isLeader);
+    heartbeat = new Heartbeat(remote, log::isLeader, liveness::takeRelayed);
     forwarder = new LeaderForwarder(this::leaderFirst, this::leaderAddress, client);
     controlRoutes =
         new ControlRoutes(

@@ -22,7 +22,7 @@ import org.pcollections.PMap;
  *
  * <ul>
  *   <li>A node is ready while gossip hears from it and down when gossip declares it dead. While
- *       gossip only suspects it, the leader's word counts. A node that announced its daemon's end
+ *       gossip only suspects it, the leader's word counts, and a silent node is down. A node that announced its daemon's end
  *       is disconnected as long as the leader waits for the next daemon. One that is down, but
  *       whose kernel carries frames without a daemon, is unattended: its tasks keep their
  *       connections and get no new ones.
@@ -116,9 +116,10 @@ final class LiveState {
 
   private NodeState stateOf(NodeRecord node) {
     Life life = node.id().equals(self) ? null : facts.nodes().get(node.id());
+    NodeState byLeader = node.silent() ? NodeState.DOWN : node.status();
     return switch (life) {
-      case null -> node.status();
-      case SUSPECTED -> node.status();
+      case null -> byLeader;
+      case SUSPECTED -> byLeader;
       case ALIVE ->
           node.status() == NodeState.DISCONNECTED ? NodeState.DISCONNECTED : NodeState.READY;
       case GONE ->

@@ -161,7 +161,7 @@ public final class Peers implements StateListener, AutoCloseable {
   private static boolean hasOtherStatus(ClusterState before, ClusterState state) {
     for (NodeRecord node : state.nodes().values()) {
       NodeRecord former = before.nodes().get(node.id());
-      if (former != null && former.status() != node.status()) {
+      if (former != null && (former.status() != node.status() || former.lost() != node.lost())) {
         return true;
       }
     }

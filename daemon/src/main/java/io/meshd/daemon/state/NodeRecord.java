@@ -45,6 +45,9 @@ public record NodeRecord(
   /** Engine label with the address of the node's web page about the cluster, IP:port. */
   public static final String PAGE = "meshd.page";
 
+  /** Status message of {@link #silent} nodes. Stored in the log, and compared by other nodes. */
+  public static final String SILENT = "no response: traffic avoids the node, its tasks are kept";
+
   /** Status message of {@link #unattended} nodes. */
   private static final String UNATTENDED = "no daemon, but its kernel carries frames";
 
@@ -68,7 +71,17 @@ public record NodeRecord(
 
   /** Whether the node is not known to be down, so that its tasks can take new connections. */
   public boolean up() {
-    return status != NodeState.DOWN && status != NodeState.DISCONNECTED;
+    return !lost() && status != NodeState.DISCONNECTED;
+  }
+
+  /** Whether the node does not respond, but not for long enough to be down and lose its tasks. */
+  public boolean silent() {
+    return status == NodeState.UNKNOWN && SILENT.equals(statusMessage);
+  }
+
+  /** Whether the node is down or {@link #silent}. */
+  public boolean lost() {
+    return status == NodeState.DOWN || silent();
   }
 
   /**

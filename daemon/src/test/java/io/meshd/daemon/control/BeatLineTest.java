@@ -44,7 +44,7 @@ final class BeatLineTest extends ManagerAndNodes {
 
   @Test
   void suspectedNodeIsReadyWhileItBeats() {
-    await().atMost(LIMIT).until(() -> statusOf(node.nodeId()) == NodeState.DOWN);
+    await().atMost(LIMIT).until(() -> isLost(node.nodeId()));
     long end = System.nanoTime() + TestManager.GRACE.multipliedBy(2).toNanos();
     await()
         .atMost(LIMIT)

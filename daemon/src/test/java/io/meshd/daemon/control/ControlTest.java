@@ -229,11 +229,9 @@ final class ControlTest extends ManagerAndNodes {
 
   @Test
   void leavingNodeIsDownAtOnce() throws Exception {
-    // While gossip has it alive, a node's silence does not take it down.
-    manager.liveness.useGossip(_ -> GossipStatus.ALIVE);
     NodeIdentity node = manager.join("w1");
     RemoteReports reports = reports(node);
-    reports.send(List.of());
+    closing(new Heartbeat(reports)).start(); // so that silence does not take it down
     await().atMost(LIMIT).until(() -> statusOf(node.nodeId()) == NodeState.READY);
     reports.leave();
     await().atMost(LIMIT).until(() -> statusOf(node.nodeId()) == NodeState.DOWN);
@@ -273,16 +271,15 @@ final class ControlTest extends ManagerAndNodes {
 
   @Test
   void restartedManagerKeepsNodeStatusDuringGrace() throws Exception {
-    // Gossip keeps the silent node READY until the manager is restarted.
+    // A node that has yet to start stays READY in gossip until the manager is restarted.
     manager.liveness.useGossip(_ -> GossipStatus.ALIVE);
     NodeIdentity node = manager.join("w1");
-    reports(node).send(List.of());
     await().atMost(LIMIT).until(() -> statusOf(node.nodeId()) == NodeState.READY);
     manager.close();
     long begin = System.nanoTime();
     manager = TestManager.reopen(folder.resolve("manager"));
     assertTrue(manager.hasBeen(node.nodeId(), NodeState.READY));
-    await().atMost(LIMIT).until(() -> statusOf(node.nodeId()) == NodeState.DOWN);
+    await().atMost(LIMIT).until(() -> isLost(node.nodeId()));
     assertTrue(System.nanoTime() - begin >= TestManager.GRACE.toNanos());
   }
 

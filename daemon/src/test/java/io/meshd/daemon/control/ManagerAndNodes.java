@@ -113,6 +113,11 @@ abstract class ManagerAndNodes {
     return node == null ? NodeState.UNKNOWN : node.status();
   }
 
+  boolean isLost(String nodeId) {
+    NodeRecord node = manager.state().nodes().get(nodeId);
+    return node != null && node.lost();
+  }
+
   static boolean hasNetwork(ClusterState state, String name) {
     return state.networks().values().stream().anyMatch(network -> network.name().equals(name));
   }

@@ -1,5 +1,6 @@
 package io.meshd.daemon.control;
 
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static java.util.Objects.requireNonNull;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The node's status on the leader, from its calls and gossip's status. */
+/** The node's status on the leader, from real calls; {@link LivenessRuleTest} has the rule. */
 @Timeout(300)
 final class NodeLivenessTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -69,134 +70,65 @@ final class NodeLivenessTest {
   }
 
   @Test
-  void aliveInGossipIsReadyWithoutCalls() {
+  void nodeThatGossipsWithoutCallsIsDown() throws Exception {
     gossip = GossipStatus.ALIVE;
-    awaitStatus(NodeState.READY);
-    assertKeepsStatus(NodeState.READY);
-  }
-
-  @Test
-  void deadInGossipIsDownDespiteCalls() throws Exception {
-    gossip = GossipStatus.ALIVE;
-    awaitStatus(NodeState.READY);
-    gossip = GossipStatus.DEAD;
-    awaitStatus(NodeState.DOWN);
     remote.send(List.of());
-    assertKeepsStatus(NodeState.DOWN);
-    gossip = GossipStatus.ALIVE;
-    awaitStatus(NodeState.READY);
+    awaitPassing(NodeState.READY);
+    awaitStatus(NodeState.DOWN);
   }
 
   @Test
-  void callsDecideWhileGossipSuspects() {
-    gossip = GossipStatus.ALIVE;
-    awaitStatus(NodeState.READY);
-    gossip = GossipStatus.SUSPECT;
-    try (Heartbeat heartbeat = new Heartbeat(remote)) {
-      heartbeat.start();
+  void followerKeepsHeartbeatOfWorkerForTheLeader() {
+    manager.stepDown();
+    assertThrows(IOException.class, () -> remote.send(List.of()));
+    assertEquals(List.of(node.nodeId()), manager.liveness.takeRelayed());
+    assertEquals(List.of(), manager.liveness.takeRelayed());
+  }
+
+  @Test
+  void relayedHeartbeatsKeepWorkerReady() throws Exception {
+    remote.send(List.of());
+    awaitStatus(NodeState.DOWN);
+    try (ClusterClient own = PatientClients.ofManagers(manager.credentials);
+        Heartbeat follower =
+            new Heartbeat(
+                PatientClients.reports(
+                    new ManagerAddresses(List.of(manager.identity.controlAddress()), _ -> {}), own),
+                () -> false,
+                () -> List.of(node.nodeId()))) {
+      follower.start();
       assertKeepsStatus(NodeState.READY);
     }
-    awaitStatus(NodeState.DOWN);
   }
 
   @Test
-  void callsDecideWhileGossipDoesNotKnowNode() throws IOException, InterruptedException {
+  void workerCannotRelayHeartbeats() throws Exception {
     remote.send(List.of());
-    awaitPassing(NodeState.READY);
     awaitStatus(NodeState.DOWN);
-  }
-
-  @Test
-  void joinedNodeHasTimeToStart() throws Exception {
-    long before = System.nanoTime();
-    node = manager.join("slow");
-    awaitPassing(NodeState.READY);
-    awaitStatus(NodeState.DOWN);
-    Duration ready = Duration.ofNanos(System.nanoTime() - before);
-    assertTrue(ready.compareTo(TestManager.GRACE.multipliedBy(5)) >= 0, () -> "after " + ready);
-  }
-
-  @Test
-  void announcedStopDisconnectsNodeThenTakesItDown() throws Exception {
-    gossip = GossipStatus.ALIVE;
-    awaitStatus(NodeState.READY);
-    // Announced again where a busy leader has not looked at the node within the grace period.
-    await()
-        .atMost(LIMIT)
-        .ignoreExceptionsInstanceOf(IOException.class)
-        .until(
-            () -> {
-              remote.pause(false);
-              return manager.hasBeen(node.nodeId(), NodeState.DISCONNECTED);
-            });
-    awaitStatus(NodeState.DOWN);
-    assertEquals(GossipStatus.ALIVE, gossip);
-  }
-
-  @Test
-  void replacedDaemonIsNotDownWhenGossipLosesIt() throws Exception {
-    gossip = GossipStatus.ALIVE;
-    awaitStatus(NodeState.READY);
-    remote.pause(true);
-    awaitStatus(NodeState.DISCONNECTED);
-    gossip = GossipStatus.DEAD;
-    assertKeepsStatus(NodeState.DISCONNECTED);
-  }
-
-  @Test
-  void returnedDaemonIsNotDownBeforeGossipFindsIt() throws Exception {
-    gossip = GossipStatus.ALIVE;
-    awaitStatus(NodeState.READY);
-    remote.pause(true);
-    awaitStatus(NodeState.DISCONNECTED);
-    gossip = GossipStatus.SUSPECT;
-    assertKeepsStatus(NodeState.DISCONNECTED);
-    try (Heartbeat heartbeat = new Heartbeat(remote)) {
-      heartbeat.start();
-      assertKeepsStatus(NodeState.DISCONNECTED);
-      gossip = GossipStatus.DEAD;
-      assertKeepsStatus(NodeState.DISCONNECTED);
-      gossip = GossipStatus.ALIVE;
-      awaitStatus(NodeState.READY);
-      gossip = GossipStatus.DEAD;
-      awaitStatus(NodeState.DISCONNECTED);
+    String silent = node.nodeId();
+    try (ClusterClient other = PatientClients.ofManagers(new NodeCredentials(manager.join("w2")))) {
+      PatientClients.reports(
+              new ManagerAddresses(List.of(manager.identity.controlAddress()), _ -> {}), other)
+          .relayHeartbeats(List.of(silent));
     }
-    awaitStatus(NodeState.DOWN);
+    assertKeepsStatus(NodeState.DOWN);
   }
 
   @Test
   void successorsHeartbeatEndsPause() throws Exception {
     gossip = GossipStatus.ALIVE;
-    awaitStatus(NodeState.READY);
     // Both again where a busy machine needs longer for them.
     long paused;
     do {
       paused = System.nanoTime();
       remote.pause(true);
       remote.send(List.of()); // a late call of the stopping daemon
-    } while (System.nanoTime() - paused >= NodeLiveness.MIN_PAUSE.toNanos());
+    } while (System.nanoTime() - paused >= LivenessRule.MIN_PAUSE.toNanos());
     awaitStatus(NodeState.DISCONNECTED);
     assertKeepsStatus(NodeState.DISCONNECTED);
     try (Heartbeat heartbeat = new Heartbeat(remote)) {
       heartbeat.start();
       awaitStatus(NodeState.READY);
-    }
-    assertKeepsStatus(NodeState.READY);
-  }
-
-  @Test
-  void newLeaderGivesNodesTimeToFindIt() {
-    gossip = GossipStatus.ALIVE;
-    awaitStatus(NodeState.READY);
-    manager.liveness.close();
-    gossip = GossipStatus.UNKNOWN;
-    try (NodeLiveness next =
-        new NodeLiveness(manager.identity.nodeId(), () -> manager.proposer, TestManager.GRACE)) {
-      long begun = System.nanoTime();
-      next.start();
-      awaitStatus(NodeState.DOWN);
-      Duration kept = Duration.ofNanos(System.nanoTime() - begun);
-      assertTrue(kept.compareTo(TestManager.GRACE.multipliedBy(2)) >= 0, () -> "after " + kept);
     }
   }
 }

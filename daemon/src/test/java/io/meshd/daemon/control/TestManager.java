@@ -1,5 +1,6 @@
 package io.meshd.daemon.control;
 
+import io.meshd.daemon.state.SwarmSettings;
 import io.meshd.api.Nodes;
 import io.meshd.daemon.command.Ids;
 import io.meshd.daemon.command.Proposer;
@@ -84,6 +85,14 @@ final class TestManager implements AutoCloseable {
     TestManager manager = new TestManager(folder, limits, bootstrap.identity(), store);
     manager.must(bootstrap.init());
     manager.must(bootstrap.node());
+    // The shortest heartbeat period: a node is down after the grace period.
+    manager.must(
+        new Command.UpdateCluster(
+            bootstrap.init().at(),
+            Objects.requireNonNull(manager.state().cluster()).version(),
+            5,
+            null,
+            new SwarmSettings(Map.of(), Map.of(), 0, 1L, null)));
     return manager;
   }
 

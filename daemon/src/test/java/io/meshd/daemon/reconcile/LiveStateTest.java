@@ -1,5 +1,8 @@
 package io.meshd.daemon.reconcile;
 
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.TestCluster;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -61,6 +64,21 @@ class LiveStateTest {
         WholeLiveState.of(cluster.state(), new PeerFacts(Map.of("n2", Life.ALIVE), Map.of()), "n1");
     assertSame(cluster.state().tasks(), live.tasks());
     assertSame(cluster.state().nodes(), live.nodes());
+  }
+
+  @Test
+  void trafficAvoidsSilentNodeUnlessGossipHearsIt() {
+    TestCluster nodes = TestCluster.of(2);
+    nodes.done(
+        new Command.SetNodeStatus(
+            TestCluster.AT, "n2", NodeRecord.NodeState.UNKNOWN, NodeRecord.SILENT));
+    for (Life life : Life.values()) {
+      ClusterState live =
+          WholeLiveState.of(nodes.state(), new PeerFacts(Map.of("n2", life), Map.of()), "n1");
+      assertEquals(
+          life == Life.ALIVE ? NodeRecord.NodeState.READY : NodeRecord.NodeState.DOWN,
+          requireNonNull(live.nodes().get("n2")).status());
+    }
   }
 
   @Test

@@ -116,7 +116,10 @@ final class ClusterCheckup {
     }
     addUnreachable(
         node,
-        "it is %s, and was not asked".formatted(node.status().name().toLowerCase(Locale.ROOT)));
+        "it is %s, and was not asked%s"
+            .formatted(
+                node.status().name().toLowerCase(Locale.ROOT),
+                node.statusMessage() == null ? "" : " (" + node.statusMessage() + ")"));
     return false;
   }
 

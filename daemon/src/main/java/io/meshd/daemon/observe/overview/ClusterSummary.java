@@ -85,7 +85,7 @@ final class ClusterSummary {
 
   private boolean isDown(String nodeId) {
     NodeRecord node = state.nodes().get(nodeId);
-    return node != null && node.status() == NodeState.DOWN;
+    return node != null && node.lost();
   }
 
   /**
