@@ -110,7 +110,7 @@ final class MeshdNode implements AutoCloseable {
             engine,
             events,
             clock)
-        .addTo(routes);
+        .addTo(routes, () -> ofComponents(NodeComponents::endpoints));
     new TraceRoutes(
             cluster,
             new NodeQuestions(

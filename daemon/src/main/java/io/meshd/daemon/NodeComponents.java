@@ -27,6 +27,7 @@ import io.meshd.daemon.observe.traffic.NodeTraffic;
 import io.meshd.daemon.peers.Peers;
 import io.meshd.daemon.peers.Presence;
 import io.meshd.daemon.reconcile.ContainerTaps;
+import io.meshd.daemon.reconcile.NamespaceEndpoints;
 import io.meshd.daemon.reconcile.PassStatus;
 import io.meshd.daemon.reconcile.Reconciler;
 import io.meshd.daemon.reconcile.TaskReports;
@@ -182,6 +183,7 @@ final class NodeComponents implements AutoCloseable {
               ingress::apply,
               this::announce,
               peers::holdsKeysOf);
+      reconciler.endpoints().detachThrough(config.socket());
       plugin =
           new NetworkPlugin(
               identity.nodeId(),
@@ -242,6 +244,10 @@ final class NodeComponents implements AutoCloseable {
   /** The network plugin that a Docker Swarm on this node's Engine uses. */
   ManagedPlugin managedPlugin() {
     return plugin.managed();
+  }
+
+  NamespaceEndpoints endpoints() {
+    return reconciler.endpoints();
   }
 
   LocalTasks tasks() {

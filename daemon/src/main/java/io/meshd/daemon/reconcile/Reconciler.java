@@ -187,6 +187,11 @@ public final class Reconciler implements StateListener, AutoCloseable {
     }
   }
 
+  /** The endpoints in users' namespaces on this node. */
+  public NamespaceEndpoints endpoints() {
+    return endpointTaps.endpoints();
+  }
+
   /** The state whose tables and ports are in place. */
   public NewestState served() {
     return served;

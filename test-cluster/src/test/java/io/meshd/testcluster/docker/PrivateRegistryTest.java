@@ -186,7 +186,7 @@ class PrivateRegistryTest {
         dockerService(
             "create", "-d", "--name", "none", "--stop-signal", "KILL", IMAGE + ":1", "sleep", "9");
     assertTrue(created.err().contains("could not be accessed on a registry"), created.err());
-    awaitRejected("none", "No such image: " + IMAGE + ":1");
+    awaitRejected("none", "no basic auth credentials");
     removeService("none");
   }
 
