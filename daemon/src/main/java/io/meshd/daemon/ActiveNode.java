@@ -1,10 +1,9 @@
 package io.meshd.daemon;
 
-import java.security.cert.X509Certificate;
-import io.meshd.daemon.control.CertificateRenewal;
 import io.meshd.api.Checkups.Finding;
 import io.meshd.api.Mesh;
 import io.meshd.daemon.config.MeshdConfig;
+import io.meshd.daemon.control.CertificateRenewal;
 import io.meshd.daemon.control.ClusterClient;
 import io.meshd.daemon.control.KeyRotator;
 import io.meshd.daemon.control.NodeClient;
@@ -30,6 +29,7 @@ import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.state.TaskRecord;
 import java.io.IOException;
 import java.io.InputStream;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

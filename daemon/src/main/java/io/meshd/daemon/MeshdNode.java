@@ -1,6 +1,5 @@
 package io.meshd.daemon;
 
-import io.meshd.daemon.state.StateLimit;
 import io.meshd.api.Nodes;
 import io.meshd.api.Version;
 import io.meshd.daemon.config.MeshdConfig;
@@ -33,6 +32,7 @@ import io.meshd.daemon.rest.HostNetworks;
 import io.meshd.daemon.rest.RestApi;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.StateLimit;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;

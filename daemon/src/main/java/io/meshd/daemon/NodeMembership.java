@@ -50,6 +50,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -655,6 +656,13 @@ final class NodeMembership implements SwarmControl, AutoCloseable {
   @Override
   public @Nullable String leaderAddress() {
     return ofActive(node -> node.member().leaderAddress());
+  }
+
+  @Override
+  public Map<String, String> schedulingProblems() {
+    return ofActive(ActiveNode::member) instanceof ManagerMember manager
+        ? manager.schedulingProblems()
+        : Map.of();
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.meshd.daemon.control;
 
-import java.util.Objects;
 import io.meshd.api.Nodes;
 import io.meshd.daemon.command.AuditLog;
 import io.meshd.daemon.command.Change;
@@ -27,6 +26,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;

@@ -1,12 +1,12 @@
 package io.meshd.daemon.control;
 
-import java.util.function.Supplier;
 import io.meshd.dataplane.sys.AlignedSleep;
 import io.meshd.dataplane.sys.Supervisor;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

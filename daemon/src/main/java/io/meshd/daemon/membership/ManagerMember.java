@@ -397,6 +397,11 @@ public final class ManagerMember extends ClusterMember {
     return new MetricsSnapshot.Log(log.status(), proposer.times().read());
   }
 
+  /** What the orchestrator could not do, by service ID; empty unless this node leads. */
+  public Map<String, String> schedulingProblems() {
+    return orchestrator.problems();
+  }
+
   /** Why this manager does not take part until it is upgraded, or empty. */
   public String halted() {
     return halted;

@@ -22,10 +22,10 @@ import org.pcollections.PMap;
  *
  * <ul>
  *   <li>A node is ready while gossip hears from it and down when gossip declares it dead. While
- *       gossip only suspects it, the leader's word counts, and a silent node is down. A node that announced its daemon's end
- *       is disconnected as long as the leader waits for the next daemon. One that is down, but
- *       whose kernel carries frames without a daemon, is unattended: its tasks keep their
- *       connections and get no new ones.
+ *       gossip only suspects it, the leader's word counts, and a silent node is down. A node that
+ *       announced its daemon's end is disconnected as long as the leader waits for the next daemon.
+ *       One that is down, but whose kernel carries frames without a daemon, is unattended: its
+ *       tasks keep their connections and get no new ones.
  *   <li>Another node's endpoint counts only if the state gave that node the address and the node
  *       announces it. A task that does not run yet counts before that: its node announces it just
  *       before the start, and its first packet may arrive sooner. The task still counts if the

@@ -18,9 +18,9 @@
  * </ul>
  *
  * <p>Seeds and keys come with the state, so every new version renews both. Gossip begins only with
- * keys and the node's first endpoints, so that a restart does not withdraw them. The leader
- * judges nodes by gossip too, and by their calls: traffic avoids a node that gossip only suspects
- * when it has not called for three seconds.
+ * keys and the node's first endpoints, so that a restart does not withdraw them. The leader judges
+ * nodes by gossip too, and by their calls: traffic avoids a node that gossip only suspects when it
+ * has not called for three seconds.
  */
 @NullMarked
 package io.meshd.daemon.peers;

@@ -1,10 +1,9 @@
 package io.meshd.daemon.control;
 
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static java.util.Objects.requireNonNull;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.meshd.daemon.control.NodeLiveness.GossipStatus;
 import io.meshd.daemon.security.NodeCredentials;

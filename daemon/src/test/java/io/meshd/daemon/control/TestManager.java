@@ -1,6 +1,5 @@
 package io.meshd.daemon.control;
 
-import io.meshd.daemon.state.SwarmSettings;
 import io.meshd.api.Nodes;
 import io.meshd.daemon.command.Ids;
 import io.meshd.daemon.command.Proposer;
@@ -22,6 +21,7 @@ import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.StateMachine;
+import io.meshd.daemon.state.SwarmSettings;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

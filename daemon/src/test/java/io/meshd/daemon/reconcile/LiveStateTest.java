@@ -1,8 +1,5 @@
 package io.meshd.daemon.reconcile;
 
-import io.meshd.daemon.state.NodeRecord;
-import io.meshd.daemon.state.Command;
-import io.meshd.daemon.state.TestCluster;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -16,9 +13,12 @@ import io.meshd.daemon.peers.Presence;
 import io.meshd.daemon.peers.Presence.Answers;
 import io.meshd.daemon.peers.WholeLiveState;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
+import io.meshd.daemon.state.TestCluster;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

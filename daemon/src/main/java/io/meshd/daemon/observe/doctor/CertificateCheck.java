@@ -25,7 +25,8 @@ final class CertificateCheck implements Check {
 
   static void judge(Instant begin, Instant due, Instant end, Instant now, Notes notes) {
     Duration left = Duration.between(now, end);
-    String fix = "see why in this node's log; it is renewed as soon as the node reaches the leader (TCP 2377)";
+    String fix =
+        "see why in this node's log; it is renewed as soon as the node reaches the leader (TCP 2377)";
     if (now.isBefore(begin)) {
       notes.error(
           "this node's certificate begins at %s only".formatted(begin), "set this node's clock");

@@ -89,7 +89,8 @@ class DoctorChecksTest {
     "91, ERROR, ended at",
   })
   void reportsCertificateThatWasNotRenewed(int day, Result result, String words) {
-    CertificateCheck.judge(BEGIN, BEGIN.plus(Duration.ofDays(45)), END, BEGIN.plus(Duration.ofDays(day)), notes);
+    CertificateCheck.judge(
+        BEGIN, BEGIN.plus(Duration.ofDays(45)), END, BEGIN.plus(Duration.ofDays(day)), notes);
     assertEquals(result, only().result());
     assertTrue(only().text().contains(words), only().text());
   }
