@@ -39,6 +39,7 @@ final class Convergence {
   private boolean drawn;
   private boolean done;
   private boolean rollback;
+  private @Nullable String schedulingError;
 
   private Convergence(ApiClient api, String reference, Progress progress) {
     this.api = api;
@@ -98,6 +99,7 @@ final class Convergence {
           default -> {}
         }
       }
+      showSchedulingError(service.schedulingError());
       long monitor = monitor(service).toNanos();
       if (converged && System.nanoTime() - convergedAt >= monitor) {
         progress.show("verify", "Service converged");
@@ -128,6 +130,14 @@ final class Convergence {
         Thread.currentThread().interrupt();
         return;
       }
+    }
+  }
+
+  /** The leader keeps trying, so the wait continues, as it does for a task without a node. */
+  private void showSchedulingError(@Nullable String error) {
+    if (!Objects.equals(error, schedulingError)) {
+      progress.show("scheduler", Objects.requireNonNullElse(error, "recovered"));
+      schedulingError = error;
     }
   }
 

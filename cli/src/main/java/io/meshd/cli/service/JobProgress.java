@@ -105,7 +105,7 @@ final class JobProgress {
         "job progress",
         padded(complete, total) + " out of " + total + " complete",
         (int) complete,
-        (int) total);
+        Math.clamp(total, 0, Integer.MAX_VALUE));
     if (job != null) {
       long concurrent = job.maxConcurrent() == null ? 1 : job.maxConcurrent();
       long wanted = Math.min(total - complete, concurrent);

@@ -30,12 +30,17 @@ public final class ServicePs extends CliCommand {
     StringBuilder missing = new StringBuilder();
     List<Services.Service> byId = list("id");
     List<Services.Service> byName = list("name");
+    StringBuilder warnings = new StringBuilder();
     for (String reference : arguments) {
-      String id = find(reference, byId, byName);
-      if (id == null) {
+      Services.Service service = find(reference, byId, byName);
+      if (service == null) {
         missing.append("no such service: ").append(reference).append('\n');
       } else {
-        filters.add(new FilterSpec("service", id));
+        filters.add(new FilterSpec("service", service.id()));
+        if (service.schedulingError() != null) {
+          warnings.append(
+              "WARNING: service %s: %s\n".formatted(service.spec().name(), service.schedulingError()));
+        }
       }
     }
     if (filters.size() > flags.filters().size()) {
@@ -46,6 +51,7 @@ public final class ServicePs extends CliCommand {
         ImageDifferences.of(tasks, names).forEach(session().err()::println);
       }
     }
+    session().err().print(warnings);
     session().err().print(missing);
     return missing.isEmpty() ? 0 : 1;
   }
@@ -56,16 +62,16 @@ public final class ServicePs extends CliCommand {
   }
 
   /** Finds a service by its full ID, then its full name, then the beginning of its ID. */
-  private static @Nullable String find(
+  private static Services.@Nullable Service find(
       String reference, List<Services.Service> byId, List<Services.Service> byName) {
     for (Services.Service service : byId) {
       if (service.id().equals(reference)) {
-        return service.id();
+        return service;
       }
     }
     for (Services.Service service : byName) {
       if (service.spec().name().equals(reference)) {
-        return service.id();
+        return service;
       }
     }
     List<Services.Service> prefixed =
@@ -73,6 +79,6 @@ public final class ServicePs extends CliCommand {
     if (prefixed.size() > 1) {
       throw new Failure("multiple services found with provided prefix: " + reference);
     }
-    return prefixed.isEmpty() ? null : prefixed.getFirst().id();
+    return prefixed.isEmpty() ? null : prefixed.getFirst();
   }
 }

@@ -346,7 +346,11 @@ public final class Services {
     }
   }
 
-  /** {@code GET /services} and {@code GET /services/{id}}. */
+  /**
+   * {@code GET /services} and {@code GET /services/{id}}.
+   *
+   * @param schedulingError why the leader keeps failing to create or change the service's tasks
+   */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Service(
       @JsonProperty("ID") String id,
@@ -358,7 +362,8 @@ public final class Services {
       @JsonProperty("Endpoint") ServiceEndpoint endpoint,
       @JsonProperty("UpdateStatus") @Nullable UpdateStatus updateStatus,
       @JsonProperty("ServiceStatus") @Nullable ServiceStatus serviceStatus,
-      @JsonProperty("JobStatus") @Nullable JobStatus jobStatus) {}
+      @JsonProperty("JobStatus") @Nullable JobStatus jobStatus,
+      @Extension @JsonProperty("SchedulingError") @Nullable String schedulingError) {}
 
   public record Version(@JsonProperty("Index") long index) {}
 

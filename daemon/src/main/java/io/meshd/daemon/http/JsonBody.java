@@ -235,6 +235,9 @@ public final class JsonBody {
             if (component.texts()) {
               fillTexts(inner);
             }
+            if (component.numbers()) {
+              ((Map<?, ?>) inner).forEach((key, number) -> requireElement(number, name + "." + key));
+            }
             requireComponents(inner, name);
           } else if (component.required()) {
             throw new ApiException(400, INVALID + name + ": is required");
@@ -294,16 +297,22 @@ public final class JsonBody {
    *
    * @param name in JSON
    * @param texts whether it is a {@code Map<String, String>}, as labels are
+   * @param numbers whether it is a {@code Map<String, Integer>}
    */
-  private record Component(String name, Method accessor, boolean required, boolean texts) {
+  private record Component(String name, Method accessor, boolean required, boolean texts, boolean numbers) {
     static Component of(RecordComponent component) {
       return new Component(
           jsonName(component),
           component.getAccessor(),
           !component.getAnnotatedType().isAnnotationPresent(Nullable.class),
-          component.getGenericType() instanceof ParameterizedType type
-              && type.getRawType().equals(Map.class)
-              && type.getActualTypeArguments()[1].equals(String.class));
+          isMapOf(String.class, component),
+          isMapOf(Integer.class, component));
+    }
+
+    private static boolean isMapOf(Class<?> values, RecordComponent component) {
+      return component.getGenericType() instanceof ParameterizedType type
+          && type.getRawType().equals(Map.class)
+          && type.getActualTypeArguments()[1].equals(values);
     }
 
     @Nullable Object of(Record record) {

@@ -9,6 +9,7 @@ import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.state.Times;
+import io.meshd.dataplane.sys.Supervisor;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -94,7 +95,7 @@ public final class Orchestrator {
     lock.lock();
     try {
       if (loop == null) {
-        loop = Thread.ofVirtual().name("orchestrator").start(this::run);
+        loop = Thread.ofVirtual().name("orchestrator").start(Supervisor.restarting(this::run));
       }
     } finally {
       lock.unlock();

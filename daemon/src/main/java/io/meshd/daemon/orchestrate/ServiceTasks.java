@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -67,7 +68,9 @@ final class ServiceTasks {
     if (service.jobStatus() == null) {
       slots(tasks).forEach(this::trimHistory);
     } else {
-      var _ = slots(job.begin(tasks));
+      slots(job.begin(tasks)).stream()
+          .filter(slot -> slot.created)
+          .forEach(slot -> history.makeRoom(slot.tasks, _ -> false));
       job.trim(tasks, history);
     }
   }
@@ -314,11 +317,14 @@ final class ServiceTasks {
     boolean updating = RollingUpdate.active(service);
     TaskRecord first = updating ? updated.first(slot) : null;
     TaskRecord replaced = updating ? updated.replaced(slot) : null;
-    history.trim(
-        slot.tasks,
+    Predicate<TaskRecord> stays =
         task ->
             (slot.finished() && task.equals(slot.newest()))
                 || task.equals(first)
-                || task.equals(replaced));
+                || task.equals(replaced);
+    history.trim(slot.tasks, stays);
+    if (slot.created) {
+      history.makeRoom(slot.tasks, stays);
+    }
   }
 }

@@ -67,6 +67,7 @@ final class ServiceRoutes {
         status
             ? state.tasks().values().stream().collect(Collectors.groupingBy(TaskRecord::serviceId))
             : Map.of();
+    Map<String, String> problems = cluster.control().schedulingProblems();
     List<Services.Service> services =
         state.services().values().stream()
             .filter(service -> matches(service, filters))
@@ -75,8 +76,8 @@ final class ServiceRoutes {
                 service ->
                     status
                         ? ServiceView.withStatus(
-                            service, tasks.getOrDefault(service.id(), List.of()), state)
-                        : ServiceView.of(service, false, state))
+                            service, tasks.getOrDefault(service.id(), List.of()), state, problems)
+                        : ServiceView.of(service, false, state, problems))
             .toList();
     exchange.respond(200, services);
   }
@@ -98,7 +99,7 @@ final class ServiceRoutes {
   private void inspect(Exchange exchange, Proposer proposer) {
     ClusterState state = versions.read(proposer.state());
     ServiceRecord service = Lookup.service(state, exchange.param("id"));
-    exchange.respond(200, ServiceView.of(service, exchange.flag("insertDefaults"), state));
+    exchange.respond(200, ServiceView.of(service, exchange.flag("insertDefaults"), state, cluster.control().schedulingProblems()));
   }
 
   void create(Exchange exchange, Proposer proposer) throws InterruptedException {

@@ -19,21 +19,22 @@ final class ServiceView {
 
   private ServiceView() {}
 
-  static Services.Service of(ServiceRecord service, boolean insertDefaults, ClusterState state) {
-    return view(service, insertDefaults, null, state);
+  /** {@code problems}: the scheduler's, by service ID; the empty ID stands for all services. */
+  static Services.Service of(ServiceRecord service, boolean insertDefaults, ClusterState state, Map<String, String> problems) {
+    return view(service, insertDefaults, null, state, problems);
   }
 
   /** {@code tasks}: all of the service's. */
   static Services.Service withStatus(
-      ServiceRecord service, List<TaskRecord> tasks, ClusterState state) {
-    return view(service, false, status(service, tasks), state);
+      ServiceRecord service, List<TaskRecord> tasks, ClusterState state, Map<String, String> problems) {
+    return view(service, false, status(service, tasks), state, problems);
   }
 
   private static Services.Service view(
       ServiceRecord service,
       boolean insertDefaults,
       Services.@Nullable ServiceStatus status,
-      ClusterState state) {
+      ClusterState state, Map<String, String> problems) {
     Services.ServiceSpec spec = completed(service.spec());
     Services.ServiceSpec previous = service.rollbackSpec();
     return new Services.Service(
@@ -49,7 +50,8 @@ final class ServiceView {
             service.ownVirtualIps().isEmpty() ? null : virtualIps(service, state)),
         service.updateStatus(),
         status,
-        service.jobStatus());
+        service.jobStatus(),
+        problems.getOrDefault(service.id(), problems.get("")));
   }
 
   /** The virtual IPs; on a network with IPv6, each IPv4 address is followed by its IPv6 one. */

@@ -11,12 +11,14 @@ import io.meshd.api.Nodes;
 import io.meshd.api.Services;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.SwarmSettings;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -88,6 +90,22 @@ class RestartPolicyTest {
     create(new Services.RestartPolicy("any", null, 6L, null));
     sim.run(Duration.ofSeconds(31));
     assertEquals(7, made());
+  }
+
+  @Test
+  void restartsDoNotGrowAStateThatIsPastItsLimit() {
+    long version = Objects.requireNonNull(cluster.state().cluster()).version();
+    cluster.done(new Command.UpdateCluster(AT, version, -1, null, null));
+    sim.crashing = task -> true;
+    create(new Services.RestartPolicy("any", SECOND, null, null));
+    sim.run(Duration.ofSeconds(9));
+    assertEquals(10, cluster.state().tasks().size());
+    version = Objects.requireNonNull(cluster.state().cluster()).version();
+    SwarmSettings tiny = new SwarmSettings(Map.of(), Map.of(), 0, null, 1L);
+    cluster.done(new Command.UpdateCluster(AT, version, -1, null, tiny));
+    sim.run(Duration.ofSeconds(20));
+    assertEquals(30, made());
+    assertEquals(10, cluster.state().tasks().size());
   }
 
   @Test

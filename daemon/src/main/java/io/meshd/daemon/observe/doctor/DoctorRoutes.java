@@ -20,6 +20,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
@@ -110,8 +112,7 @@ public final class DoctorRoutes {
   private void all(Exchange exchange, Proposer proposer) throws InterruptedException {
     ClusterState state = proposer.state();
     String self = cluster.control().membership().nodeId();
-    exchange.respond(
-        200,
+    Checkup nodes =
         new ClusterCheckup(
                 state,
                 self,
@@ -119,7 +120,12 @@ public final class DoctorRoutes {
                 this::checkupOf,
                 silent -> TcpProbe.accepting(silent, ControlCheck::portOf),
                 clock)
-            .run());
+            .run();
+    List<Checkups.Finding> findings = new ArrayList<>(nodes.findings());
+    findings.addAll(
+        SchedulerFindings.of(hostname, cluster.control().schedulingProblems(), proposer.state()));
+    findings.sort(Comparator.comparing(Checkups.Finding::node));
+    exchange.respond(200, new Checkup(nodes.nodes(), findings));
   }
 
   private Checkup checkupOf(NodeRecord node) throws IOException, InterruptedException {
