@@ -371,7 +371,8 @@ public final class Services {
   public record ServiceEndpoint(
       @JsonProperty("Spec") @Nullable EndpointSpec spec,
       @JsonProperty("Ports") @Nullable List<PortConfig> ports,
-      @JsonProperty("VirtualIPs") @Nullable List<VirtualIp> virtualIps) {}
+      @JsonProperty("VirtualIPs") @Nullable List<VirtualIp> virtualIps,
+      @Extension @JsonProperty("IPv6VirtualIPs") @Nullable List<VirtualIp> ipv6VirtualIps) {}
 
   /** {@code addr}: virtual IP with prefix length, as in 10.0.1.2/24. */
   public record VirtualIp(

@@ -103,7 +103,7 @@ final class ServiceRoutes {
   }
 
   void create(Exchange exchange, Proposer proposer) throws InterruptedException {
-    Services.ServiceSpec spec = ServiceBody.created(exchange, names.next());
+    Services.ServiceSpec spec = ServiceBody.created(exchange, names.next(), proposer.state());
     requireName(spec.name(), proposer.state());
     requireEngine(spec, proposer.state());
     survey.refuseTaken(spec, List.of(), proposer.state());

@@ -47,18 +47,18 @@ final class ServiceView {
         new Services.ServiceEndpoint(
             spec.endpointSpec(),
             service.ports().isEmpty() ? null : service.ports(),
-            service.ownVirtualIps().isEmpty() ? null : virtualIps(service, state)),
+            service.ownVirtualIps().isEmpty() ? null : service.ownVirtualIps(),
+ ipv6VirtualIps(service, state)),
         service.updateStatus(),
         status,
         service.jobStatus(),
         problems.getOrDefault(service.id(), problems.get("")));
   }
 
-  /** The virtual IPs; on a network with IPv6, each IPv4 address is followed by its IPv6 one. */
-  private static List<Services.VirtualIp> virtualIps(ServiceRecord service, ClusterState state) {
+  /** The virtual IPs on networks with IPv6, or null. Docker's clients expect one per network. */
+  private static @Nullable List<Services.VirtualIp> ipv6VirtualIps(ServiceRecord service, ClusterState state) {
     List<Services.VirtualIp> all = new ArrayList<>();
     for (Services.VirtualIp vip : service.ownVirtualIps()) {
-      all.add(vip);
       NetworkRecord network = state.networks().get(vip.networkId());
       String address = vip.addr().substring(0, vip.addr().indexOf('/'));
       String ipv6 = network == null ? null : network.ipv6WithPrefix(address);
@@ -66,7 +66,7 @@ final class ServiceView {
         all.add(new Services.VirtualIp(vip.networkId(), ipv6));
       }
     }
-    return all;
+    return all.isEmpty() ? null : all;
   }
 
   /** Fills in the fields that Docker's responses always have. */
