@@ -39,7 +39,8 @@ public final class ServicePs extends CliCommand {
         filters.add(new FilterSpec("service", service.id()));
         if (service.schedulingError() != null) {
           warnings.append(
-              "WARNING: service %s: %s\n".formatted(service.spec().name(), service.schedulingError()));
+              "WARNING: service %s: %s\n"
+                  .formatted(service.spec().name(), service.schedulingError()));
         }
       }
     }

@@ -236,7 +236,8 @@ public final class JsonBody {
               fillTexts(inner);
             }
             if (component.numbers()) {
-              ((Map<?, ?>) inner).forEach((key, number) -> requireElement(number, name + "." + key));
+              ((Map<?, ?>) inner)
+                  .forEach((key, number) -> requireElement(number, name + "." + key));
             }
             requireComponents(inner, name);
           } else if (component.required()) {
@@ -299,7 +300,8 @@ public final class JsonBody {
    * @param texts whether it is a {@code Map<String, String>}, as labels are
    * @param numbers whether it is a {@code Map<String, Integer>}
    */
-  private record Component(String name, Method accessor, boolean required, boolean texts, boolean numbers) {
+  private record Component(
+      String name, Method accessor, boolean required, boolean texts, boolean numbers) {
     static Component of(RecordComponent component) {
       return new Component(
           jsonName(component),

@@ -44,8 +44,8 @@ final class TaskHistory {
   }
 
   /**
-   * Deletes the oldest task of a slot that gets a new one, if the state is past its limit. Tasks are
-   * still replaced then, which must not make the state grow.
+   * Deletes the oldest task of a slot that gets a new one, if the state is past its limit. Tasks
+   * are still replaced then, which must not make the state grow.
    */
   void makeRoom(List<TaskRecord> newestFirst, Predicate<TaskRecord> stays) {
     if (newestFirst.size() > Math.clamp(attempts, 1, MAX_ATTEMPTS_AT_LIMIT)

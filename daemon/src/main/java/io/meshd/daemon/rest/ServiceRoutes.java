@@ -99,7 +99,13 @@ final class ServiceRoutes {
   private void inspect(Exchange exchange, Proposer proposer) {
     ClusterState state = versions.read(proposer.state());
     ServiceRecord service = Lookup.service(state, exchange.param("id"));
-    exchange.respond(200, ServiceView.of(service, exchange.flag("insertDefaults"), state, cluster.control().schedulingProblems()));
+    exchange.respond(
+        200,
+        ServiceView.of(
+            service,
+            exchange.flag("insertDefaults"),
+            state,
+            cluster.control().schedulingProblems()));
   }
 
   void create(Exchange exchange, Proposer proposer) throws InterruptedException {

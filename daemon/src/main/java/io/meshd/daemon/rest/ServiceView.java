@@ -20,13 +20,20 @@ final class ServiceView {
   private ServiceView() {}
 
   /** {@code problems}: the scheduler's, by service ID; the empty ID stands for all services. */
-  static Services.Service of(ServiceRecord service, boolean insertDefaults, ClusterState state, Map<String, String> problems) {
+  static Services.Service of(
+      ServiceRecord service,
+      boolean insertDefaults,
+      ClusterState state,
+      Map<String, String> problems) {
     return view(service, insertDefaults, null, state, problems);
   }
 
   /** {@code tasks}: all of the service's. */
   static Services.Service withStatus(
-      ServiceRecord service, List<TaskRecord> tasks, ClusterState state, Map<String, String> problems) {
+      ServiceRecord service,
+      List<TaskRecord> tasks,
+      ClusterState state,
+      Map<String, String> problems) {
     return view(service, false, status(service, tasks), state, problems);
   }
 
@@ -34,7 +41,8 @@ final class ServiceView {
       ServiceRecord service,
       boolean insertDefaults,
       Services.@Nullable ServiceStatus status,
-      ClusterState state, Map<String, String> problems) {
+      ClusterState state,
+      Map<String, String> problems) {
     Services.ServiceSpec spec = completed(service.spec());
     Services.ServiceSpec previous = service.rollbackSpec();
     return new Services.Service(
@@ -48,7 +56,7 @@ final class ServiceView {
             spec.endpointSpec(),
             service.ports().isEmpty() ? null : service.ports(),
             service.ownVirtualIps().isEmpty() ? null : service.ownVirtualIps(),
- ipv6VirtualIps(service, state)),
+            ipv6VirtualIps(service, state)),
         service.updateStatus(),
         status,
         service.jobStatus(),
@@ -56,7 +64,8 @@ final class ServiceView {
   }
 
   /** The virtual IPs on networks with IPv6, or null. Docker's clients expect one per network. */
-  private static @Nullable List<Services.VirtualIp> ipv6VirtualIps(ServiceRecord service, ClusterState state) {
+  private static @Nullable List<Services.VirtualIp> ipv6VirtualIps(
+      ServiceRecord service, ClusterState state) {
     List<Services.VirtualIp> all = new ArrayList<>();
     for (Services.VirtualIp vip : service.ownVirtualIps()) {
       NetworkRecord network = state.networks().get(vip.networkId());

@@ -14,7 +14,8 @@ public final class NodePlans {
 
   /** Compiles the tables and ports of the task's node, and returns what it would run. */
   public static DesiredTask desired(TaskRecord task, ClusterState state) throws IOException {
-    var _ = ForwardingCompiler.compile(state.withKeys(List.of(), List.of()), task.nodeId(), _ -> true);
+    var _ =
+        ForwardingCompiler.compile(state.withKeys(List.of(), List.of()), task.nodeId(), _ -> true);
     var _ = IngressCompiler.compile(state, task.nodeId(), List.of());
     return DesiredTasks.of(task, state, new Underlay(IpAddress.parse("192.0.2.1"), 1500));
   }

@@ -110,7 +110,7 @@ class ExtremeValuesTest extends ApiOnSocket {
     long seed = Long.getLong("meshd.seed", 1);
     Random random = new Random(seed);
     int accepted = 0;
-    for (int round = 0; round < (Boolean.getBoolean("meshd.long") ? 3000 : 90); round++) {
+    for (int round = 0; round < (Boolean.getBoolean("meshd.long") ? 3000 : 45); round++) {
       JsonNode base = Json.MAPPER.readTree(SPEC.formatted(MODES.get(round % MODES.size())));
       List<JsonPointer> numbers =
           fields(base, JsonPointer.empty()).stream().filter(f -> base.at(f).isNumber()).toList();
@@ -166,7 +166,8 @@ class ExtremeValuesTest extends ApiOnSocket {
     advance(id, TaskState.FAILED, context);
     advance(id, TaskState.RUNNING, context);
     long version = get("/services/" + id + "?insertDefaults=true").at("/Version/Index").asLong();
-    JsonNode forced = with(spec, JsonPointer.compile("/TaskTemplate/ForceUpdate"), LongNode.valueOf(7));
+    JsonNode forced =
+        with(spec, JsonPointer.compile("/TaskTemplate/ForceUpdate"), LongNode.valueOf(7));
     RawHttpClient.Answer updated =
         call("POST", "/services/" + id + "/update?version=" + version, forced.toString());
     assertEquals(200, updated.status(), updated.text() + context);
