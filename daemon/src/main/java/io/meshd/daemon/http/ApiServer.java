@@ -84,6 +84,7 @@ public final class ApiServer implements AutoCloseable {
   private final Settings settings;
   private final ApiVersions versions;
   private final RouteTable routes = new RouteTable();
+  private final BodyBudget bodies = new BodyBudget(Runtime.getRuntime().maxMemory());
   private final MultiThreadIoEventLoopGroup loops =
       new MultiThreadIoEventLoopGroup(
           2, new DefaultThreadFactory("meshd-http", true), HalfCloseIoHandler.newFactory());
@@ -408,7 +409,7 @@ public final class ApiServer implements AutoCloseable {
             limiter == null ? this::isForFallback : (_, _) -> false,
             limiter == null ? this::isRestore : _ -> false));
     http.add(new IdleStateHandler(0, 0, settings.idle().toMillis(), TimeUnit.MILLISECONDS));
-    http.add(new HttpConnection(channel, settings, routes, options.peers(), limiter));
+    http.add(new HttpConnection(channel, settings, routes, bodies, options.peers(), limiter));
     if (!options.protocols().isEmpty()) {
       pipeline.addLast(new ProtocolSwitch(options.protocols(), http));
     }

@@ -39,6 +39,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private final ApiServer.Settings settings;
   private final ApiVersions versions;
   private final RouteTable routes;
+  private final BodyBudget bodies;
   private final Function<Channel, Caller> peers;
   private final @Nullable ConnectionLimiter limiter;
   private final WriteGate gate;
@@ -52,11 +53,13 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
       Channel channel,
       ApiServer.Settings settings,
       RouteTable routes,
+      BodyBudget bodies,
       Function<Channel, Caller> peers,
       @Nullable ConnectionLimiter limiter) {
     this.settings = settings;
     this.versions = new ApiVersions(settings.oldestVersion(), settings.newestVersion());
     this.routes = routes;
+    this.bodies = bodies;
     this.peers = peers;
     this.limiter = limiter;
     this.gate = new WriteGate(channel);
@@ -141,7 +144,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         exchange.setParams(match.params());
         handler = match.handler();
       }
-      handler.handle(exchange);
+      bodies.handle(handler, exchange);
       exchange.handlerDone();
     } catch (ApiException e) {
       exchange.fail(e.status(), e.text());

@@ -10,6 +10,7 @@ import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -41,6 +42,31 @@ class NodeCollectorTest {
     cluster.tasks("s", "n1", "successor");
     cluster.report(TaskState.RUNNING, "successor");
     assertEquals(1, runningTasks(cluster));
+  }
+
+  @Test
+  void showsWhenCertificateIsDueAndWhenItExpires() {
+    MetricsSnapshot.Certificate times =
+        new MetricsSnapshot.Certificate(Instant.ofEpochSecond(400), Instant.ofEpochSecond(1000));
+    MetricsSnapshot.Node node =
+        new MetricsSnapshot.Node(
+            "n1",
+            ClusterState.empty(),
+            false,
+            List.of(),
+            new PassStatus(1, 0, 1, 1),
+            null,
+            null,
+            times);
+    assertEquals(
+        List.of(1000.0, 400.0),
+        new NodeCollector(() -> new MetricsSnapshot("1", "host1", Map.of(), node))
+            .collect().stream()
+                .filter(
+                    snapshot -> snapshot.getMetadata().getName().startsWith("meshd_certificate"))
+                .flatMap(snapshot -> snapshot.getDataPoints().stream())
+                .map(point -> ((GaugeDataPointSnapshot) point).getValue())
+                .toList());
   }
 
   private static double runningTasks(TestCluster cluster) {
