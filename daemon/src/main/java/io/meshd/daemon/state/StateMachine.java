@@ -56,7 +56,7 @@ public final class StateMachine implements ReplicatedLog.Machine {
    *     agreed format
    * @throws ReplicatedLog.LaterFormatException when this meshd does not know the entry's format,
    *     but all managers of the cluster are meant to
-   * @throws ReplicatedLog.LaterFormatException when the state has outgrown the heap
+   * @throws ReplicatedLog.HaltException when the state has outgrown the heap
    */
   @Override
   public byte[] apply(byte[] entry) {
@@ -131,15 +131,14 @@ public final class StateMachine implements ReplicatedLog.Machine {
    * The state stays as it is after an exception.
    *
    * @throws SnapshotException when the snapshot is damaged
-   * @throws ReplicatedLog.LaterFormatException when it is of a later format, or too large for the
-   *     heap
+   * @throws ReplicatedLog.HaltException when it is of a later format, or too large for the heap
    */
   @Override
   public void restore(InputStream snapshot) throws IOException {
     try {
       publish(Snapshot.read(snapshot));
     } catch (Heap.TooSmallException e) {
-      throw new ReplicatedLog.LaterFormatException(String.valueOf(e.getMessage()));
+      throw new ReplicatedLog.HaltException(String.valueOf(e.getMessage()));
     }
   }
 
@@ -169,7 +168,7 @@ public final class StateMachine implements ReplicatedLog.Machine {
     }
     long size = StateSize.of(state);
     if (size > Heap.capacity(Heap.ceiling()) && !Heap.hasRoom(0)) {
-      throw new ReplicatedLog.LaterFormatException(
+      throw new ReplicatedLog.HaltException(
           Heap.tooSmallFor("the swarm's state of more than " + StateSize.text(size)));
     }
   }

@@ -14,6 +14,7 @@ import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.StateCodec;
 import io.meshd.daemon.state.TestCluster;
+import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -39,11 +40,19 @@ final class RaftProposerTest {
     }
 
     @Override
+    public ReplicatedLog.Image image() {
+      return _ -> {};
+    }
+
+    @Override
+    public void restore(InputStream snapshot) {}
+
+    @SuppressWarnings({"MissingOverride", "UnusedMethod"})
     public byte[] snapshot() {
       return new byte[0];
     }
 
-    @Override
+    @SuppressWarnings({"MissingOverride", "UnusedMethod"})
     public void restore(byte[] snapshot) {}
   }
 

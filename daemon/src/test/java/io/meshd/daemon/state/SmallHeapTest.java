@@ -80,7 +80,7 @@ final class SmallHeapTest {
       for (String snapshot : snapshots) {
         try (InputStream in = Files.newInputStream(Path.of(snapshot))) {
           machine.restore(in);
-        } catch (ReplicatedLog.LaterFormatException e) {
+        } catch (ReplicatedLog.HaltException e) {
           System.out.println("restore: " + e.getMessage());
         }
       }
@@ -93,7 +93,7 @@ final class SmallHeapTest {
         for (int i = 1000; i < 2000; i++) {
           var _ = machine.apply(StateCodec.encode(config(i)));
         }
-      } catch (ReplicatedLog.LaterFormatException e) {
+      } catch (ReplicatedLog.HaltException e) {
         System.out.println("apply: " + e.getMessage());
       }
     }

@@ -36,20 +36,7 @@ public record MetricsSnapshot(
       PassStatus passes,
       Mesh.@Nullable Gossip gossip,
       @Nullable Log log,
-      @Nullable Certificate certificate) {
-
-    /** A node whose certificate is not shown. */
-    public Node(
-        String id,
-        ClusterState state,
-        boolean leads,
-        List<PortStatus> ports,
-        PassStatus passes,
-        Mesh.@Nullable Gossip gossip,
-        @Nullable Log log) {
-      this(id, state, leads, ports, passes, gossip, log, null);
-    }
-  }
+      Certificate certificate) {}
 
   /** The times of the node's certificate; {@code renewal} is in the past while renewals fail. */
   public record Certificate(Instant renewal, Instant expiry) {}

@@ -74,9 +74,7 @@ final class NodeCollector implements MultiCollector {
       gauge("meshd_in_swarm", "1 while this node is in a swarm", now == null ? 0 : 1);
       if (now != null) {
         state(now);
-        if (now.certificate() != null) {
-          certificate(now.certificate());
-        }
+        certificate(now.certificate());
         passes(now.passes());
         ports(now.ports());
         if (now.gossip() != null) {

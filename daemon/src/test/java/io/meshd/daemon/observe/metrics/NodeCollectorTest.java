@@ -16,13 +16,23 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class NodeCollectorTest {
+  private static final MetricsSnapshot.Certificate CERTIFICATE =
+      new MetricsSnapshot.Certificate(Instant.ofEpochSecond(400), Instant.ofEpochSecond(1000));
+
   /** An alert fires for each port with 0 backends. */
   @Test
   void portOfServiceScaledToZeroHasNoNumberOfBackends() {
     List<PortStatus> ports = List.of(port("failing", true), port("stopped", false));
     MetricsSnapshot.Node node =
         new MetricsSnapshot.Node(
-            "n1", ClusterState.empty(), false, ports, new PassStatus(1, 0, 1, 1), null, null);
+            "n1",
+            ClusterState.empty(),
+            false,
+            ports,
+            new PassStatus(1, 0, 1, 1),
+            null,
+            null,
+            CERTIFICATE);
     NodeCollector collector =
         new NodeCollector(() -> new MetricsSnapshot("1", "host1", Map.of(), node));
     assertEquals(List.of("failing"), services(collector, "meshd_port_backends"));
@@ -46,8 +56,6 @@ class NodeCollectorTest {
 
   @Test
   void showsWhenCertificateIsDueAndWhenItExpires() {
-    MetricsSnapshot.Certificate times =
-        new MetricsSnapshot.Certificate(Instant.ofEpochSecond(400), Instant.ofEpochSecond(1000));
     MetricsSnapshot.Node node =
         new MetricsSnapshot.Node(
             "n1",
@@ -57,7 +65,7 @@ class NodeCollectorTest {
             new PassStatus(1, 0, 1, 1),
             null,
             null,
-            times);
+            CERTIFICATE);
     assertEquals(
         List.of(1000.0, 400.0),
         new NodeCollector(() -> new MetricsSnapshot("1", "host1", Map.of(), node))
@@ -72,7 +80,14 @@ class NodeCollectorTest {
   private static double runningTasks(TestCluster cluster) {
     MetricsSnapshot.Node leader =
         new MetricsSnapshot.Node(
-            "n1", cluster.state(), true, List.of(), new PassStatus(1, 0, 1, 1), null, null);
+            "n1",
+            cluster.state(),
+            true,
+            List.of(),
+            new PassStatus(1, 0, 1, 1),
+            null,
+            null,
+            CERTIFICATE);
     return new NodeCollector(() -> new MetricsSnapshot("1", "host1", Map.of(), leader))
         .collect().stream()
             .filter(snapshot -> snapshot.getMetadata().getName().equals("meshd_cluster_tasks"))
