@@ -9,6 +9,7 @@ import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.docker.plugin.ManagedPlugin;
 import io.meshd.daemon.docker.plugin.NetworkPlugin;
 import io.meshd.daemon.host.linux.ErrorList;
+import io.meshd.daemon.host.linux.HostFirewall;
 import io.meshd.daemon.host.linux.LinuxException;
 import io.meshd.daemon.host.linux.ListeningSockets;
 import io.meshd.daemon.host.linux.NodeBridges;
@@ -72,6 +73,7 @@ final class NodeComponents implements AutoCloseable {
   private final Deque<AutoCloseable> opened = new ArrayDeque<>();
   private final SocketKeeper keeper;
   private final Dataplane dataplane;
+  private final HostFirewall firewall;
   private final Ingress ingress;
   private final NodeNames names;
   private final TaskSupervisor processes;
@@ -119,7 +121,9 @@ final class NodeComponents implements AutoCloseable {
     closeLater(new DropLogger(dataplane::counters));
     try {
       NodePlumbing plumbing =
-          NodePlumbing.ensure(config.runDir().resolve("netns"), null, config.dataDir());
+          NodePlumbing.ensure(
+              config.runDir().resolve("netns"), null, config.dataDir(), config.ipForwardNoDrop());
+      firewall = closeLater(plumbing.bridges().firewall().watch());
       subnets = plumbing.subnets();
       TaskReports reports = closeLater(new TaskReports(sink));
       processes =
@@ -164,6 +168,7 @@ final class NodeComponents implements AutoCloseable {
                   config.ingressLoops(),
                   keeper,
                   InetAddress.ofLiteral(identity.advertiseAddress())));
+      ingress.reportPortsTo(firewall::filter);
       peers =
           closeLater(
               new Peers(
@@ -345,6 +350,7 @@ final class NodeComponents implements AutoCloseable {
                     new CheckContext.LimitedClient(
                         named(held.client()), held.refusedQueries(), held.sinceLast()))
             .toList(),
+        firewall,
         alone,
         locked);
   }

@@ -1,6 +1,7 @@
 package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.Checkups;
+import io.meshd.daemon.host.linux.HostFirewall;
 import io.meshd.daemon.ingress.BindError;
 import io.meshd.daemon.ingress.PortStatus;
 import io.meshd.daemon.state.ClusterState;
@@ -51,6 +52,7 @@ public record CheckContext(
     Servers servers,
     boolean engineDown,
     List<LimitedClient> limitedClients,
+    HostFirewall firewall,
     boolean alone,
     boolean locked) {
 

@@ -26,6 +26,9 @@ public final class NodeDoctor {
           new Named("engine", new EngineCheck()),
           new Named("connections", new ConnectionCheck()),
           new Named("firewall", new FirewallCheck()),
+          new Named(
+              "firewall",
+              (context, notes) -> FirewallRulesCheck.report(context.firewall().review(), notes)),
           new Named("drops", new DropCheck()),
           new Named("names", new NamesCheck()),
           new Named("flows", new FlowCheck()),
