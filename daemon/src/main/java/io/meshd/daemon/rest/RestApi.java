@@ -69,10 +69,6 @@ public record RestApi(
         Duration.ofMinutes(5));
   }
 
-  public void addTo(Routes routes) {
-    addTo(routes, () -> null);
-  }
-
   /** {@code endpoints}: gives null while this node is in no cluster. */
   public void addTo(Routes routes, Supplier<@Nullable NamespaceEndpoints> endpoints) {
     addTo(routes, endpoints, PortSurvey.LIMIT);

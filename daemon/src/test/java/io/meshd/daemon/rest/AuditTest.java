@@ -62,7 +62,7 @@ class AuditTest {
             new Engine(folder.resolve("engine"), folder.resolve("s")),
             new ClusterEvents(Clock.systemUTC()),
             Clock.systemUTC());
-    api.addTo(server.routes());
+    api.addTo(server.routes(), () -> null);
     server.openUnix(folder.resolve("s"));
     lines.start();
     logger().setLevel(Level.INFO);
@@ -202,7 +202,7 @@ class AuditTest {
     Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
     Path socket = folder.resolve("group");
     try (ApiServer open = new ApiServer(RestApi.serverSettings(HostFacts.read("0.1.0")))) {
-      Objects.requireNonNull(api).addTo(open.routes());
+      Objects.requireNonNull(api).addTo(open.routes(), () -> null);
       open.openUnix(socket, "audio");
       return asNobody(socket, path);
     }
