@@ -36,10 +36,12 @@ final class ReleasedCluster implements AutoCloseable {
   private final Map<String, Long> releasedLogBytes = new ConcurrentHashMap<>();
 
   /** Makes the nodes n1 to nN, managers first. Skips the test if the git history is missing. */
-  ReleasedCluster(String commit, int managerCount, int workerCount) throws Exception {
+  ReleasedCluster(String commit, int managerCount, int workerCount, boolean docker)
+      throws Exception {
     nodes = IntStream.rangeClosed(1, managerCount + workerCount).mapToObj(i -> "n" + i).toList();
     managers = nodes.subList(0, managerCount);
-    cluster = Cluster.up("UpgradeTest-" + commit, "--bare", "--nodes", "" + nodes.size());
+    String options = "--bare --nodes " + nodes.size() + (docker ? " --docker" : "");
+    cluster = Cluster.up("UpgradeTest-" + commit, options.split(" ", -1));
     try {
       meshctl = new ReleasedMeshctl(build(commit), cluster.state());
       concurrently(nodes, node -> cluster.script("lib/released", commit, node).orFail());

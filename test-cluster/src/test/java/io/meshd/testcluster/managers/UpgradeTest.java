@@ -25,9 +25,9 @@ import org.junit.jupiter.api.io.TempDir;
  * Upgrades clusters of released commits to the current meshd. Everything that users made stays as
  * it was, no task is replaced, and the released meshctl still works.
  *
- * <p>With {@code -Dmeshd.long=true} there are forty more services, and each mix of old and new
- * daemons runs for a minute. The tests are skipped, with a message, where the project's git history
- * is missing.
+ * <p>With {@code -Dmeshd.long=true} there are containers and forty more services, and each mix of
+ * old and new daemons runs for a minute. The tests are skipped, with a message, where the project's
+ * git history is missing.
  */
 @Timeout(value = 60, unit = TimeUnit.MINUTES)
 class UpgradeTest {
@@ -36,8 +36,8 @@ class UpgradeTest {
 
   private static final String PREVIOUS_RELEASE = "cbce2524";
 
-  private static final Duration MIXED_VERSIONS_TIME =
-      Duration.ofSeconds(Boolean.getBoolean("meshd.long") ? 60 : 0);
+  private static final boolean LONG = Boolean.getBoolean("meshd.long");
+  private static final Duration MIXED_VERSIONS_TIME = Duration.ofSeconds(LONG ? 60 : 0);
 
   private static final String PAYLOADS = "--secret key --config source=conf,target=/run/app.conf";
 
@@ -47,7 +47,7 @@ class UpgradeTest {
 
   @Test
   void opensDataOfFirstRelease() throws Exception {
-    try (ReleasedCluster nodes = new ReleasedCluster(FIRST_RELEASE, 1, 1)) {
+    try (ReleasedCluster nodes = new ReleasedCluster(FIRST_RELEASE, 1, 1, false)) {
       UpgradeWorkload workload = new UpgradeWorkload(nodes);
       workload.record();
       nodes.upgrade("n1", "n2");
@@ -59,7 +59,7 @@ class UpgradeTest {
   /** Three managers and the workers n4 and n5 are upgraded while clients send requests. */
   @Test
   void rollingUpgradeFromPreviousReleaseReplacesNoTask() throws Exception {
-    try (ReleasedCluster nodes = new ReleasedCluster(PREVIOUS_RELEASE, 3, 2)) {
+    try (ReleasedCluster nodes = new ReleasedCluster(PREVIOUS_RELEASE, 3, 2, LONG)) {
       UpgradeWorkload workload = new UpgradeWorkload(nodes);
       addPayloadsAndFinishedTasks(nodes, workload);
       workload.record();
@@ -115,6 +115,18 @@ class UpgradeTest {
     workload.createService("once --restart-condition none", "true");
     ServiceCommands services = new ServiceCommands(nodes.cluster());
     services.awaitConverged("vault");
+    if (LONG) {
+      await("all nodes report their Engines")
+          .until(
+              () -> workload.released("node inspect", nodes.nodes().toArray(String[]::new)),
+              shown -> shown.split("meshd.docker-api", -1).length > nodes.nodes().size());
+      workload.released(
+          "service create -d --no-resolve-image --name boxed --mode global --network plain"
+              + " --env DATA=data- --mount src=data-{{.Service.Labels.missing}},dst=/data "
+              + PAYLOADS
+              + " busybox sleep 1000000");
+      services.awaitConverged("boxed");
+    }
     for (String finished : List.of("job", "once")) {
       await(finished + " completes")
           .until(
@@ -134,11 +146,18 @@ class UpgradeTest {
     Thread.sleep(MIXED_VERSIONS_TIME);
     workload.assertUnchanged();
     ServiceCommands services = new ServiceCommands(nodes.cluster());
+    String script = "echo $DATA $(cat /run/secrets/key) $(cat /run/app.conf)";
     for (Task task : services.awaitRunning("vault", nodes.nodes().size())) {
-      assertEquals(
-          "data- old-secret " + task.node(),
-          services.sh(task, "echo $DATA $(cat /run/secrets/key) $(cat /run/app.conf)"),
-          mix);
+      assertEquals("data- old-secret " + task.node(), services.sh(task, script), mix);
+    }
+    if (LONG) {
+      for (Task task : services.awaitRunning("boxed", nodes.nodes().size())) {
+        String container = task.name() + "." + task.id();
+        assertEquals(
+            "data- old-secret " + task.node(),
+            nodes.cluster().engine(task.node(), "exec", container, "sh", "-c", script).orFail(),
+            mix);
+      }
     }
     assertNewTasksGetPayloads(nodes, mix);
     workload.assertUnchanged();
