@@ -5,8 +5,10 @@ import io.atomix.cluster.MemberId;
 import io.atomix.protocols.raft.RaftServer;
 import io.atomix.protocols.raft.cluster.RaftMember;
 import io.atomix.protocols.raft.storage.RaftStorage;
+import io.atomix.protocols.raft.storage.log.entry.RaftLogEntry;
 import io.atomix.storage.StorageException;
 import io.atomix.storage.StorageLevel;
+import io.atomix.storage.journal.Indexed;
 import io.atomix.utils.concurrent.ThreadContextFactory;
 import io.atomix.utils.concurrent.ThreadModel;
 import io.meshd.daemon.host.disk.DataKeys;
@@ -41,8 +43,7 @@ import org.slf4j.LoggerFactory;
  * leader commits -> the machine applies it on each manager -> {@link AcknowledgedMark} -> the
  * answer.
  *
- * <p>Every 10 s the server checks for a full segment ({@link Settings#segmentBytes}) with applied
- * entries only. If there is one, it takes a snapshot and deletes the entries that this covers.
+ * <p>{@link LogCompactor} replaces applied entries by a snapshot.
  *
  * <p>A single member becomes leader at once, without waiting for a heartbeat.
  *
@@ -52,6 +53,7 @@ public final class AtomixLog implements ReplicatedLog {
   private static final Logger LOG = LoggerFactory.getLogger(AtomixLog.class);
   private static final int FREE_SEGMENTS = 8;
   private static final Duration START_LIMIT = Duration.ofSeconds(30);
+  private static final Duration RESTORE_LIMIT = Duration.ofMinutes(30);
   private static final Duration JOIN_LIMIT = Duration.ofSeconds(60);
 
   /** Time to close the session; one that stays open expires by itself. */
@@ -79,6 +81,8 @@ public final class AtomixLog implements ReplicatedLog {
   private final ServerMonitor monitor;
   private final Leadership leadership;
   private final ServerRules rules;
+  private final LeaderRequests fromLeader;
+  private final LogCompactor compactor;
   private final DiskSpace disk;
   private final CompletableFuture<String> failureReason = new CompletableFuture<>();
   private final CompletableFuture<String> haltReason = new CompletableFuture<>();
@@ -262,7 +266,10 @@ public final class AtomixLog implements ReplicatedLog {
     this.removedMembers = new RemovedMembers(listeners);
     Elections elections =
         new Elections(
-            settings.electionTimeout().minus(settings.heartbeat()), contact, removedMembers);
+            settings.electionTimeout().minus(settings.heartbeat()),
+            contact,
+            removedMembers,
+            persistentVote);
     this.membership = new RaftMembership(contact, settings.electionTimeout().multipliedBy(2));
     this.disk =
         new DiskSpace(
@@ -271,10 +278,12 @@ public final class AtomixLog implements ReplicatedLog {
             settings.segmentBytes());
     this.rules =
         new ServerRules(elections, membership, removedMembers, contact, persistentVote, disk);
+    RaftStorage storage = storage(settings);
+    SealedSnapshots snapshots =
+        new SealedSnapshots(storage, settings.keys(), service::snapshotFailed);
     // One thread: commands run in order anyway, and the daemon keeps its thread count low.
     ThreadContextFactory serverThreads =
         ThreadModel.SHARED_THREAD_POOL.factory("raft-server-%d", 1, LOG);
-    RaftStorage storage = storage(settings);
     // AcknowledgedMark locks the folder. Atomix' own lock file would remain after a crash.
     storage.unlock();
     this.raft =
@@ -283,16 +292,16 @@ public final class AtomixLog implements ReplicatedLog {
             new LocalMembership(name),
             new ServerProtocol(messages, rules),
             storage,
-            settings.keys(),
+            snapshots,
             type,
             serverThreads,
             disk,
             this::fail);
     raft.setElectionTimeout(settings.electionTimeout());
     raft.setHeartbeatInterval(settings.heartbeat());
-    ReaderInvalidator.install(raft);
     removedMembers.bind(raft);
-    rules.bind(raft);
+    this.fromLeader = new LeaderRequests(raft, elections, membership, persistentVote, disk);
+    this.compactor = new LogCompactor(raft, service, contact, disk);
     this.leaderClient = new LeaderClient(this::leaderId, ATTEMPT_LIMIT);
     raft.addLeaderElectionListener(_ -> leaderClient.leaderElected());
     this.proposals =
@@ -300,10 +309,13 @@ public final class AtomixLog implements ReplicatedLog {
     this.changes =
         new MembershipChanges(raft, messages, leaderClient, contact, removedMembers, disk);
     this.monitor =
-        new ServerMonitor(raft, contact, removedMembers, membership, disk, changes, listeners);
+        new ServerMonitor(
+            raft, contact, removedMembers, membership, disk, changes, compactor, listeners);
     this.leadership =
         new Leadership(
-            raft, this::catchUp, () -> fail("it was elected but cannot apply the log's entries"));
+            raft,
+            this::catchUpWhileProgressing,
+            () -> fail("it was elected but cannot apply the log's entries"));
   }
 
   private static RaftStorage storage(Settings settings) {
@@ -314,15 +326,17 @@ public final class AtomixLog implements ReplicatedLog {
         .withNamespace(LogFormat.sealed(settings.keys()))
         .withMaxSegmentSize(settings.segmentBytes())
         .withMaxEntrySize(settings.maxEntryBytes())
-        // Off, so that a snapshot is taken whenever a segment can be deleted, whatever the load.
-        .withDynamicCompaction(false)
-        .withFreeDiskBuffer(.01)
         .withFlushOnCommit(true)
         .build();
   }
 
   private void start(Start start, @Nullable Rejoin rejoin) throws IOException {
     LogCheck.requireComplete(raft, mark.index(), persistentVote, settings.directory());
+    raft.removeTornTail();
+    // Atomix stores the term without a checksum, and takes a missing one for 0.
+    Indexed<RaftLogEntry> last = raft.getLogWriter().getLastEntry();
+    raft.setTerm(Math.max(persistentVote.highestTerm(), last == null ? 0 : last.entry().term()));
+    rules.bind(raft, fromLeader);
     // Without this, Atomix lets a member become a candidate only after it has applied what its
     // first leader had committed. If that leader failed before, no candidate might be left.
     raft.setLastApplied(0);
@@ -330,9 +344,10 @@ public final class AtomixLog implements ReplicatedLog {
     changes.serve();
     monitor.start();
     if (rejoin != null) {
-      Thread.ofVirtual().name("raft-rejoin").start(() -> rejoin(rejoin));
+      LOG.warn("this manager rejoins the Raft log. {}", rejoin.advice());
+      Thread.ofVirtual().name("raft-rejoin").start(raft.guard().once(() -> rejoin(rejoin)));
     } else if (start instanceof Start.Again && isAlone() && !disk.hasRoom()) {
-      Thread.ofVirtual().name("raft-disk").start(this::startOnceDiskHasRoom);
+      Thread.ofVirtual().name("raft-disk").start(raft.guard().once(this::startOnceDiskHasRoom));
     } else {
       startMember(start);
     }
@@ -397,7 +412,7 @@ public final class AtomixLog implements ReplicatedLog {
         LOG.info("this manager has rejoined the others' log as {}", member);
         return;
       } catch (IOException | RuntimeException e) {
-        LOG.warn("this manager could not rejoin yet: {}", e.getMessage());
+        LOG.warn("this manager could not rejoin yet: {}. {}", e.getMessage(), rejoin.advice());
         LockSupport.parkNanos(Duration.ofSeconds(1).toNanos());
       }
     }
@@ -416,11 +431,17 @@ public final class AtomixLog implements ReplicatedLog {
         CompletableFuture.runAsync(this::takeFirstRole, raft.getThreadContext()),
         "the Raft server did not start");
     if (isAlone()) {
-      await(catchUp(), "the Raft log was not caught up");
+      CompletableFuture<?> caughtUp =
+          CompletableFuture.anyOf(catchUpWhileProgressing(), haltReason, failureReason);
+      awaitQuietly(caughtUp, RESTORE_LIMIT);
       if (haltReason.isDone()) {
         return;
       }
       requireSound();
+      if (failureReason.isDone()) {
+        throw new IOException(failureReason.join());
+      }
+      await(caughtUp, "the Raft log was not caught up");
       if (snapshot && service.restoredIndex() == 0) {
         throw new DamagedLogException(
             "the Raft snapshot in " + settings.directory() + " cannot be used: it is cut short");
@@ -440,7 +461,7 @@ public final class AtomixLog implements ReplicatedLog {
   }
 
   private Joining joining() {
-    return new Joining(raft, messages, leaderClient, removedMembers, this::catchUp);
+    return new Joining(raft, messages, leaderClient, removedMembers, this::catchUpWhileProgressing);
   }
 
   private void join(List<String> members) throws IOException {
@@ -476,7 +497,7 @@ public final class AtomixLog implements ReplicatedLog {
   /** Asks for this member's vote in the background; completes when it has one. */
   private CompletableFuture<Void> askForVote(Joining joining) {
     return CompletableFuture.runAsync(
-        () -> joining.awaitVote(this::hasEnded),
+        raft.guard().once(() -> joining.awaitVote(this::hasEnded)),
         task -> Thread.ofVirtual().name("raft-vote").start(task));
   }
 
@@ -541,6 +562,23 @@ public final class AtomixLog implements ReplicatedLog {
     return readLimit.on(caughtUp).exceptionallyCompose(AtomixLog::toLogException);
   }
 
+  /** Catches up for as long as a snapshot arrives or is restored, or entries are applied. */
+  private CompletableFuture<Void> catchUpWhileProgressing() {
+    long before = progress();
+    return catchUp()
+        .exceptionallyCompose(
+            error ->
+                !hasEnded()
+                        && service.failure() == null
+                        && (service.isRestoring() || progress() != before)
+                    ? catchUpWhileProgressing()
+                    : CompletableFuture.failedFuture(error));
+  }
+
+  private long progress() {
+    return raft.getLastApplied() + fromLeader.snapshotProgress();
+  }
+
   /**
    * Whether only this member can have acknowledged entries. This member applies an entry before it
    * acknowledges it, so it is up to date, and reads need not wait for entries that are on their way
@@ -551,15 +589,15 @@ public final class AtomixLog implements ReplicatedLog {
   }
 
   /**
-   * Waits until an index is applied. Atomix also counts entries that a halted member has skipped,
-   * so a halted one never completes.
+   * Waits until an index is applied. Atomix also counts entries that a stopped machine has skipped,
+   * so the wait never ends for such a one.
    */
   private CompletableFuture<Void> awaitApplied(long index, long deadline) {
     return raft.applied()
         .await(index, deadline - System.nanoTime())
         .thenCompose(
             _ ->
-                haltReason.isDone()
+                service.failure() != null
                     ? new CompletableFuture<>()
                     : CompletableFuture.completedFuture(null));
   }
@@ -632,7 +670,7 @@ public final class AtomixLog implements ReplicatedLog {
 
   @Override
   public void onBroken(Consumer<String> listener) {
-    var _ = failureReason.thenAcceptAsync(listener, listeners);
+    notifyOf(failureReason, listener);
   }
 
   /** Stops voting and leading until the log is reopened, because its files cannot be used. */
@@ -653,7 +691,12 @@ public final class AtomixLog implements ReplicatedLog {
 
   @Override
   public void onHalted(Consumer<String> listener) {
-    var _ = haltReason.thenAcceptAsync(listener, listeners);
+    notifyOf(haltReason, listener);
+  }
+
+  /** Not by {@code thenAcceptAsync}, which would hide what the listener throws. */
+  private void notifyOf(CompletableFuture<String> reason, Consumer<String> listener) {
+    var _ = reason.thenAccept(text -> listeners.execute(() -> listener.accept(text)));
   }
 
   /** Stops voting and leading until a restart. Others continue, and this log stays as it is. */
@@ -709,6 +752,7 @@ public final class AtomixLog implements ReplicatedLog {
   @Override
   public void close() {
     closed = true;
+    raft.guard().close();
     leadership.close();
     if (leaderId() != null) {
       awaitQuietly(proposals.closeSession(), SESSION_LIMIT);
@@ -718,11 +762,14 @@ public final class AtomixLog implements ReplicatedLog {
     awaitQuietly(
         CompletableFuture.runAsync(
             () -> {
+              rules.fallSilent();
               monitor.stop();
               raft.transition(RaftServer.Role.INACTIVE);
             },
             raft.getThreadContext()),
         STOP_LIMIT);
+    compactor.close();
+    fromLeader.close();
     raft.close();
     listeners.shutdown();
     try (mark;

@@ -1,8 +1,8 @@
 package io.meshd.daemon.raft;
 
-import io.atomix.protocols.raft.storage.log.RaftLog;
 import io.atomix.protocols.raft.storage.log.RaftLogReader;
 import io.atomix.protocols.raft.storage.log.entry.RaftLogEntry;
+import io.atomix.storage.StorageException;
 import io.atomix.storage.journal.Indexed;
 import io.atomix.storage.journal.SegmentedJournal;
 import io.atomix.storage.journal.SegmentedJournalReader;
@@ -11,138 +11,139 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the log from an {@link EntryCache}, and from the files only what is not in there.
+ * Reads the log from an {@link EntryCache}, and from the files only what is not in there. Its
+ * position is an index, which is kept within the log when that is truncated or compacted.
  *
- * <p>At the end of the log, Atomix' own reader copies half a megabyte each time that it is asked
- * for another entry, and decrypts each entry that it finds. A leader has a reader for each other
- * member, and asks several times per entry.
- *
- * <p>States: in the files ({@code file} has the position), or in the cache ({@code cached} is the
- * current entry). The other field is null.
+ * <p>Atomix' own reader is used within one segment and between two truncations only. It keeps
+ * truncated entries in its buffer, leaves a file and half a megabyte behind in each segment that it
+ * passes, and at the end of the log copies as much each time that it is asked for another entry.
  */
 final class CachedLogReader extends RaftLogReader {
+  private final CachedLog log;
   private final SegmentedJournal<RaftLogEntry> journal;
-  private final EntryCache cache;
-  private final Mode mode;
-  private final LongSupplier committed;
+  private final LongSupplier limit;
+  private long next;
+  private long truncations;
+
+  /** The entry that was read last. */
+  private @Nullable Indexed<RaftLogEntry> read;
+
   private @Nullable SegmentedJournalReader<RaftLogEntry> file;
-  private @Nullable Indexed<RaftLogEntry> cached;
+  private long fileSegment;
 
   /**
    * @param index of the first entry to read
-   * @param committed the limit of a reader in {@link Mode#COMMITS}
+   * @param limit index of the last entry that may be read
    */
   CachedLogReader(
-      RaftLog log,
-      SegmentedJournal<RaftLogEntry> journal,
-      EntryCache cache,
-      long index,
-      Mode mode,
-      LongSupplier committed) {
-    this(log, journal, cache, journal.openReader(index, mode), mode, committed);
-  }
-
-  private CachedLogReader(
-      RaftLog log,
-      SegmentedJournal<RaftLogEntry> journal,
-      EntryCache cache,
-      SegmentedJournalReader<RaftLogEntry> file,
-      Mode mode,
-      LongSupplier committed) {
-    super(file, log, mode);
+      CachedLog log, SegmentedJournal<RaftLogEntry> journal, long index, LongSupplier limit) {
+    super(null, log, Mode.ALL); // every method that would use the delegate is overridden
+    this.log = log;
     this.journal = journal;
-    this.cache = cache;
-    this.file = file;
-    this.mode = mode;
-    this.committed = committed;
+    this.limit = limit;
+    this.next = index;
+    this.truncations = log.truncations();
   }
 
   @Override
   public long getFirstIndex() {
-    return inFile().getFirstIndex();
-  }
-
-  @Override
-  public long getCurrentIndex() {
-    return cached == null ? inFile().getCurrentIndex() : cached.index();
-  }
-
-  @Override
-  public Indexed<RaftLogEntry> getCurrentEntry() {
-    return cached == null ? inFile().getCurrentEntry() : cached;
+    return log.firstIndex();
   }
 
   @Override
   public long getNextIndex() {
-    return cached == null ? inFile().getNextIndex() : cached.index() + 1;
+    next = Math.clamp(next, log.firstIndex(), journal.writer().getNextIndex());
+    return next;
+  }
+
+  /** 0 at the beginning of the log. */
+  @Override
+  public long getCurrentIndex() {
+    return getNextIndex() > log.firstIndex() ? next - 1 : 0;
+  }
+
+  @Override
+  public @Nullable Indexed<RaftLogEntry> getCurrentEntry() {
+    long current = getCurrentIndex();
+    return current == 0 ? null : entry(current);
   }
 
   @Override
   public boolean hasNext() {
-    long next = getNextIndex();
-    if (next > journal.writer().getLastIndex()
-        || (mode == Mode.COMMITS && next > committed.getAsLong())) {
-      return false;
-    }
-    return cache.get(next) != null || inFile().hasNext();
+    return getNextIndex() <= Math.min(journal.writer().getLastIndex(), limit.getAsLong());
   }
 
+  /**
+   * @throws StorageException when the entry cannot be read from its file
+   */
   @Override
   public Indexed<RaftLogEntry> next() {
     if (!hasNext()) {
       throw new NoSuchElementException();
     }
-    Indexed<RaftLogEntry> entry = cache.get(getNextIndex());
-    if (entry == null) {
-      return inFile().next();
-    }
-    useCache(entry);
+    Indexed<RaftLogEntry> entry = entry(next);
+    next++;
     return entry;
   }
 
-  private void useCache(Indexed<RaftLogEntry> current) {
-    cached = current;
+  private Indexed<RaftLogEntry> entry(long index) {
+    if (truncations != log.truncations()) {
+      truncations = log.truncations();
+      close();
+    }
+    if (read != null && read.index() == index) {
+      return read;
+    }
+    Indexed<RaftLogEntry> entry = log.cache().get(index);
+    if (entry == null) {
+      entry = fromFile(index);
+    } else {
+      close();
+    }
+    read = entry;
+    return entry;
+  }
+
+  private Indexed<RaftLogEntry> fromFile(long index) {
+    long segment = log.segmentOf(index);
+    SegmentedJournalReader<RaftLogEntry> open = file;
+    if (open == null || segment != fileSegment || index == segment) {
+      close();
+      open = journal.openReader(index);
+      file = open;
+      fileSegment = segment;
+    } else if (open.getNextIndex() != index) {
+      open.reset(index);
+    }
+    if (open.getNextIndex() != index || !open.hasNext()) {
+      throw new StorageException("entry " + index + " of the Raft log is corrupt");
+    }
+    return open.next();
+  }
+
+  @Override
+  public void reset() {
+    reset(0);
+  }
+
+  @Override
+  public void reset(long index) {
+    next = index;
+    next = getNextIndex();
+  }
+
+  /** Releases the file and its buffer. The reader opens it again if it is used further. */
+  @Override
+  public void close() {
+    read = null;
     if (file != null) {
       file.close();
       file = null;
     }
   }
 
-  /** Goes on in the files, at the same position. */
-  private SegmentedJournalReader<RaftLogEntry> inFile() {
-    SegmentedJournalReader<RaftLogEntry> open = file;
-    if (open == null) {
-      // Begins one entry earlier, so that the reader knows the one before the next.
-      long current = cached == null ? 0 : cached.index();
-      open = journal.openReader(current, mode);
-      if (open.getNextIndex() == current && open.hasNext()) {
-        open.next();
-      }
-      file = open;
-      cached = null;
-    }
-    return open;
-  }
-
   @Override
-  public void reset() {
-    inFile().reset();
-  }
-
-  @Override
-  public void reset(long index) {
-    Indexed<RaftLogEntry> before = cache.get(index - 1);
-    if (before == null) {
-      inFile().reset(index);
-    } else {
-      useCache(before);
-    }
-  }
-
-  @Override
-  public void close() {
-    if (file != null) {
-      file.close();
-    }
+  public String toString() {
+    return "reader at entry " + next;
   }
 }

@@ -2,14 +2,13 @@ package io.meshd.daemon.raft;
 
 import io.atomix.utils.concurrent.AbstractThreadContext;
 import io.atomix.utils.concurrent.Scheduled;
+import io.meshd.dataplane.sys.Failures;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Runs the tasks of Atomix' client on the threads that bring them, one task at a time and in order.
@@ -17,8 +16,6 @@ import org.slf4j.LoggerFactory;
  * of its own, as Atomix gives it, the client would wake that thread twice for every change.
  */
 final class CallerContext extends AbstractThreadContext {
-  private static final Logger LOG = LoggerFactory.getLogger(CallerContext.class);
-
   private final Queue<Runnable> tasks = new ArrayDeque<>();
 
   /** The thread that runs the tasks now, or null if there are none. */
@@ -42,7 +39,7 @@ final class CallerContext extends AbstractThreadContext {
       try {
         next.run();
       } catch (RuntimeException | Error e) { // the tasks of other threads must run
-        LOG.error("A task of the Raft client failed", e);
+        Failures.record("the Raft client", e);
       }
     }
   }

@@ -15,6 +15,7 @@ import java.util.function.Supplier;
  * into the log's {@link EntryCache}.
  */
 final class CheckedLogWriter extends RaftLogWriter {
+  private final CachedLog log;
   private final EntryCache cache;
   private final DiskSpace disk;
   private final Consumer<String> onFailure;
@@ -28,13 +29,21 @@ final class CheckedLogWriter extends RaftLogWriter {
   /** The last entry that is on the disk for certain; 0 until something was forced. */
   private long forced;
 
+  /** The last entry of an earlier process, which may have acknowledged it. */
+  private long inherited;
+
+  /** The first index of the newest segment whose name is on the disk for certain, or 0. */
+  private long syncedSegment;
+
   /** Whether the disk has refused something. Later attempts may only seem to succeed. */
   private boolean failed;
 
   /** {@code onFailure}: receives the reason why the log must be reopened. */
   CheckedLogWriter(CachedLog log, DiskSpace disk, Consumer<String> onFailure) {
     super(CachedLog.journal(log).writer(), log);
+    this.log = log;
     this.cache = log.cache();
+    this.inherited = log.writer().getLastIndex();
     this.disk = disk;
     this.onFailure = onFailure;
   }
@@ -56,20 +65,36 @@ final class CheckedLogWriter extends RaftLogWriter {
     cache.clear();
   }
 
-  @Override
-  public void truncate(long index) {
-    cache.truncate(index);
-    unforced = true;
-    forced = Math.min(forced, index);
-    super.truncate(index);
+  /**
+   * Removes what a crash left after the last entry. With an empty last segment, Atomix would take
+   * the whole log for empty and vote for any candidate. Call once, after {@link LogCheck}.
+   */
+  void removeTornTail() {
+    truncate(getLastIndex());
   }
 
   @Override
-  public void reset(long index) {
-    cache.clear();
+  public void truncate(long index) {
+    log.truncated(index);
     unforced = true;
-    forced = Math.min(forced, index - 1);
-    super.reset(index);
+    forced = Math.min(forced, index);
+    inherited = Math.min(inherited, index);
+    syncedSegment = 0;
+    onDisk(
+        "the log was not truncated",
+        () -> {
+          super.truncate(index);
+          SegmentFiles.eraseAfterLastEntry(log.lastSegment());
+        });
+  }
+
+  /** Deletes all entries, and continues with this index, which must be above the first one. */
+  @Override
+  public void reset(long index) {
+    // Atomix deletes all segments only if the last one begins before the index.
+    truncate(index - 1);
+    cache.clear();
+    onDisk("the log was not reset", () -> super.reset(index));
   }
 
   /**
@@ -82,16 +107,40 @@ final class CheckedLogWriter extends RaftLogWriter {
       throw new StorageException("the disk has refused earlier entries");
     }
     if (unforced) {
-      try {
-        super.flush();
-      } catch (StorageException e) {
-        failed = true;
-        onFailure.accept("entries were not forced to the disk: " + e.getMessage());
-        throw e;
-      }
+      onDisk(
+          "entries were not forced to the disk",
+          () -> {
+            super.flush();
+            syncDirectory();
+          });
       unforced = false;
     }
     forced = getLastIndex();
+  }
+
+  /** Without this, a power failure may lose a new segment with its entries, or undo a deletion. */
+  private void syncDirectory() throws IOException {
+    long segment = log.segmentOf(Long.MAX_VALUE);
+    if (segment != syncedSegment) {
+      SegmentFiles.syncDirectory(CachedLog.journal(log).directory().toPath());
+      syncedSegment = segment;
+    }
+  }
+
+  private interface DiskOperation {
+    void run() throws IOException;
+  }
+
+  private void onDisk(String failure, DiskOperation operation) {
+    try {
+      operation.run();
+    } catch (IOException | StorageException e) {
+      if (!failed) {
+        failed = true;
+        onFailure.accept(failure + ": " + e.getMessage());
+      }
+      throw new StorageException(failure + ": " + e.getMessage(), e);
+    }
   }
 
   /** Forces the entries up to this one to the disk, unless they are there already. */
@@ -107,8 +156,8 @@ final class CheckedLogWriter extends RaftLogWriter {
    * part any more.
    */
   void dropUnforced() {
-    if (failed && forced > 0) {
-      truncate(forced);
+    if (failed) {
+      truncate(Math.max(forced, inherited));
     }
   }
 

@@ -9,6 +9,7 @@ import io.atomix.protocols.raft.protocol.PollResponse;
 import io.atomix.protocols.raft.protocol.RaftResponse;
 import io.atomix.protocols.raft.protocol.VoteRequest;
 import io.atomix.protocols.raft.protocol.VoteResponse;
+import io.atomix.protocols.raft.storage.snapshot.Snapshot;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +29,7 @@ final class Elections {
   private final Duration quiet;
   private final FollowerContact contact;
   private final RemovedMembers removedMembers;
+  private final PersistentVote persistentVote;
   private long lastHeard = System.nanoTime() - Duration.ofHours(1).toNanos();
   private long handedOver = lastHeard;
   private long candidacyTerm;
@@ -37,7 +39,12 @@ final class Elections {
    * {@code quiet}: silence of the leader after which another may be elected. It is shorter than the
    * election timeout, so that the first candidate finds the others ready to vote.
    */
-  Elections(Duration quiet, FollowerContact contact, RemovedMembers removedMembers) {
+  Elections(
+      Duration quiet,
+      FollowerContact contact,
+      RemovedMembers removedMembers,
+      PersistentVote persistentVote) {
+    this.persistentVote = persistentVote;
     this.quiet = quiet;
     this.contact = contact;
     this.removedMembers = removedMembers;
@@ -94,6 +101,7 @@ final class Elections {
     // A leader lets Atomix refuse, and learns from the poll that the other member is reachable.
     if (!isMember(raft, request.candidate())
         || abstains()
+        || isBehindSnapshot(raft, request.lastLogIndex(), request.lastLogTerm())
         || (raft.getRole() != RaftServer.Role.LEADER && heardWithin(quiet))) {
       return PollResponse.builder()
           .withStatus(RaftResponse.Status.OK)
@@ -110,7 +118,9 @@ final class Elections {
         raft.getRole() == RaftServer.Role.LEADER
             ? contact.majorityWithin(raft, quiet)
             : heardWithin(quiet);
-    if (isMember(raft, request.candidate()) && (handedOver || (!hasLeader && !abstains()))) {
+    if (isMember(raft, request.candidate())
+        && !isBehindSnapshot(raft, request.lastLogIndex(), request.lastLogTerm())
+        && (handedOver || (!hasLeader && !abstains()))) {
       return null;
     }
     return VoteResponse.builder()
@@ -126,5 +136,16 @@ final class Elections {
    */
   private static boolean isMember(RaftContext raft, MemberId member) {
     return raft.getCluster().getMember(member) != null;
+  }
+
+  /**
+   * Whether a candidate lacks entries of this member's snapshot. Atomix compares only the logs, and
+   * accepts every candidate if this one is empty, as after a crash in {@link FollowerLog}.
+   */
+  private boolean isBehindSnapshot(RaftContext raft, long lastIndex, long lastTerm) {
+    Snapshot snapshot = raft.getSnapshotStore().getCurrentSnapshot();
+    return snapshot != null
+        && (lastIndex < snapshot.index()
+            || (raft.getLogWriter().getLastEntry() == null && lastTerm < persistentVote.term()));
   }
 }

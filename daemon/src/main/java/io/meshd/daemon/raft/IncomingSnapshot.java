@@ -1,38 +1,106 @@
 package io.meshd.daemon.raft;
 
 import io.atomix.protocols.raft.protocol.InstallRequest;
-import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the pieces of a snapshot from the leader and checks the whole before Atomix installs it,
- * because Atomix uses no checksum. Runs on the Raft thread.
+ * Writes the chunks of a leader's snapshot to disk as they arrive, and checks the whole before it
+ * becomes this member's snapshot. Atomix would collect it in memory, without a checksum, and mix
+ * the chunks of different leaders. Runs on the Raft thread.
  */
-final class IncomingSnapshot {
-  private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-  private long index;
-  private long term;
-  private int next;
+final class IncomingSnapshot implements AutoCloseable {
+  private final SealedContext raft;
+  private final DiskSpace disk;
+  private @Nullable Transfer transfer;
+  private volatile int mostChunks;
 
-  /** Adds a piece. False for the last piece if the snapshot is damaged or incomplete. */
-  boolean isSound(InstallRequest request) {
-    if (request.chunkOffset() == 0) {
-      bytes.reset();
-      index = request.snapshotIndex();
-      term = request.term();
-      next = 0;
+  private static final class Transfer {
+    final SealedSnapshots.Draft draft;
+    final long term;
+    final SnapshotFrame.Check check = new SnapshotFrame.Check();
+    int next;
+
+    Transfer(SealedSnapshots.Draft draft, long term) {
+      this.draft = draft;
+      this.term = term;
     }
-    boolean inOrder =
-        request.snapshotIndex() == index && request.term() == term && request.chunkOffset() == next;
-    if (inOrder) {
-      bytes.writeBytes(request.data());
-      next++;
+
+    boolean includes(InstallRequest chunk) {
+      return chunk.term() == term && chunk.snapshotIndex() == draft.file().index();
     }
-    if (!request.complete()) {
+  }
+
+  IncomingSnapshot(SealedContext raft, DiskSpace disk) {
+    this.raft = raft;
+    this.disk = disk;
+  }
+
+  /** The most chunks that any transfer has reached. Callable on any thread. */
+  int mostChunks() {
+    return mostChunks;
+  }
+
+  /**
+   * Stores a chunk of the current leader.
+   *
+   * @return false if earlier chunks are missing, so that the leader must begin again
+   * @throws IOException when the snapshot is corrupt or cannot be stored
+   */
+  synchronized boolean add(InstallRequest chunk) throws IOException {
+    SealedSnapshots snapshots = raft.getSnapshotStore();
+    if (chunk.snapshotIndex() <= Math.max(snapshots.index(), raft.getCommitIndex())) {
       return true;
     }
-    boolean sound = inOrder && SnapshotFrame.isIn(bytes.toByteArray());
-    bytes.reset();
-    next = -1;
-    return sound;
+    Transfer now = transfer;
+    if (now == null || !now.includes(chunk)) {
+      if (chunk.chunkOffset() > 0) {
+        return false;
+      }
+      close();
+      now =
+          new Transfer(
+              snapshots.draft("received", chunk.snapshotIndex(), chunk.snapshotTimestamp()),
+              chunk.term());
+      transfer = now;
+    }
+    if (chunk.chunkOffset() != now.next) {
+      return chunk.chunkOffset() < now.next;
+    }
+    try {
+      store(now, chunk);
+    } catch (IOException e) {
+      close();
+      throw e;
+    }
+    return true;
+  }
+
+  private void store(Transfer now, InstallRequest chunk) throws IOException {
+    if (disk.isFull()) {
+      throw new IOException(disk.message());
+    }
+    now.draft.file().append(chunk.data(), 0, chunk.data().length);
+    now.check.update(ByteBuffer.wrap(chunk.data()));
+    now.next++;
+    mostChunks = Math.max(mostChunks, now.next);
+    if (chunk.complete()) {
+      if (!now.check.isIntact()) {
+        throw new IOException("it is corrupt");
+      }
+      now.draft.file().endAppending();
+      now.draft.complete();
+      close();
+    }
+  }
+
+  /** Deletes an unfinished transfer. Callable on any thread. */
+  @Override
+  public synchronized void close() {
+    if (transfer != null) {
+      transfer.draft.close();
+      transfer = null;
+    }
   }
 }

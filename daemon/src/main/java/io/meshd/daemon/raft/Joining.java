@@ -21,6 +21,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -227,10 +228,12 @@ final class Joining {
     while (true) {
       requireTime(deadline, "the managers' log was not received in time");
       try {
-        catchUp.get().join();
+        catchUp.get().get();
         return;
-      } catch (CompletionException _) {
+      } catch (ExecutionException _) {
         pause();
+      } catch (InterruptedException _) {
+        Thread.currentThread().interrupt();
       }
     }
   }

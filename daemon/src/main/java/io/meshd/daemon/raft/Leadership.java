@@ -1,6 +1,7 @@
 package io.meshd.daemon.raft;
 
 import io.atomix.protocols.raft.impl.RaftContext;
+import io.meshd.dataplane.sys.Failures;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -95,7 +96,7 @@ final class Leadership implements AutoCloseable {
     try {
       listener.onRole(leads);
     } catch (RuntimeException e) {
-      LOG.error("A listener of the leader's role failed", e);
+      Failures.record("a listener of the leader's role", e);
     }
   }
 

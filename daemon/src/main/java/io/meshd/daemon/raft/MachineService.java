@@ -10,7 +10,9 @@ import io.atomix.primitive.session.Session;
 import io.atomix.primitive.session.SessionId;
 import io.atomix.utils.serializer.Serializer;
 import io.atomix.utils.time.WallClockTimestamp;
+import java.io.BufferedInputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -39,6 +41,7 @@ final class MachineService implements PrimitiveService {
   private final Consumer<String> onHalt;
   private long lastApplied;
   private long restoredIndex;
+  private volatile boolean restoring;
   private @Nullable String failure;
 
   /**
@@ -72,16 +75,20 @@ final class MachineService implements PrimitiveService {
       stop(e);
       onHalt.accept(String.valueOf(e.getMessage()));
       throw e;
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | StackOverflowError e) {
       // Becomes an answer, because Atomix would report an exception as a missing leader.
       LOG.error("An entry could not be applied", e);
       answer = answer(FAILED, String.valueOf(e.getMessage()).getBytes(StandardCharsets.UTF_8));
+    } catch (Error e) {
+      // Atomix would skip this entry and apply the next.
+      stop(e);
+      throw e;
     }
     advance(commit.index());
     return answer;
   }
 
-  private synchronized void stop(RuntimeException why) {
+  private synchronized void stop(Throwable why) {
     failure = String.valueOf(why.getMessage());
   }
 
@@ -129,37 +136,56 @@ final class MachineService implements PrimitiveService {
     return failure;
   }
 
+  /** Whether a snapshot is being restored, which takes long for a large state. */
+  boolean isRestoring() {
+    return restoring;
+  }
+
+  ReplicatedLog.Image image() {
+    return machine.image();
+  }
+
   @Override
   public void backup(BackupOutput output) {
-    String why = failure();
-    if (why != null) {
-      // An Error, because after an exception Atomix keeps half a snapshot and deletes its entries.
-      throw new AssertionError("no snapshot is taken of a state that is behind: " + why);
-    }
-    output.writeBytes(new SnapshotFrame(lastApplied(), machine.snapshot()).encode());
+    // CapturedSnapshot adds the state, on another thread.
   }
 
   @Override
   public void restore(BackupInput input) {
+    if (failure() != null) {
+      return;
+    }
+    restoring = true;
     try {
-      byte[] header = input.readBytes(SnapshotFrame.HEADER_BYTES);
-      SnapshotFrame frame =
-          SnapshotFrame.decode(header, input.readBytes(SnapshotFrame.stateLength(header)));
-      machine.restore(frame.state());
+      SnapshotFrame.StateStream state = new SnapshotFrame.StateStream(input);
+      machine.restore(new BufferedInputStream(state));
+      state.transferTo(OutputStream.nullOutputStream());
       synchronized (this) {
-        restoredIndex = frame.index();
+        restoredIndex = state.index();
       }
-      advance(frame.index());
+      advance(state.index());
     } catch (ReplicatedLog.HaltException e) {
       stop(e);
       onHalt.accept(String.valueOf(e.getMessage()));
-      throw e;
-    } catch (RuntimeException e) {
-      LOG.error("The snapshot of the cluster's state cannot be used: {}", e.getMessage());
+    } catch (IOException | RuntimeException e) {
+      snapshotFailed(String.valueOf(e.getMessage()));
+    } catch (Error e) {
       stop(e);
-      onFailure.accept("the snapshot of the cluster's state cannot be used: " + e.getMessage());
       throw e;
+    } finally {
+      restoring = false;
     }
+  }
+
+  /** Applies no more entries, because the snapshot cannot be read or restored. */
+  void snapshotFailed(String reason) {
+    synchronized (this) {
+      if (failure != null) {
+        return;
+      }
+      failure = reason;
+    }
+    onFailure.accept("the snapshot of the cluster's state cannot be used: " + reason);
   }
 
   private void requireSound() {

@@ -1,5 +1,6 @@
 package io.meshd.daemon.raft;
 
+import io.atomix.protocols.raft.RaftServer;
 import io.atomix.protocols.raft.cluster.RaftClusterEvent;
 import io.atomix.protocols.raft.cluster.RaftClusterEventListener;
 import io.atomix.protocols.raft.cluster.impl.RaftMemberContext;
@@ -10,9 +11,9 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * Closes the log readers of former members. Every manager has a reader for each other member, with
- * an open file and a buffer of twice the largest entry, and gets another one when the member gets
- * its vote. Atomix never closes them. Runs on the Raft thread.
+ * Closes the log readers of former members, and all of them when this member stops leading. A
+ * leader has a reader for each other member, with an open file and a buffer of twice the largest
+ * entry while that member is behind. Atomix never closes them. Runs on the Raft thread.
  */
 final class MemberReaders implements RaftClusterEventListener {
   private final RaftContext raft;
@@ -21,6 +22,12 @@ final class MemberReaders implements RaftClusterEventListener {
   MemberReaders(RaftContext raft) {
     this.raft = raft;
     raft.getCluster().addListener(this);
+    raft.addRoleChangeListener(
+        role -> {
+          if (role != RaftServer.Role.LEADER) {
+            used().forEach(RaftLogReader::close);
+          }
+        });
   }
 
   /** Notes the reader of a new member, which may be removed before the next check. */

@@ -86,6 +86,16 @@ final class PersistentVote implements AutoCloseable {
     return term;
   }
 
+  /** The highest term in which this member has voted or acknowledged an entry. */
+  synchronized long highestTerm() {
+    return Math.max(term, voteTerm);
+  }
+
+  /** Forces the record to the disk now. */
+  synchronized void force() throws IOException {
+    file.force();
+  }
+
   /** Records an acknowledgement before it is sent. A later leader may lower the index. */
   synchronized void acknowledge(long lastIndex, long lastTerm) throws IOException {
     if (file.closed() || (lastIndex == index && lastTerm == term)) {

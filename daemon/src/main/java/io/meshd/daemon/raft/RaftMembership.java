@@ -5,6 +5,7 @@ import io.atomix.protocols.raft.RaftError;
 import io.atomix.protocols.raft.RaftServer;
 import io.atomix.protocols.raft.cluster.RaftMember;
 import io.atomix.protocols.raft.cluster.impl.RaftClusterContext;
+import io.atomix.protocols.raft.cluster.impl.RaftMemberContext;
 import io.atomix.protocols.raft.impl.RaftContext;
 import io.atomix.protocols.raft.protocol.ConfigureRequest;
 import io.atomix.protocols.raft.protocol.JoinRequest;
@@ -13,7 +14,6 @@ import io.atomix.protocols.raft.protocol.LeaveRequest;
 import io.atomix.protocols.raft.protocol.LeaveResponse;
 import io.atomix.protocols.raft.protocol.RaftResponse;
 import io.atomix.protocols.raft.storage.system.Configuration;
-import java.lang.reflect.Field;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -21,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +39,9 @@ final class RaftMembership {
   private final FollowerContact contact;
   private final Duration recent;
   private long storedIndex = -1;
+
+  /** Members that asked this leader for a vote, with the configuration in which they had none. */
+  private final Map<MemberId, Long> promoted = new ConcurrentHashMap<>();
 
   /** The last term in which a removal was refused for the quorum, and when that began. */
   private long refusedTerm = -1;
@@ -69,9 +73,26 @@ final class RaftMembership {
     MemberId self = raft.getCluster().getMember().memberId();
     Map<String, Boolean> all = new LinkedHashMap<>();
     for (MemberId member : voting(raft)) {
-      all.put(member.id(), member.equals(self) || contact.within(member, recent));
+      all.put(
+          member.id(),
+          member.equals(self) || (contact.within(member, recent) && knowsOfVote(raft, member)));
     }
     return all;
+  }
+
+  /** Notes a member that asks for its vote. It is reachable once it has stored that it votes. */
+  void promoting(RaftContext raft, MemberId member) {
+    RaftMember known = raft.getCluster().getMember(member);
+    promoted.keySet().removeIf(earlier -> knowsOfVote(raft, earlier));
+    if (known != null && known.getType() != RaftMember.Type.ACTIVE) {
+      promoted.put(member, raft.getCluster().getConfiguration().index());
+    }
+  }
+
+  private boolean knowsOfVote(RaftContext raft, MemberId member) {
+    Long without = promoted.get(member);
+    RaftMemberContext state = raft.getCluster().getMemberState(member);
+    return without == null || state == null || state.getConfigIndex() > without;
   }
 
   /**
@@ -176,16 +197,11 @@ final class RaftMembership {
         || !supersedes(known, request)) {
       return;
     }
-    try {
-      Field field = RaftClusterContext.class.getDeclaredField("configuration");
-      field.setAccessible(true);
-      field.set(
-          raft.getCluster(),
-          new Configuration(request.index() - 1, known.term(), known.time(), known.members()));
-      storedIndex = -1;
-    } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("the Raft cluster has no configuration", e);
-    }
+    AtomixInternals.set(
+        AtomixInternals.field(RaftClusterContext.class, "configuration"),
+        raft.getCluster(),
+        new Configuration(request.index() - 1, known.term(), known.time(), known.members()));
+    storedIndex = -1;
   }
 
   private static boolean supersedes(Configuration known, ConfigureRequest request) {

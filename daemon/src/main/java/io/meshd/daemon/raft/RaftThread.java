@@ -4,7 +4,6 @@ import io.atomix.utils.concurrent.Scheduled;
 import io.atomix.utils.concurrent.SingleThreadContext;
 import io.atomix.utils.concurrent.ThreadContext;
 import io.meshd.dataplane.sys.AlignedSleep;
-import java.lang.reflect.Field;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -23,6 +22,7 @@ final class RaftThread implements ThreadContext {
   private static final Duration ALONE_INTERVAL = Duration.ofSeconds(1);
 
   private final ThreadContext thread;
+  private final TaskGuard guard;
   private final Runnable afterPeriodic;
   private final ScheduledThreadPoolExecutor timers;
   private final Set<Periodic> tasks = ConcurrentHashMap.newKeySet();
@@ -32,23 +32,18 @@ final class RaftThread implements ThreadContext {
    * @param thread Atomix' own
    * @param afterPeriodic runs after each periodic task
    */
-  RaftThread(ThreadContext thread, Runnable afterPeriodic) {
+  RaftThread(ThreadContext thread, TaskGuard guard, Runnable afterPeriodic) {
+    guard.install(thread);
+    this.guard = guard;
     this.afterPeriodic = afterPeriodic;
     this.thread = thread;
-    this.timers = timersOf(thread);
+    this.timers =
+        (ScheduledThreadPoolExecutor)
+            AtomixInternals.get(
+                AtomixInternals.field(SingleThreadContext.class, "executor"), thread);
     // Makes the thread forget a cancelled task at once, and not wake when it would have been due. A
     // follower cancels its election timer at every message of the leader.
     timers.setRemoveOnCancelPolicy(true);
-  }
-
-  private static ScheduledThreadPoolExecutor timersOf(ThreadContext thread) {
-    try {
-      Field field = SingleThreadContext.class.getDeclaredField("executor");
-      field.setAccessible(true);
-      return (ScheduledThreadPoolExecutor) field.get(thread);
-    } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("the Raft server's thread has no executor", e);
-    }
   }
 
   /**
@@ -100,7 +95,7 @@ final class RaftThread implements ThreadContext {
       }
       try {
         // Atomix would round the delay to milliseconds, and so wake for each task by itself.
-        next = timers.schedule(this::run, delay.toNanos(), TimeUnit.NANOSECONDS);
+        next = timers.schedule(guard.repeated(this::run), delay.toNanos(), TimeUnit.NANOSECONDS);
       } catch (RejectedExecutionException _) {
         cancelled = true; // the server was closed at this moment
       }
@@ -126,7 +121,7 @@ final class RaftThread implements ThreadContext {
 
   @Override
   public Scheduled schedule(Duration delay, Runnable task) {
-    return thread.schedule(delay, task);
+    return thread.schedule(delay, guard.once(task));
   }
 
   @Override

@@ -1,9 +1,7 @@
 package io.meshd.daemon.raft;
 
-import com.esotericsoftware.kryo.KryoException;
 import io.atomix.protocols.raft.storage.RaftStorage;
 import io.atomix.protocols.raft.storage.system.Configuration;
-import io.atomix.protocols.raft.storage.system.MetaStore;
 import io.atomix.storage.StorageException;
 import io.meshd.daemon.host.disk.DurableFiles;
 import java.io.IOException;
@@ -61,20 +59,25 @@ record Rejoin(List<String> former, List<String> others) {
     String former = MemberFile.read(folder);
     List<String> others = new ArrayList<>();
     try {
-      MetaStore meta = storage.openMetaStore();
-      try {
-        Configuration known = meta.loadConfiguration();
-        if (known != null) {
-          known.members().forEach(member -> others.add(member.memberId().id()));
-        }
-      } finally {
-        meta.close();
+      Configuration known = new ConfigurationFile(storage).loadConfiguration();
+      if (known != null) {
+        known.members().forEach(member -> others.add(member.memberId().id()));
       }
-    } catch (StorageException | KryoException _) {
+    } catch (StorageException _) {
       return null;
     }
     others.remove(former);
     return former == null || others.isEmpty() ? null : new Rejoin(List.of(former), others);
+  }
+
+  /** What an operator must know while the rejoin does not succeed. */
+  String advice() {
+    String force = "run 'meshctl swarm init --force-new-cluster' on ";
+    return others.size() == 1
+        ? "One of two managers cannot rejoin, because the other has no quorum without it: "
+            + force
+            + "the other manager, then remove this node and join it again"
+        : "If the other managers have lost their quorum for good, " + force + "one of them";
   }
 
   /** Renames the damaged folder ({@value #KEPT} are kept) and creates a new one with this file. */

@@ -94,12 +94,16 @@ public interface ReplicatedLog extends AutoCloseable {
      */
     byte[] apply(byte[] entry);
 
-    byte[] snapshot();
+    default byte[] snapshot() {
+      throw new UnsupportedOperationException("see image()");
+    }
 
     /**
      * @throws HaltException as for an entry
      */
-    void restore(byte[] snapshot);
+    default void restore(byte[] snapshot) {
+      throw new UnsupportedOperationException("see restore(InputStream)");
+    }
 
     /**
      * Replaces the state by the one that an {@link Image} wrote. The stream ends with the snapshot;

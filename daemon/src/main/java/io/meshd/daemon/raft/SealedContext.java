@@ -2,23 +2,22 @@ package io.meshd.daemon.raft;
 
 import io.atomix.cluster.ClusterMembershipService;
 import io.atomix.cluster.MemberId;
+import io.atomix.protocols.raft.RaftServer;
 import io.atomix.protocols.raft.impl.RaftContext;
 import io.atomix.protocols.raft.protocol.RaftServerProtocol;
 import io.atomix.protocols.raft.session.RaftSessionRegistry;
 import io.atomix.protocols.raft.storage.RaftStorage;
 import io.atomix.protocols.raft.storage.log.RaftLogWriter;
-import io.atomix.protocols.raft.storage.snapshot.SnapshotStore;
+import io.atomix.protocols.raft.storage.system.MetaStore;
 import io.atomix.protocols.raft.utils.LoadMonitor;
 import io.atomix.utils.concurrent.ThreadContext;
 import io.atomix.utils.concurrent.ThreadContextFactory;
-import io.meshd.daemon.host.disk.DataKeys;
-import java.lang.reflect.Field;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A Raft server with {@link SealedSnapshots}, {@link SynchronizedSessions}, a {@link CachedLog}, a
- * {@link CheckedLogWriter} and a {@link RaftThread}.
+ * {@link CheckedLogWriter}, a {@link ConfigurationFile} and a {@link RaftThread}.
  */
 final class SealedContext extends RaftContext {
   /** Atomix' own values. */
@@ -26,6 +25,8 @@ final class SealedContext extends RaftContext {
 
   private static final int HIGH_LOAD = 500;
 
+  private final TaskGuard guard;
+  private final ConfigurationFile configuration;
   private final SealedSnapshots snapshots;
   private final SynchronizedSessions synchronizedSessions;
 
@@ -52,13 +53,18 @@ final class SealedContext extends RaftContext {
       ClusterMembershipService membership,
       RaftServerProtocol protocol,
       RaftStorage storage,
-      DataKeys keys,
+      SealedSnapshots snapshots,
       MachineType type,
       ThreadContextFactory threads,
       DiskSpace disk,
       Consumer<String> onFailure) {
+    // The superclass's constructor uses these.
+    this.guard = new TaskGuard(onFailure);
+    this.configuration = new ConfigurationFile(storage);
+    this.snapshots = snapshots;
     super("meshd", self, membership, protocol, storage, type, threads, true);
-    snapshots = new SealedSnapshots(storage, keys);
+    guard.install(getServiceManager().executor());
+    getLogReader().close(); // FollowerLog has its own
     synchronizedSessions = new SynchronizedSessions(this, threads);
     var _ = getThreadContext(); // before other threads use it
     endLoadThread();
@@ -113,6 +119,13 @@ final class SealedContext extends RaftContext {
     }
   }
 
+  /** See {@link CheckedLogWriter#removeTornTail}. */
+  void removeTornTail() {
+    if (writer != null) {
+      writer.removeTornTail();
+    }
+  }
+
   /** See {@link CheckedLogWriter#dropUnforced}. */
   void dropUnforced() {
     if (writer != null) {
@@ -123,15 +136,38 @@ final class SealedContext extends RaftContext {
   @Override
   public void setLastApplied(long index) {
     super.setLastApplied(index);
-    applied.raise(getLastApplied());
+    // Atomix skips the entries of a snapshot, and restores it only before the one that follows.
+    if (index > snapshots.index()) {
+      applied.raise(index);
+    }
   }
 
   AppliedIndex applied() {
     return applied;
   }
 
+  TaskGuard guard() {
+    return guard;
+  }
+
+  /** A role that has not started has no timers. Atomix often changes it in a future's callback. */
   @Override
-  public SnapshotStore getSnapshotStore() {
+  public void transition(RaftServer.Role role) {
+    try {
+      super.transition(role);
+    } catch (RuntimeException | Error e) {
+      guard.fail(e);
+      throw e;
+    }
+  }
+
+  @Override
+  public MetaStore getMetaStore() {
+    return configuration;
+  }
+
+  @Override
+  public SealedSnapshots getSnapshotStore() {
     return snapshots;
   }
 
@@ -145,13 +181,9 @@ final class SealedContext extends RaftContext {
    * place uses the server's thread.
    */
   private void endLoadThread() {
-    try {
-      Field field = RaftContext.class.getDeclaredField("loadContext");
-      field.setAccessible(true);
-      ((ThreadContext) field.get(this)).close();
-    } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("the Raft server has no thread for its load", e);
-    }
+    ((ThreadContext)
+            AtomixInternals.get(AtomixInternals.field(RaftContext.class, "loadContext"), this))
+        .close();
   }
 
   @Override
@@ -163,7 +195,9 @@ final class SealedContext extends RaftContext {
   public RaftThread getThreadContext() {
     RaftThread now = thread;
     if (now == null) {
-      now = new RaftThread(super.getThreadContext(), () -> HeartbeatFutures.dropUnused(this));
+      now =
+          new RaftThread(
+              super.getThreadContext(), guard, () -> LeaderHeartbeats.dropUnusedFutures(this));
       thread = now;
     }
     return now;

@@ -7,182 +7,250 @@ import io.atomix.protocols.raft.storage.snapshot.SnapshotReader;
 import io.atomix.protocols.raft.storage.snapshot.SnapshotStore;
 import io.atomix.protocols.raft.storage.snapshot.SnapshotWriter;
 import io.atomix.storage.StorageException;
-import io.atomix.storage.buffer.HeapBuffer;
-import io.atomix.utils.time.WallClockTimestamp;
 import io.meshd.daemon.host.disk.DataKeys;
-import io.meshd.daemon.host.disk.DurableFiles;
+import java.io.DataInputStream;
+import java.io.EOFException;
 import java.io.IOException;
-import java.lang.ref.SoftReference;
-import java.nio.ByteBuffer;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Stores a member's snapshots encrypted with its data key, in files {@code meshd-<index>.sealed}:
- * index and time (8 bytes each), then the encrypted snapshot. Atomix and other members see plain
- * snapshots. A file is written completely or not at all.
+ * Stores a member's newest snapshot in a {@link SealedFile} {@code meshd-<index>.sealed}. Atomix
+ * and other members see it in plaintext. A snapshot is written as a {@link Draft}, which gets its
+ * final name when it is complete. No snapshot is held in memory.
  */
 final class SealedSnapshots extends SnapshotStore {
+  private static final Logger LOG = LoggerFactory.getLogger(SealedSnapshots.class);
   private static final String SUFFIX = ".sealed";
-  private static final int HEADER_BYTES = 16;
+  private static final String DRAFT_SUFFIX = ".draft";
 
-  private final RaftStorage storage;
+  private final Path directory;
   private final DataKeys keys;
+  private final Consumer<String> onUnreadable;
+  private volatile @Nullable Stored current;
 
-  /** Opens the store, and encrypts a plain snapshot of an older version. */
-  SealedSnapshots(RaftStorage storage, DataKeys keys) {
-    encryptPlain(storage, keys);
+  /**
+   * Opens the store, and converts a snapshot of an earlier version.
+   *
+   * @param onUnreadable receives the reason when the snapshot cannot be read later
+   * @throws StorageException when the snapshot is corrupt or cannot be converted
+   */
+  SealedSnapshots(RaftStorage storage, DataKeys keys, Consumer<String> onUnreadable) {
     super(storage);
-    this.storage = storage;
+    this.directory = storage.directory().toPath();
     this.keys = keys;
-    try (DirectoryStream<Path> files =
-        Files.newDirectoryStream(storage.directory().toPath(), "*" + SUFFIX)) {
-      for (Path file : files) {
-        completeSnapshot(read(file));
+    this.onUnreadable = onUnreadable;
+    try {
+      for (Path draft : files(DRAFT_SUFFIX)) {
+        Files.delete(draft);
+      }
+      Snapshot plaintext = super.getCurrentSnapshot();
+      if (plaintext != null) {
+        convertPlaintext(plaintext);
+      }
+      for (Path file : files(SUFFIX)) {
+        if (Files.exists(file)) { // unless a newer one has replaced it
+          load(file);
+        }
       }
     } catch (IOException e) {
       throw new StorageException(e);
     }
   }
 
-  private static void encryptPlain(RaftStorage storage, DataKeys keys) {
-    Snapshot plain = new SnapshotStore(storage).getCurrentSnapshot();
-    if (plain == null) {
-      return;
+  private List<Path> files(String suffix) throws IOException {
+    try (Stream<Path> all = Files.list(directory)) {
+      return all.filter(file -> file.toString().endsWith(suffix)).toList();
     }
+  }
+
+  private void load(Path file) throws IOException {
+    try {
+      if (!isInBlocks(file)) {
+        convertSinglePiece(file);
+        return;
+      }
+      try (SealedFile sealed = SealedFile.open(file, keys)) {
+        keepNewest(new Stored(sealed, file));
+      }
+    } catch (EOFException | IllegalArgumentException e) {
+      throw new StorageException(unusable(directory), e);
+    }
+  }
+
+  /** Describes a corrupt snapshot. */
+  static String unusable(Path directory) {
+    return "the Raft snapshot in " + directory + " cannot be used: it is damaged or cut short";
+  }
+
+  private static boolean isInBlocks(Path file) throws IOException {
+    try (DataInputStream in = new DataInputStream(Files.newInputStream(file))) {
+      return in.readLong() == SealedFile.MAGIC;
+    }
+  }
+
+  /** Converts Atomix' own file, which versions without data keys wrote. */
+  private void convertPlaintext(Snapshot plaintext) throws IOException {
     byte[] bytes;
-    try (SnapshotReader reader = plain.openReader()) {
+    try (SnapshotReader reader = plaintext.openReader()) {
       bytes = new byte[reader.remaining()];
       reader.read(bytes);
-    } catch (RuntimeException _) {
-      return; // damaged: it stays, so that LogCheck reports it
+    } catch (RuntimeException e) {
+      throw new StorageException(unusable(directory), e);
     }
-    write(storage, keys, plain.index(), plain.timestamp().unixTimestamp(), bytes);
-    plain.delete();
+    convert(plaintext.index(), plaintext.timestamp().unixTimestamp(), bytes);
+    plaintext.delete();
   }
 
-  private static void write(
-      RaftStorage storage, DataKeys keys, long index, long time, byte[] bytes) {
-    byte[] sealed = keys.seal(kind(index, time), bytes);
-    ByteBuffer out =
-        ByteBuffer.allocate(HEADER_BYTES + sealed.length).putLong(index).putLong(time).put(sealed);
-    try {
-      DurableFiles.write(file(storage, index), out.array());
-    } catch (IOException e) {
-      throw new StorageException(e);
+  /** Converts a file of index and time (8 bytes each) and one encrypted piece. */
+  private void convertSinglePiece(Path file) throws IOException {
+    try (DataInputStream in = new DataInputStream(Files.newInputStream(file))) {
+      long index = in.readLong();
+      long time = in.readLong();
+      if (index <= index()) {
+        Files.delete(file);
+      } else {
+        convert(index, time, keys.open("snapshot " + index + " " + time, in.readAllBytes()));
+      }
     }
   }
 
-  private static Path file(RaftStorage storage, long index) {
-    return storage.directory().toPath().resolve(storage.prefix() + "-" + index + SUFFIX);
-  }
-
-  /** Binds the header to the encrypted part, so that a changed header is detected. */
-  private static String kind(long index, long time) {
-    return "snapshot " + index + " " + time;
-  }
-
-  private Snapshot read(Path file) throws IOException {
-    ByteBuffer in = ByteBuffer.wrap(Arrays.copyOf(Files.readAllBytes(file), HEADER_BYTES));
-    return new Sealed(descriptor(in.getLong(), in.getLong()), file);
-  }
-
-  private static SnapshotDescriptor descriptor(long index, long time) {
-    return SnapshotDescriptor.builder().withIndex(index).withTimestamp(time).build();
+  private void convert(long index, long time, byte[] bytes) throws IOException {
+    try (Draft draft = draft("converted", index, time)) {
+      draft.file().append(bytes, 0, bytes.length);
+      draft.file().endAppending();
+      draft.complete();
+    }
   }
 
   @Override
-  public Snapshot newSnapshot(long index, WallClockTimestamp timestamp) {
-    return new Sealed(descriptor(index, timestamp.unixTimestamp()), file(storage, index));
+  public @Nullable Snapshot getCurrentSnapshot() {
+    return current;
   }
 
-  /** A snapshot that is collected in memory, and written to disk when it is complete. */
-  private final class Sealed extends Snapshot {
-    private final long time;
-    private final Path file;
-    private byte[] pending = new byte[0];
-    private SoftReference<byte[]> opened = new SoftReference<>(null);
+  /** The last entry that the snapshot covers; 0 without a snapshot. */
+  long index() {
+    Stored now = current;
+    return now == null ? 0 : now.index();
+  }
 
-    Sealed(SnapshotDescriptor descriptor, Path file) {
-      super(descriptor, SealedSnapshots.this);
-      this.time = descriptor.timestamp();
+  /** The snapshot's size; 0 without a snapshot. */
+  long bytes() {
+    Stored now = current;
+    return now == null ? 0 : now.bytes;
+  }
+
+  /** Reads the whole snapshot, if there is one, and checks it. */
+  boolean isIntact() {
+    Stored now = current;
+    if (now == null) {
+      return true;
+    }
+    try (SealedFile file = SealedFile.open(now.path, keys)) {
+      SnapshotFrame.Check check = new SnapshotFrame.Check();
+      file.readFrom(0, check::update);
+      return check.isIntact();
+    } catch (IOException e) {
+      LOG.error("cannot read {}: {}", now.path, e.getMessage());
+      return false;
+    }
+  }
+
+  /** Begins a snapshot. {@code origin} names its file; there is one draft per origin at a time. */
+  Draft draft(String origin, long index, long time) throws IOException {
+    Path path = directory.resolve(origin + DRAFT_SUFFIX);
+    return new Draft(path, SealedFile.create(path, keys, index, time));
+  }
+
+  private void keepNewest(Stored added) throws IOException {
+    Stored other = current;
+    if (other == null || added.index() >= other.index()) {
+      current = added;
+    }
+    if (other != null && added.index() != other.index()) {
+      Files.delete(added.index() > other.index() ? other.path : added.path);
+    }
+  }
+
+  /** A snapshot that is being written. Closing it deletes it, unless it was completed. */
+  final class Draft implements AutoCloseable {
+    private final Path path;
+    private final SealedFile file;
+
+    private Draft(Path path, SealedFile file) {
+      this.path = path;
       this.file = file;
     }
 
-    @Override
-    public synchronized SnapshotWriter openWriter() {
-      return new SnapshotWriter(HeapBuffer.allocate(), this);
+    SealedFile file() {
+      return file;
     }
 
-    @Override
-    protected synchronized void closeWriter(SnapshotWriter writer) {
-      byte[] more = new byte[writer.buffer().position()];
-      writer.buffer().flip().read(more);
-      int before = pending.length;
-      pending = Arrays.copyOf(pending, before + more.length);
-      System.arraycopy(more, 0, pending, before, more.length);
-    }
-
-    @Override
-    public Snapshot complete() {
-      Snapshot newest = getCurrentSnapshot();
-      if (newest != null && newest.index() >= index()) {
-        // The newer snapshot may have the same file, which must not be overwritten or deleted.
-        return this;
+    /** Makes this the member's snapshot, unless it has a newer one. Runs on the Raft thread. */
+    void complete() throws IOException {
+      if (file.index() <= index()) {
+        return;
       }
-      synchronized (this) {
-        write(storage, keys, index(), time, pending);
-        pending = new byte[0];
-      }
-      return super.complete();
+      file.force();
+      Path name = directory.resolve("meshd-" + file.index() + SUFFIX);
+      Files.move(path, name, StandardCopyOption.ATOMIC_MOVE);
+      SegmentFiles.syncDirectory(directory);
+      keepNewest(new Stored(file, name));
     }
 
     @Override
-    public synchronized SnapshotReader openReader() {
-      byte[] bytes = opened.get();
-      if (bytes == null) {
-        bytes = openedFile();
-        opened = new SoftReference<>(bytes);
+    public void close() {
+      try (file) {
+        Files.deleteIfExists(path);
+      } catch (IOException e) {
+        LOG.warn("cannot delete {}: {}", path, e.getMessage());
       }
-      return new SnapshotReader(HeapBuffer.wrap(bytes), this);
+    }
+  }
+
+  private final class Stored extends Snapshot {
+    private final Path path;
+    private final long bytes;
+
+    Stored(SealedFile file, Path path) {
+      super(
+          SnapshotDescriptor.builder().withIndex(file.index()).withTimestamp(file.time()).build(),
+          SealedSnapshots.this);
+      this.path = path;
+      this.bytes = file.length();
     }
 
-    private byte[] openedFile() {
+    @Override
+    public SnapshotReader openReader() {
       try {
-        byte[] all = Files.readAllBytes(file);
-        return keys.open(
-            kind(index(), time),
-            Arrays.copyOfRange(all, Math.min(HEADER_BYTES, all.length), all.length));
-      } catch (IOException | IllegalArgumentException | DataKeys.UnknownKeyException e) {
+        return new SealedFileReader(SealedFile.open(path, keys), this, this::unreadable);
+      } catch (IOException e) {
+        if (equals(current)) { // otherwise a newer snapshot has just replaced it
+          unreadable(e);
+        }
         throw new StorageException(e);
       }
+    }
+
+    private void unreadable(IOException e) {
+      onUnreadable.accept("cannot read " + path + ": " + e.getMessage());
+    }
+
+    @Override
+    public SnapshotWriter openWriter() {
+      throw new UnsupportedOperationException("snapshots are written as drafts");
     }
 
     @Override
     public boolean isPersisted() {
       return true;
-    }
-
-    @Override
-    public void delete() {
-      try {
-        Files.deleteIfExists(file);
-      } catch (IOException e) {
-        throw new StorageException(e);
-      }
-    }
-
-    @Override
-    public boolean equals(@Nullable Object other) {
-      return super.equals(other);
-    }
-
-    @Override
-    public int hashCode() {
-      return super.hashCode();
     }
   }
 }

@@ -3,6 +3,7 @@ package io.meshd.daemon.raft;
 import io.atomix.protocols.raft.RaftServer;
 import io.atomix.protocols.raft.cluster.impl.RaftMemberContext;
 import io.atomix.utils.concurrent.Scheduled;
+import io.meshd.dataplane.sys.Failures;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -17,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * Checks the Raft server at every heartbeat, on its thread. Reports changes of the members. Makes a
  * leader step down when no majority answers (Atomix decides this by the time of day), and hand over
  * when its disk is nearly full. Keeps a leader from contacting silent members less often. Closes
- * the log readers of former members.
+ * the log readers of former members, and drives the {@link LogCompactor}.
  */
 final class ServerMonitor {
   private static final Logger LOG = LoggerFactory.getLogger(ServerMonitor.class);
@@ -34,6 +35,7 @@ final class ServerMonitor {
   private final RaftMembership membership;
   private final DiskSpace disk;
   private final MembershipChanges handover;
+  private final LogCompactor compactor;
   private final Executor changes;
   private final MemberReaders readers;
   private final List<ReplicatedLog.MembersListener> listeners = new CopyOnWriteArrayList<>();
@@ -50,7 +52,9 @@ final class ServerMonitor {
       RaftMembership membership,
       DiskSpace disk,
       MembershipChanges handover,
+      LogCompactor compactor,
       Executor changes) {
+    this.compactor = compactor;
     this.raft = raft;
     this.contact = contact;
     this.removedMembers = removedMembers;
@@ -88,6 +92,8 @@ final class ServerMonitor {
     }
     checkMembers();
     readers.closeUnused();
+    LeaderHeartbeats.commitConfirmed(raft);
+    compactor.check();
     raft.getThreadContext()
         .setAlone(
             role == RaftServer.Role.LEADER && raft.getCluster().getRemoteMemberStates().isEmpty());
@@ -142,7 +148,7 @@ final class ServerMonitor {
     try {
       listener.onMembers(members);
     } catch (RuntimeException e) {
-      LOG.error("A listener of the log's members failed", e);
+      Failures.record("a listener of the Raft log's members", e);
     }
   }
 }

@@ -37,6 +37,7 @@ import io.atomix.protocols.raft.protocol.TransferRequest;
 import io.atomix.protocols.raft.protocol.TransferResponse;
 import io.atomix.protocols.raft.protocol.VoteRequest;
 import io.atomix.protocols.raft.protocol.VoteResponse;
+import java.io.IOException;
 import java.net.ConnectException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -106,7 +107,7 @@ final class ServerProtocol implements RaftServerProtocol {
   @Override
   public CompletableFuture<ConfigureResponse> configure(MemberId member, ConfigureRequest request) {
     rules.configuring();
-    return rules.answered(member, messages.request(member, "configure", request));
+    return rules.answered(member, request.term(), messages.request(member, "configure", request));
   }
 
   @Override
@@ -117,7 +118,7 @@ final class ServerProtocol implements RaftServerProtocol {
 
   @Override
   public CompletableFuture<InstallResponse> install(MemberId member, InstallRequest request) {
-    return rules.answered(member, messages.request(member, "install", request));
+    return rules.answered(member, request.term(), messages.request(member, "install", request));
   }
 
   @Override
@@ -142,9 +143,12 @@ final class ServerProtocol implements RaftServerProtocol {
 
   @Override
   public CompletableFuture<AppendResponse> append(MemberId member, AppendRequest request) {
+    if (rules.isAheadOfConfiguration(request)) {
+      return CompletableFuture.failedFuture(new IOException("the configuration is sent first"));
+    }
     CompletableFuture<AppendResponse> answer = messages.request(member, "append", request);
     rules.sent(request);
-    return rules.answered(member, answer);
+    return rules.answered(member, request.term(), answer);
   }
 
   @Override
@@ -247,7 +251,7 @@ final class ServerProtocol implements RaftServerProtocol {
   @Override
   public void registerConfigureHandler(
       Function<ConfigureRequest, CompletableFuture<ConfigureResponse>> handler) {
-    messages.serve("configure", (ConfigureRequest request) -> rules.configure(request, handler));
+    messages.serve("configure", rules::configure);
   }
 
   @Override
@@ -270,7 +274,7 @@ final class ServerProtocol implements RaftServerProtocol {
   @Override
   public void registerInstallHandler(
       Function<InstallRequest, CompletableFuture<InstallResponse>> handler) {
-    messages.serve("install", (InstallRequest request) -> rules.install(request, handler));
+    messages.serve("install", rules::install);
   }
 
   @Override
@@ -314,7 +318,7 @@ final class ServerProtocol implements RaftServerProtocol {
   @Override
   public void registerAppendHandler(
       Function<AppendRequest, CompletableFuture<AppendResponse>> handler) {
-    messages.serve("append", (AppendRequest request) -> rules.append(request, handler));
+    messages.serve("append", rules::append);
   }
 
   @Override

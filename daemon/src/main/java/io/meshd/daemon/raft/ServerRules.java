@@ -24,6 +24,8 @@ import io.atomix.protocols.raft.protocol.ReconfigureResponse;
 import io.atomix.protocols.raft.protocol.TransferResponse;
 import io.atomix.protocols.raft.protocol.VoteRequest;
 import io.atomix.protocols.raft.protocol.VoteResponse;
+import io.atomix.protocols.raft.storage.log.entry.ConfigurationEntry;
+import io.atomix.protocols.raft.storage.log.entry.RaftLogEntry;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.ConnectException;
@@ -35,10 +37,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds checks and disk writes around Atomix' handling of each request. A follower acknowledges
- * entries only when they are on disk, and a configuration is stored as soon as it is known. A
- * member that joins under a known name gets the log from the beginning, because it may have lost
- * its snapshot. {@link Elections} decides about candidates, {@link RaftMembership} about members.
+ * Adds checks and disk writes around Atomix' handling of each request. A configuration is stored as
+ * soon as it is known. A member that joins under a known name gets the log from the beginning,
+ * because it may have lost its snapshot. {@link LeaderRequests} handles what a leader sends, {@link
+ * Elections} decides about candidates, {@link RaftMembership} about members.
  *
  * <p>This file is long because it has a method for each request of Atomix' protocol.
  */
@@ -49,7 +51,7 @@ final class ServerRules {
   private final FollowerContact contact;
   private final PersistentVote persistentVote;
   private final DiskSpace disk;
-  private final IncomingSnapshot incoming = new IncomingSnapshot();
+  private volatile @Nullable LeaderRequests fromLeader;
   private volatile @Nullable SealedContext raft;
   private volatile @Nullable TimeLimit answerLimit;
   private volatile long firstLedIndex;
@@ -74,7 +76,8 @@ final class ServerRules {
   }
 
   /** Binds the rules to the server. Call before the server starts. */
-  void bind(SealedContext context) {
+  void bind(SealedContext context, LeaderRequests requests) {
+    fromLeader = requests;
     raft = context;
     answerLimit = new TimeLimit(context.getElectionTimeout());
     context.addRoleChangeListener(
@@ -95,115 +98,65 @@ final class ServerRules {
   private <R> CompletableFuture<R> refuseOr(
       Function<RaftContext, @Nullable R> refusal, Supplier<CompletableFuture<R>> atomix) {
     RaftContext context = raft;
-    if (context == null || silent || removedMembers.isSelfRemoved()) {
-      return CompletableFuture.failedFuture(new ConnectException("this manager takes no part"));
+    if (context == null || !takesPart()) {
+      return CompletableFuture.failedFuture(takesNoPart());
     }
     return CompletableFuture.supplyAsync(() -> refusal.apply(context), context.getThreadContext())
         .thenCompose(
             refused -> refused == null ? atomix.get() : CompletableFuture.completedFuture(refused));
   }
 
-  private void leaderHeard(RaftContext context, long term) {
-    if (term >= context.getTerm()) {
-      elections.leaderHeard();
-    }
+  private boolean takesPart() {
+    return !silent && !removedMembers.isSelfRemoved();
   }
 
-  CompletableFuture<AppendResponse> append(
-      AppendRequest request, Function<AppendRequest, CompletableFuture<AppendResponse>> atomix) {
+  private static ConnectException takesNoPart() {
+    return new ConnectException("this manager takes no part");
+  }
+
+  private interface LeaderRequest<R> {
+    R handle(LeaderRequests requests) throws IOException;
+  }
+
+  private <R> CompletableFuture<R> fromLeader(LeaderRequest<R> request) {
+    LeaderRequests requests = fromLeader;
+    SealedContext context = raft;
+    if (context == null || requests == null || !takesPart()) {
+      return CompletableFuture.failedFuture(takesNoPart());
+    }
+    CompletableFuture<R> response = new CompletableFuture<>();
+    context
+        .getThreadContext()
+        .execute(
+            () -> {
+              try {
+                if (!takesPart()) {
+                  throw takesNoPart();
+                }
+                response.complete(request.handle(requests));
+              } catch (IOException e) {
+                response.completeExceptionally(e);
+              } catch (RuntimeException e) {
+                response.completeExceptionally(e);
+                throw e;
+              }
+            });
+    return response;
+  }
+
+  CompletableFuture<AppendResponse> append(AppendRequest request) {
     if (!request.entries().isEmpty() && !disk.hasRoom()) {
       return CompletableFuture.failedFuture(new IOException(disk.message()));
     }
-    return refuseOr(
-        context -> {
-          leaderHeard(context, request.term());
-          return continueAfterCommitted(context, request);
-        },
-        () -> flushBeforeAnswer(request, atomix.apply(request)));
+    return fromLeader(requests -> requests.append(request));
   }
 
-  /**
-   * A leader whose log begins after a snapshot sends its first entries as the beginning of a log,
-   * and Atomix would delete this member's entries. If some of the sent entries are committed here,
-   * the leader is told to continue after them instead. Returns null to let Atomix answer.
-   */
-  private static @Nullable AppendResponse continueAfterCommitted(
-      RaftContext context, AppendRequest request) {
-    long committed = context.getCommitIndex();
-    if (request.prevLogTerm() != 0
-        || request.entries().isEmpty()
-        || request.term() != context.getTerm()
-        || committed <= request.prevLogIndex()
-        || committed > context.getLogWriter().getLastIndex()) {
-      return null;
-    }
-    return AppendResponse.builder()
-        .withStatus(RaftResponse.Status.OK)
-        .withTerm(context.getTerm())
-        .withSucceeded(false)
-        .withLastLogIndex(committed)
-        .build();
+  CompletableFuture<InstallResponse> install(InstallRequest request) {
+    return fromLeader(requests -> requests.install(request));
   }
 
-  private CompletableFuture<AppendResponse> flushBeforeAnswer(
-      AppendRequest request, CompletableFuture<AppendResponse> answer) {
-    RaftContext context = raft;
-    if (context == null || request.entries().isEmpty()) {
-      return answer;
-    }
-    return answer.thenApplyAsync(
-        response -> {
-          if (response.succeeded()) {
-            context.getLogWriter().flush();
-            acknowledge(request);
-          }
-          return response;
-        },
-        context.getThreadContext());
-  }
-
-  private void acknowledge(AppendRequest request) {
-    try {
-      persistentVote.acknowledge(
-          request.prevLogIndex() + request.entries().size(), request.entries().getLast().term());
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  CompletableFuture<InstallResponse> install(
-      InstallRequest request, Function<InstallRequest, CompletableFuture<InstallResponse>> atomix) {
-    return refuseOr(
-        context -> {
-          leaderHeard(context, request.term());
-          return incoming.isSound(request)
-              ? null
-              : InstallResponse.builder()
-                  .withStatus(RaftResponse.Status.ERROR)
-                  .withError(RaftError.Type.PROTOCOL_ERROR, "the snapshot is damaged")
-                  .build();
-        },
-        () -> atomix.apply(request));
-  }
-
-  CompletableFuture<ConfigureResponse> configure(
-      ConfigureRequest request,
-      Function<ConfigureRequest, CompletableFuture<ConfigureResponse>> atomix) {
-    return this.<ConfigureResponse>refuseOr(
-            context -> {
-              leaderHeard(context, request.term());
-              membership.dropSuperseded(context, request);
-              return null;
-            },
-            () -> atomix.apply(request))
-        .thenCompose(
-            response ->
-                refuseOr(
-                    context -> {
-                      membership.store(context);
-                      return response;
-                    },
-                    () -> CompletableFuture.completedFuture(response)));
+  CompletableFuture<ConfigureResponse> configure(ConfigureRequest request) {
+    return fromLeader(requests -> requests.configure(request));
   }
 
   CompletableFuture<JoinResponse> join(
@@ -233,12 +186,19 @@ final class ServerRules {
   CompletableFuture<ReconfigureResponse> reconfigure(
       ReconfigureRequest request,
       Function<ReconfigureRequest, CompletableFuture<ReconfigureResponse>> atomix) {
-    return exclusively(ReconfigureResponse::builder, _ -> null, () -> atomix.apply(request));
+    return exclusively(
+        ReconfigureResponse::builder,
+        context -> {
+          membership.promoting(context, request.member().memberId());
+          return null;
+        },
+        () -> atomix.apply(request));
   }
 
   /**
    * Refuses a change of the members during another one. Atomix refuses it only once the first is in
-   * the log; before that, the second change would start from the old members and undo the first.
+   * the log; before that, the second change would start from the old members and undo the first. It
+   * also does not wait for a change that an earlier leader began.
    */
   private <R extends RaftResponse> CompletableFuture<R> exclusively(
       Supplier<? extends RaftResponse.Builder<?, R>> busy,
@@ -251,7 +211,8 @@ final class ServerRules {
               if (refused != null || context.getRole() != RaftServer.Role.LEADER) {
                 return refused;
               }
-              if (changing.compareAndSet(null, own)) {
+              if (context.getCluster().getConfiguration().index() <= context.getCommitIndex()
+                  && changing.compareAndSet(null, own)) {
                 return null;
               }
               RaftResponse.Builder<?, R> answer = busy.get();
@@ -264,16 +225,29 @@ final class ServerRules {
 
   CompletableFuture<PollResponse> poll(
       PollRequest request, Function<PollRequest, CompletableFuture<PollResponse>> atomix) {
-    return refuseOr(context -> elections.refusal(context, request), () -> atomix.apply(request));
+    return refuseOr(
+        context -> {
+          PollResponse refusal = elections.refusal(context, request);
+          return refusal == null && context.getRole() == RaftServer.Role.PROMOTABLE
+              ? new PromotedVoter(context).onPoll(request).join()
+              : refusal;
+        },
+        () -> atomix.apply(request));
   }
 
   CompletableFuture<VoteResponse> vote(
       VoteRequest request,
       boolean handedOver,
       Function<VoteRequest, CompletableFuture<VoteResponse>> atomix) {
-    return refuseOr(
-        context -> elections.refusal(context, request, handedOver),
-        () -> atomix.apply(request).thenCompose(response -> confirmVote(request, response)));
+    return this.<VoteResponse>refuseOr(
+            context -> {
+              VoteResponse refusal = elections.refusal(context, request, handedOver);
+              return refusal == null && context.getRole() == RaftServer.Role.PROMOTABLE
+                  ? new PromotedVoter(context).onVote(request).join()
+                  : refusal;
+            },
+            () -> atomix.apply(request))
+        .thenCompose(response -> confirmVote(request, response));
   }
 
   /** Withholds Atomix' vote if this member has voted for another candidate in this term. */
@@ -395,6 +369,26 @@ final class ServerRules {
         });
   }
 
+  /**
+   * Whether these entries include a change of the members that this leader has not yet taken over,
+   * which Atomix does in a later task. Members learn of a change from a configure request, not from
+   * its entry, so one that acknowledged the entry first could be elected without knowing of it.
+   */
+  boolean isAheadOfConfiguration(AppendRequest request) {
+    SealedContext context = raft;
+    long index = request.prevLogIndex();
+    for (RaftLogEntry entry : request.entries()) {
+      index++;
+      if (context != null
+          && entry instanceof ConfigurationEntry
+          && entry.term() == request.term()
+          && index > context.getCluster().getConfiguration().index()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** Makes the leader write to its disk at the same time as the member that gets the entries. */
   void sent(AppendRequest request) {
     SealedContext context = raft;
@@ -403,14 +397,28 @@ final class ServerRules {
     }
   }
 
-  /** Records that a member answered this leader. */
-  <R> CompletableFuture<R> answered(MemberId member, CompletableFuture<R> answer) {
-    return withTimeout(answer)
-        .thenApply(
-            response -> {
-              contact.answered(member);
-              return response;
-            });
+  /**
+   * Records that a member answered this leader. Never completes once the term is over: Atomix would
+   * subtract the request from those of its next leadership, and then send that member nothing.
+   */
+  <R> CompletableFuture<R> answered(MemberId member, long term, CompletableFuture<R> answer) {
+    CompletableFuture<R> inTerm = new CompletableFuture<>();
+    var _ =
+        withTimeout(answer)
+            .whenComplete(
+                (response, error) -> {
+                  SealedContext context = raft;
+                  if (context == null || context.getTerm() != term) {
+                    return;
+                  }
+                  if (error == null) {
+                    contact.answered(member);
+                    inTerm.complete(response);
+                  } else {
+                    inTerm.completeExceptionally(error);
+                  }
+                });
+    return inTerm;
   }
 
   /** Limits the wait to an election timeout: Atomix sends no other request before the answer. */

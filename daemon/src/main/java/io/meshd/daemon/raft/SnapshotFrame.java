@@ -1,5 +1,8 @@
 package io.meshd.daemon.raft;
 
+import io.atomix.primitive.service.BackupInput;
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
@@ -20,87 +23,101 @@ import java.util.zip.CRC32C;
 final class SnapshotFrame {
   private static final int MAGIC = 0x4d534e50;
   private static final int VERSION = 1;
+  private static final long START = (long) MAGIC << 32 | VERSION;
   static final int HEADER_BYTES = 24;
 
-  private final long index;
-  private final byte[] state;
+  private SnapshotFrame() {}
 
-  /** {@code index}: last entry that the state contains; {@code state} is not copied. */
-  SnapshotFrame(long index, byte[] state) {
-    this.index = index;
-    this.state = state;
+  /** A checksum that lacks only the state. {@code index}: last entry that the state contains. */
+  static CRC32C beginChecksum(long index, int length) {
+    CRC32C crc = new CRC32C();
+    crc.update(ByteBuffer.allocate(12).putLong(index).putInt(length).flip());
+    return crc;
   }
 
-  long index() {
-    return index;
-  }
-
-  byte[] state() {
-    return state;
-  }
-
-  byte[] encode() {
-    return ByteBuffer.allocate(HEADER_BYTES + state.length)
+  static byte[] header(long index, int length, CRC32C checksum) {
+    return ByteBuffer.allocate(HEADER_BYTES)
         .putInt(MAGIC)
         .putInt(VERSION)
         .putLong(index)
-        .putInt(state.length)
-        .putInt(checksum(index, state))
-        .put(state)
+        .putInt(length)
+        .putInt((int) checksum.getValue())
         .array();
   }
 
-  /** Length of the state that follows this header. */
-  static int stateLength(byte[] header) {
-    ByteBuffer in = ByteBuffer.wrap(header);
-    int magic = in.getInt();
-    int version = in.getInt();
-    if (magic != MAGIC) {
-      throw new IllegalArgumentException("the snapshot was not written by meshd");
-    }
-    if (version != VERSION) {
-      throw new IllegalArgumentException("the snapshot is of version " + version + ", known is 1");
-    }
-    int length = in.getInt(16);
-    if (length < 0) {
-      throw new IllegalArgumentException("the snapshot is damaged (length " + length + ")");
-    }
-    return length;
-  }
+  /** The state of the frame that comes next in Atomix' input. Its last read checks the checksum. */
+  static final class StateStream extends InputStream {
+    private final BackupInput input;
+    private final ByteBuffer header;
+    private final CRC32C crc;
+    private int remaining;
 
-  static SnapshotFrame decode(byte[] header, byte[] state) {
-    ByteBuffer in = ByteBuffer.wrap(header);
-    long index = in.getLong(8);
-    if (in.getInt(20) != checksum(index, state)) {
-      throw new IllegalArgumentException("the snapshot is damaged (checksum)");
-    }
-    return new SnapshotFrame(index, state);
-  }
-
-  /** Whether Atomix' snapshot contains an undamaged frame, at any position. */
-  static boolean isIn(byte[] snapshot) {
-    ByteBuffer in = ByteBuffer.wrap(snapshot);
-    for (int at = 0; at + HEADER_BYTES <= snapshot.length; at++) {
-      if (in.getInt(at) != MAGIC || in.getInt(at + 4) != VERSION) {
-        continue;
+    StateStream(BackupInput input) throws IOException {
+      this.input = input;
+      this.header = ByteBuffer.wrap(input.readBytes(HEADER_BYTES));
+      this.remaining = header.getInt(16);
+      if (header.getLong(0) != START || remaining < 0) {
+        throw new IOException("the snapshot has no state of version " + VERSION);
       }
-      int length = in.getInt(at + 16);
-      if (length >= 0 && length <= snapshot.length - at - HEADER_BYTES) {
-        CRC32C crc = new CRC32C();
-        crc.update(snapshot, at + 8, 12);
-        crc.update(snapshot, at + HEADER_BYTES, length);
-        if ((int) crc.getValue() == in.getInt(at + 20)) {
-          return true;
+      this.crc = beginChecksum(header.getLong(8), remaining);
+    }
+
+    /** The last entry that the state contains. */
+    long index() {
+      return header.getLong(8);
+    }
+
+    @Override
+    public int read() throws IOException {
+      byte[] one = new byte[1];
+      return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+    }
+
+    @Override
+    public int read(byte[] into, int offset, int length) throws IOException {
+      int part = Math.min(length, remaining);
+      input.read(into, offset, part);
+      crc.update(into, offset, part);
+      remaining -= part;
+      if (remaining == 0 && (int) crc.getValue() != header.getInt(20)) {
+        throw new IOException("the snapshot is corrupt (checksum)");
+      }
+      return part == 0 && length > 0 ? -1 : part;
+    }
+  }
+
+  /** Checks that Atomix' snapshot, given in parts, contains an intact frame at any position. */
+  static final class Check {
+    private final ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
+    private long lastEightBytes;
+    private CRC32C crc = new CRC32C();
+    private int remaining = -1;
+
+    void update(ByteBuffer part) {
+      while (header.hasRemaining() && part.hasRemaining()) {
+        addToHeader(part.get());
+      }
+      if (remaining > 0) {
+        int count = Math.min(remaining, part.remaining());
+        crc.update(part.slice(part.position(), count));
+        remaining -= count;
+      }
+    }
+
+    private void addToHeader(byte next) {
+      if (header.position() == 0) {
+        lastEightBytes = lastEightBytes << 8 | (next & 0xff);
+        if (lastEightBytes == START) {
+          header.putLong(START);
         }
+      } else if (!header.put(next).hasRemaining()) {
+        remaining = header.getInt(16);
+        crc = beginChecksum(header.getLong(8), remaining);
       }
     }
-    return false;
-  }
 
-  private static int checksum(long index, byte[] state) {
-    CRC32C crc = new CRC32C();
-    crc.update(ByteBuffer.allocate(12).putLong(index).putInt(state.length).flip());
-    crc.update(state);
-    return (int) crc.getValue();
+    boolean isIntact() {
+      return remaining == 0 && (int) crc.getValue() == header.getInt(20);
+    }
   }
 }

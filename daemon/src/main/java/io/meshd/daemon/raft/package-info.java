@@ -9,24 +9,31 @@
  * <p>ServerRules and its helpers add safety that Atomix lacks:
  *
  * <ul>
- *   <li>A follower acknowledges entries only when they are on disk, and records its last
+ *   <li>A follower's log matches the leader's also where that begins after a snapshot. It
+ *       acknowledges entries only when they are on disk (FollowerLog), and records its last
  *       acknowledgement and vote (PersistentVote). At the start LogCheck compares the record with
  *       the log.
+ *   <li>A leader or candidate follows every leader of its own or a later term, and nothing is taken
+ *       from one of an earlier term (LeaderRequests).
  *   <li>A member that hears the leader does not vote for another one, a removed member gets no
  *       vote, and a candidate that was not elected must poll again (Elections).
  *   <li>A configuration is stored when it becomes known, not only when it is committed, and is
  *       replaced by a later leader's (RaftMembership). A member cannot be removed if the reachable
  *       others would be no majority.
- *   <li>A received snapshot is checked as a whole before it replaces the log (IncomingSnapshot).
+ *   <li>The configuration is stored atomically (ConfigurationFile), and a member votes as soon as a
+ *       candidate counts on it (PromotedVoter).
+ *   <li>Snapshots are streamed to and from disk (LogCompactor, SealedSnapshots). A received one is
+ *       checked as a whole before it replaces the log (IncomingSnapshot).
+ *   <li>No failure of a task or timer of Atomix goes unnoticed (TaskGuard).
  *   <li>Nothing is written to a disk that is nearly full (DiskSpace). A leader without disk space
  *       hands over.
- *   <li>Readers of the log drop buffered entries when the log is truncated (ReaderInvalidator).
+ *   <li>Readers of the log drop buffered entries when the log is truncated (CachedLogReader).
  *       Otherwise a restarted manager would apply the end of its old log instead of the new
  *       leader's entries.
  *   <li>A leader's threads update a session one at a time (SynchronizedSessions). Otherwise all its
  *       commands may wait for two seconds.
  *   <li>Timing uses the monotonic clock, and a leader keeps contacting a silent member at every
- *       heartbeat. It sends each heartbeat once (HeartbeatFutures).
+ *       heartbeat. It sends each heartbeat once, and commits on its response (LeaderHeartbeats).
  * </ul>
  *
  * <p>Reads do not use Atomix' queries. LeaderReads takes the leader's commit index, has a majority

@@ -13,10 +13,12 @@ import io.atomix.protocols.raft.protocol.CloseSessionRequest;
 import io.atomix.protocols.raft.protocol.CloseSessionResponse;
 import io.meshd.daemon.host.disk.DataKeys;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -204,6 +206,47 @@ final class AtomixLogTest {
   }
 
   @Test
+  void refusesCorruptOrErasedConfigurationUntilNewClusterIsForced() throws Exception {
+    try (AtomixLog log = open()) {
+      propose(log, "kept");
+    }
+    Path file = directory.resolve("meshd.conf");
+    Damage.flipMiddle(file);
+    assertRefused(AtomixLog.Settings.of(directory, KEYS), "meshd.conf is corrupt");
+    Files.write(file, new byte[(int) Files.size(file)]);
+    assertRefused(AtomixLog.Settings.of(directory, KEYS), "meshd.conf is corrupt");
+    AtomixLog.forceAlone(directory, KEYS);
+    ListMachine again = new ListMachine();
+    open(AtomixLog.Settings.of(directory, KEYS), again).close();
+    assertEquals(List.of("kept"), again.entries());
+  }
+
+  @Test
+  void readsConfigurationOfOlderVersionWithoutChecksum() throws Exception {
+    open().close();
+    Path file = directory.resolve("meshd.conf");
+    byte[] bytes = Files.readAllBytes(file);
+    Arrays.fill(bytes, bytes.length - 8, bytes.length, (byte) 0);
+    Files.write(file, bytes);
+    try (AtomixLog log = open()) {
+      assertEquals(List.of(log.member()), log.members());
+    }
+  }
+
+  @Test
+  void termDoesNotFallWhenItsFileIsLost() throws Exception {
+    open().close();
+    long term;
+    try (AtomixLog log = open()) {
+      term = log.status().term();
+    }
+    Files.delete(directory.resolve("meshd.meta"));
+    try (AtomixLog log = open()) {
+      assertTrue(log.status().term() > term, log.toString());
+    }
+  }
+
+  @Test
   void startsWithEmptySegment() throws Exception {
     try (AtomixLog log = open()) {
       propose(log, "kept");
@@ -247,12 +290,12 @@ final class AtomixLogTest {
           }
 
           @Override
-          public byte[] snapshot() {
-            return new byte[0];
+          public ReplicatedLog.Image image() {
+            return _ -> {};
           }
 
           @Override
-          public void restore(byte[] snapshot) {}
+          public void restore(InputStream snapshot) {}
         };
     try (AtomixLog log =
         AtomixLog.open(
@@ -279,12 +322,12 @@ final class AtomixLogTest {
           }
 
           @Override
-          public byte[] snapshot() {
-            return new byte[0];
+          public ReplicatedLog.Image image() {
+            return _ -> {};
           }
 
           @Override
-          public void restore(byte[] snapshot) {}
+          public void restore(InputStream snapshot) {}
         };
     try (AtomixLog log =
         AtomixLog.open(

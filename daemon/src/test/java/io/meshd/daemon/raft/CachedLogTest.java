@@ -15,6 +15,7 @@ import io.atomix.storage.StorageException;
 import io.atomix.storage.StorageLevel;
 import io.atomix.storage.journal.Indexed;
 import io.atomix.storage.journal.JournalReader.Mode;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 final class CachedLogTest {
   @TempDir Path root;
+  private Path directory;
   private RaftLog files;
   private CachedLog log;
   private CheckedLogWriter writer;
@@ -34,16 +36,16 @@ final class CachedLogTest {
 
   @BeforeEach
   void open() {
+    directory = root.resolve("log");
     files =
         RaftLog.builder()
             .withName("test")
-            .withDirectory(root.toFile())
+            .withDirectory(directory.toFile())
             .withStorageLevel(StorageLevel.DISK)
             .withNamespace(LogFormat.STORAGE)
             .withMaxSegmentSize(16 << 10)
             .withMaxEntrySize(1024)
             .build();
-    ReaderInvalidator.install(files);
     log = new CachedLog(files, () -> committed);
     writer = new CheckedLogWriter(log, new DiskSpace(root, 0, 0), _ -> {});
   }
@@ -145,7 +147,7 @@ final class CachedLogTest {
   @Test
   void onlyForcedEntriesCountAfterFailure() {
     append(1);
-    while (!log.isCompactable(writer.getLastIndex())) {
+    while (log.segmentsBefore(writer.getLastIndex()) == 0) {
       writer.flush();
       append(1);
     }
@@ -156,5 +158,74 @@ final class CachedLogTest {
     assertThrows(StorageException.class, writer::flush);
     writer.dropUnforced();
     assertEquals(last - 1, writer.getLastIndex());
+  }
+
+  private void reopen() {
+    close();
+    open();
+    writer.removeTornTail();
+  }
+
+  private void appendUntilNewSegment() {
+    int before = log.segmentsBefore(Long.MAX_VALUE);
+    while (log.segmentsBefore(Long.MAX_VALUE) == before) {
+      append(1);
+    }
+  }
+
+  @Test
+  void failedFirstFsyncDropsOnlyEntriesOfThisProcess() {
+    appendAll(3);
+    reopen();
+    appendUntilNewSegment();
+    Thread.currentThread().interrupt();
+    assertThrows(StorageException.class, writer::flush);
+    assertTrue(Thread.interrupted());
+    writer.dropUnforced();
+    assertEquals(3, writer.getLastIndex());
+  }
+
+  /** A directory that cannot be opened shows when it is synced. */
+  @Test
+  void directoryIsSyncedOncePerSegment() throws Exception {
+    Path away = root.resolve("away");
+    append(1);
+    writer.flush();
+    append(1);
+    Files.move(directory, away);
+    writer.flush();
+    Files.move(away, directory);
+    appendUntilNewSegment();
+    Files.move(directory, away);
+    assertThrows(StorageException.class, writer::flush);
+  }
+
+  /** The new entries have the sizes of the old ones, so each ends where an old one begins. */
+  @Test
+  void truncatedEntriesDoNotReturnAfterRestart() {
+    appendAll(200);
+    writer.truncate(10);
+    for (int i = 0; i < 100; i++) {
+      append(2);
+    }
+    reopen();
+    assertEquals(110, writer.getLastIndex());
+  }
+
+  @Test
+  void lastEntryIsKnownAfterCrashInNewSegment() throws Exception {
+    appendUntilNewSegment();
+    long last = writer.getLastIndex() - 1;
+    Damage.tear(directory.resolve("test-2.log"), 1);
+    reopen();
+    assertIsEntry(1, last, writer.getLastEntry());
+  }
+
+  @Test
+  void resetKeepsNoEarlierEntries() {
+    appendUntilNewSegment();
+    writer.reset(10);
+    append(2);
+    assertIsEntry(2, 10, log.openReader(1, Mode.ALL).next());
   }
 }

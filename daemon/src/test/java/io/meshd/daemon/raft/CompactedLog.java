@@ -16,10 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/**
- * A log that begins with a snapshot and continues with entries. Atomix takes up to 20 s until it
- * replaces entries by a snapshot, so the log is created once and each test gets a copy.
- */
+/** A log that begins with a snapshot and continues with entries. Each test gets a copy. */
 final class CompactedLog {
   static final DataKeys KEYS = DataKeys.drawn();
 

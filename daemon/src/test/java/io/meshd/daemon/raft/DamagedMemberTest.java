@@ -6,14 +6,19 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** One of three managers restarts with lost or changed data on its disk. */
 @Timeout(300)
@@ -108,6 +113,26 @@ final class DamagedMemberTest {
       managers.again(cut);
       assertEquals(name, managers.log(cut).member());
       assertFalse(Files.exists(root.resolve("rejoin")));
+    }
+  }
+
+  @Test
+  void oneOfTwoIsToldToForceNewCluster() throws Exception {
+    Logger logger = (Logger) LoggerFactory.getLogger(AtomixLog.class);
+    ListAppender<ILoggingEvent> logged = new ListAppender<>();
+    logged.list = new CopyOnWriteArrayList<>();
+    logged.start();
+    logger.addAppender(logged);
+    try (ManagerGroup managers = new ManagerGroup(root).begin("n1", "n2")) {
+      managers.proposeAll("n2", "entry-", 20);
+      managers.stop("n2");
+      Damage.flip(Damage.only(managers.folder("n2"), "*.log"), 10);
+      managers.again("n2");
+      String advice = "'meshctl swarm init --force-new-cluster' on the other manager";
+      assertTrue(
+          logged.list.stream().anyMatch(line -> line.getFormattedMessage().contains(advice)));
+    } finally {
+      logger.detachAppender(logged);
     }
   }
 }

@@ -17,6 +17,7 @@ import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.StateCodec;
 import io.meshd.daemon.state.StateMachine;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -91,13 +92,14 @@ final class HaltTest {
     }
 
     @Override
-    public byte[] snapshot() {
-      return as(NEXT, machine.snapshot());
+    public ReplicatedLog.Image image() {
+      byte[] state = as(NEXT, machine.snapshot());
+      return out -> out.write(state);
     }
 
     @Override
-    public void restore(byte[] snapshot) {
-      machine.restore(as(NOW, snapshot));
+    public void restore(InputStream snapshot) throws IOException {
+      machine.restore(as(NOW, snapshot.readAllBytes()));
     }
 
     private static byte[] as(int format, byte[] snapshot) {

@@ -1,5 +1,7 @@
 package io.meshd.daemon.raft;
 
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,12 +17,14 @@ final class ListMachine implements ReplicatedLog.Machine {
   }
 
   @Override
-  public synchronized byte[] snapshot() {
-    return String.join("\n", entries).getBytes(StandardCharsets.UTF_8);
+  public synchronized ReplicatedLog.Image image() {
+    byte[] state = String.join("\n", entries).getBytes(StandardCharsets.UTF_8);
+    return out -> out.write(state);
   }
 
   @Override
-  public synchronized void restore(byte[] snapshot) {
+  public synchronized void restore(InputStream in) throws IOException {
+    byte[] snapshot = in.readAllBytes();
     entries.clear();
     if (snapshot.length > 0) {
       entries.addAll(List.of(new String(snapshot, StandardCharsets.UTF_8).split("\n", -1)));

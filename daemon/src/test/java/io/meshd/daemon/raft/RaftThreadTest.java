@@ -1,11 +1,13 @@
 package io.meshd.daemon.raft;
 
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.atomix.utils.concurrent.SingleThreadContext;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -13,8 +15,10 @@ import org.junit.jupiter.api.Test;
 class RaftThreadTest {
   private static final Duration INTERVAL = Duration.ofMillis(10);
 
+  private final CompletableFuture<String> failure = new CompletableFuture<>();
   private final RaftThread thread =
-      new RaftThread(new SingleThreadContext("raft-thread-test"), () -> {});
+      new RaftThread(
+          new SingleThreadContext("raft-thread-test"), new TaskGuard(failure::complete), () -> {});
   private final List<Long> runs = new CopyOnWriteArrayList<>();
 
   @AfterEach
@@ -47,5 +51,41 @@ class RaftThreadTest {
     thread.execute(task::cancel);
     thread.execute(runs::clear);
     await().during(INTERVAL.multipliedBy(10)).until(runs::isEmpty);
+  }
+
+  @Test
+  void failedTimerStopsTheMember() {
+    var _ =
+        thread.schedule(
+            Duration.ZERO,
+            () -> {
+              throw new IllegalStateException("no election");
+            });
+    await().until(() -> failure.getNow("").contains("no election"));
+  }
+
+  @Test
+  void errorInTaskStopsTheMember() {
+    thread.execute(
+        () -> {
+          throw new NoClassDefFoundError("gone");
+        });
+    await().until(() -> failure.getNow("").contains("gone"));
+  }
+
+  @Test
+  void periodicTaskRunsAgainAfterException() {
+    var _ =
+        thread.schedule(
+            Duration.ZERO,
+            INTERVAL,
+            () -> {
+              runs.add(System.nanoTime());
+              if (runs.size() == 1) {
+                throw new IllegalStateException("once");
+              }
+            });
+    await().until(() -> runs.size() >= 2);
+    assertFalse(failure.isDone());
   }
 }

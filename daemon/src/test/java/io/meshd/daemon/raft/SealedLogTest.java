@@ -22,6 +22,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.CRC32;
@@ -119,6 +120,30 @@ final class SealedLogTest {
     assertEquals(again.entries(), third.entries());
   }
 
+  @Test
+  void readsSnapshotThatOlderVersionEncryptedInOnePiece() throws Exception {
+    Path folder = filled();
+    Path file = Damage.only(folder, "*.sealed");
+    byte[] old;
+    try (SealedFile blocks = SealedFile.open(file, keys)) {
+      byte[] content = new byte[(int) blocks.length()];
+      blocks.read(0, content, 0, content.length);
+      byte[] piece = keys.seal("snapshot " + blocks.index() + " " + blocks.time(), content);
+      old =
+          ByteBuffer.allocate(16 + piece.length)
+              .putLong(blocks.index())
+              .putLong(blocks.time())
+              .put(piece)
+              .array();
+    }
+    Files.write(file, old);
+    for (int start = 0; start < 2; start++) {
+      ListMachine again = new ListMachine();
+      open(folder, keys, again).close();
+      assertEquals(entries, again.entries());
+    }
+  }
+
   /** Writes the folder in plain text, as versions without data keys did. */
   private Path inClear(Path sealed) throws IOException {
     Path clear = Files.createDirectory(root.resolve("clear"));
@@ -136,7 +161,8 @@ final class SealedLogTest {
       }
       out.writer().flush();
     }
-    Snapshot snapshot = new SealedSnapshots(from, keys).getCurrentSnapshot();
+    Snapshot snapshot =
+        Objects.requireNonNull(new SealedSnapshots(from, keys, _ -> {}).getCurrentSnapshot());
     try (SnapshotReader reader = snapshot.openReader()) {
       byte[] bytes = new byte[reader.remaining()];
       reader.read(bytes);

@@ -1,7 +1,9 @@
 package io.meshd.daemon.raft;
 
+import io.atomix.utils.serializer.Serializer;
 import java.net.ConnectException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -21,12 +23,32 @@ final class TestNetwork implements AutoCloseable {
   private static final Executor REFUSAL =
       CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS);
 
+  /** A request between two nodes. {@code kind}: its subject without the member's name. */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  record Request(String from, String to, String kind, byte[] payload) {
+    private static final Serializer SERIALIZER = Serializer.using(LogFormat.PROTOCOL);
+
+    <T> T decode(Class<T> type) {
+      return type.cast(SERIALIZER.decode(payload));
+    }
+  }
+
+  /** Decides what becomes of a request, or of the response to it. */
+  interface Interference {
+    List<Duration> INTACT = List.of(Duration.ZERO);
+    List<Duration> LOST = List.of();
+
+    /** The delay of each copy that arrives. */
+    List<Duration> copies(Request request, boolean response);
+  }
+
   private record Way(String from, String to) {}
 
   private final Set<Way> cut = ConcurrentHashMap.newKeySet();
   private final Set<String> gone = ConcurrentHashMap.newKeySet();
   private final Map<String, Node> nodes = new ConcurrentHashMap<>();
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+  private volatile Interference interference = (_, _) -> Interference.INTACT;
   private volatile Duration delay = Duration.ZERO;
   private volatile BiPredicate<String, String> refusal = (to, subject) -> false;
 
@@ -73,6 +95,11 @@ final class TestNetwork implements AutoCloseable {
     refusal = (to, subject) -> false;
   }
 
+  /** Sees every message between two nodes from now on, also one that is cut off. */
+  void interfere(Interference with) {
+    interference = with;
+  }
+
   /** Delays every message from now on. */
   void delay(Duration each) {
     delay = each;
@@ -83,14 +110,23 @@ final class TestNetwork implements AutoCloseable {
     threads.shutdownNow();
   }
 
-  private void carry(String from, String to, Runnable arrival) {
+  private void carry(Request request, boolean response, Runnable arrival) {
+    String from = response ? request.to() : request.from();
+    String to = response ? request.from() : request.to();
+    for (Duration more :
+        from.equals(to) ? Interference.INTACT : interference.copies(request, response)) {
+      carry(from, to, delay.plus(more), arrival);
+    }
+  }
+
+  private void carry(String from, String to, Duration after, Runnable arrival) {
     if (threads.isShutdown() || (gone.contains(from) && !from.equals(to))) {
       return;
     }
     Executor way =
-        delay.isZero()
+        after.isZero()
             ? threads
-            : CompletableFuture.delayedExecutor(delay.toMillis(), TimeUnit.MILLISECONDS, threads);
+            : CompletableFuture.delayedExecutor(after.toMillis(), TimeUnit.MILLISECONDS, threads);
     way.execute(
         () -> {
           if (!cut.contains(new Way(from, to))) {
@@ -117,9 +153,10 @@ final class TestNetwork implements AutoCloseable {
     public CompletableFuture<byte[]> request(String member, String subject, byte[] payload) {
       CompletableFuture<byte[]> answer = new CompletableFuture<>();
       String to = RaftTransport.nodeOf(member);
+      Request request = new Request(name, to, subject.substring(subject.indexOf('/') + 1), payload);
       carry(
-          name,
-          to,
+          request,
+          false,
           () -> {
             boolean refused = !to.equals(name) && refusal.test(to, subject);
             Node node = gone.contains(to) || refused ? null : nodes.get(to);
@@ -135,8 +172,8 @@ final class TestNetwork implements AutoCloseable {
                     .whenComplete(
                         (response, error) ->
                             carry(
-                                to,
-                                name,
+                                request,
+                                true,
                                 () -> {
                                   if (error == null) {
                                     answer.complete(response);

@@ -30,16 +30,16 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Readers of the log after a truncation or the removal of segments. */
 @Timeout(300)
-final class ReaderInvalidatorTest {
+final class LogReadersTest {
   private static final int SEGMENT = 4096;
 
   @TempDir Path root;
-  private RaftLog log;
+  private CachedLog log;
   private RaftLogWriter writer;
 
   @BeforeEach
   void open() {
-    log =
+    RaftLog files =
         RaftLog.builder()
             .withName("test")
             .withDirectory(root.resolve("log").toFile())
@@ -48,8 +48,8 @@ final class ReaderInvalidatorTest {
             .withMaxSegmentSize(SEGMENT)
             .withMaxEntrySize(1024)
             .build();
-    ReaderInvalidator.install(log);
-    writer = log.writer();
+    log = new CachedLog(files, () -> Long.MAX_VALUE);
+    writer = new CheckedLogWriter(log, new DiskSpace(root, 0, 0), _ -> {});
   }
 
   @AfterEach
@@ -65,6 +65,7 @@ final class ReaderInvalidatorTest {
             1,
             1,
             PrimitiveOperation.operation(MachineService.APPLY, text.getBytes(UTF_8))));
+    log.cache().clear(); // as after a restart, so that readers use the files
   }
 
   private void appendAll(long term, String prefix, int count) {

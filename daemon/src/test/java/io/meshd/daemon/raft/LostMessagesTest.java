@@ -1,0 +1,123 @@
+package io.meshd.daemon.raft;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.atomix.cluster.MemberId;
+import io.atomix.protocols.raft.cluster.RaftMember;
+import io.atomix.protocols.raft.cluster.impl.DefaultRaftMember;
+import io.atomix.protocols.raft.protocol.AppendRequest;
+import io.atomix.protocols.raft.protocol.ConfigureRequest;
+import io.meshd.daemon.raft.TestNetwork.Interference;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Two managers, between which particular messages are lost or late. */
+@Timeout(300)
+final class LostMessagesTest {
+  private static final Duration HANG = Duration.ofSeconds(90);
+
+  @TempDir Path root;
+
+  @Test
+  void leaderCommitsOnResponseToHeartbeat() throws Exception {
+    try (ManagerGroup managers = new ManagerGroup(root).begin("n1", "n2")) {
+      managers.network.interfere(
+          (request, response) ->
+              response && hasEntries(request) ? Interference.LOST : Interference.INTACT);
+      assertEquals("1", managers.propose(managers.awaitLeader(), "a"));
+      managers.network.interfere((_, _) -> Interference.INTACT);
+    }
+  }
+
+  private static boolean hasEntries(TestNetwork.Request request) {
+    return request.kind().equals("append")
+        && !request.decode(AppendRequest.class).entries().isEmpty();
+  }
+
+  @Test
+  void memberThatMissedItsPromotionIsUnreachableButVotes() throws Exception {
+    try (ManagerGroup managers = new ManagerGroup(root).begin("n1")) {
+      CompletableFuture<Map<String, Boolean>> atPromotion = new CompletableFuture<>();
+      AtomixLog first = managers.log("n1");
+      managers.network.interfere(
+          (request, _) -> {
+            if (request.kind().equals("configure") && isPromotion(request)) {
+              atPromotion.complete(first.reachable());
+            }
+            return atPromotion.isDone() ? Interference.LOST : Interference.INTACT;
+          });
+      var joined = new FutureTask<>(() -> managers.join("n2"));
+      Thread.ofVirtual().start(joined);
+      assertEquals(
+          List.of(false, true),
+          atPromotion.get(90, TimeUnit.SECONDS).values().stream().sorted().toList());
+      await().atMost(HANG).until(() -> !first.isLeader());
+      managers.network.interfere((_, _) -> Interference.INTACT);
+      assertEquals("1", managers.propose("n1", "a"));
+      joined.get(90, TimeUnit.SECONDS);
+    }
+  }
+
+  private static boolean isPromotion(TestNetwork.Request request) {
+    return request.decode(ConfigureRequest.class).members().stream()
+        .allMatch(member -> member.getType() == RaftMember.Type.ACTIVE);
+  }
+
+  @Test
+  void lateCopyOfFirstEntriesDeletesNoLaterOnes() throws Exception {
+    try (ManagerGroup managers = new ManagerGroup(root).begin("n1")) {
+      CompletableFuture<TestNetwork.Request> first = new CompletableFuture<>();
+      managers.network.interfere(
+          (request, _) -> {
+            if (hasEntries(request) && request.decode(AppendRequest.class).prevLogIndex() == 0) {
+              first.complete(request);
+            }
+            return Interference.INTACT;
+          });
+      String member = managers.join("n2").member();
+      managers.proposeAll("n1", "a", 10);
+      long last = managers.log("n2").status().last();
+      managers.stop("n1");
+      managers.stop("n2");
+      managers.again("n2"); // it no longer knows what is committed
+      managers
+          .network
+          .node("n1")
+          .request(member, member + "/append", first.join().payload())
+          .get(90, TimeUnit.SECONDS);
+      assertTrue(managers.log("n2").status().last() >= last, managers.log("n2").toString());
+    }
+  }
+
+  @Test
+  void configurationOfFormerLeaderIsIgnored() throws Exception {
+    try (ManagerGroup managers = new ManagerGroup(root).begin("n1", "n2")) {
+      String old = managers.awaitLeader();
+      AtomixLog next = managers.log(managers.follower());
+      long term = next.status().term();
+      managers.log(old).stepDown().get(90, TimeUnit.SECONDS);
+      MemberId sender = MemberId.from(managers.log(old).member());
+      List<RaftMember> alone = new ArrayList<>();
+      alone.add(new DefaultRaftMember(sender, RaftMember.Type.ACTIVE, Instant.now()));
+      new RaftMessages(managers.network.node("n3"), "n3")
+          .request(
+              MemberId.from(next.member()),
+              "configure",
+              new ConfigureRequest(term, sender.id(), 1000, 1, alone))
+          .get(90, TimeUnit.SECONDS);
+      assertEquals(managers.names(), next.members());
+    }
+  }
+}
