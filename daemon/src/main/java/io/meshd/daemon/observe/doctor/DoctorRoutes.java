@@ -70,9 +70,15 @@ public final class DoctorRoutes {
 
   public void addTo(Routes routes) {
     cluster.add(routes, "GET", Paths.DOCTOR, this::all, TO_WORKERS);
-    routes.add(Access.LOCAL, "GET", Paths.LOCAL_DOCTOR, e -> e.respond(200, own(true)));
+    routes.add(Access.LOCAL, "GET", Paths.LOCAL_DOCTOR, this::local);
     routes.add(Access.MANAGERS, "GET", Paths.LOCAL_DOCTOR, e -> e.respond(200, asOneOfMany()));
     routes.add(Access.NODES, "GET", LOCAL_TIME, this::time);
+  }
+
+  /** With {@code ingress-ports}, examines only the firewall for these, also outside a cluster. */
+  private void local(Exchange exchange) throws InterruptedException {
+    String ports = exchange.query("ingress-ports");
+    exchange.respond(200, ports == null ? own(true) : FirewallRulesCheck.ofPlannedPorts(hostname, ports));
   }
 
   private void time(Exchange exchange) {
