@@ -62,12 +62,21 @@ public final class ServiceSpecs {
   }
 
   public static Reserved reserved(Services.TaskSpec task) {
-    Map<?, ?> reservations =
-        task.resources() != null && task.resources().get("Reservations") instanceof Map<?, ?> map
-            ? map
-            : Map.of();
+    Object reservations = field(task.resources(), "Reservations");
     return new Reserved(
-        number(reservations.get("NanoCPUs")), number(reservations.get("MemoryBytes")));
+        number(field(reservations, "NanoCPUs")), number(field(reservations, "MemoryBytes")));
+  }
+
+  /** Finds a field of a part that is stored as it was sent, in upper or lower case, as Go does. */
+  static @Nullable Object field(@Nullable Object object, String name) {
+    if (object instanceof Map<?, ?> map) {
+      for (Map.Entry<?, ?> entry : map.entrySet()) {
+        if (entry.getValue() != null && name.equalsIgnoreCase(String.valueOf(entry.getKey()))) {
+          return entry.getValue();
+        }
+      }
+    }
+    return null;
   }
 
   private static long number(@Nullable Object value) {

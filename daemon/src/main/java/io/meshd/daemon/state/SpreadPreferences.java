@@ -15,21 +15,12 @@ public final class SpreadPreferences {
     return preferences == null
         ? List.of()
         : preferences.stream()
-            .map(preference -> field(field(preference, "Spread"), "SpreadDescriptor"))
+            .map(
+                preference ->
+                    ServiceSpecs.field(
+                        ServiceSpecs.field(preference, "Spread"), "SpreadDescriptor"))
             .filter(String.class::isInstance)
             .map(String.class::cast)
             .toList();
-  }
-
-  /** Finds a field as Go's clients and servers do, in upper or lower case. */
-  private static Object field(Object object, String name) {
-    return object instanceof Map<?, ?> map
-        ? map.entrySet().stream()
-            .filter(entry -> name.equalsIgnoreCase(String.valueOf(entry.getKey())))
-            .filter(entry -> entry.getValue() != null)
-            .<Object>map(Map.Entry::getValue)
-            .findFirst()
-            .orElse(Map.of())
-        : Map.of();
   }
 }

@@ -183,6 +183,26 @@ class DecisionsTest {
     assertEquals("{n1=3, n3=2}", sim.spread());
   }
 
+  /** Each node has one byte of memory. */
+  @Test
+  void reservationsCountInAnyCaseAndDoNotOverflow() {
+    for (long bytes : List.of(1L, Long.MAX_VALUE)) {
+      Services.TaskSpec task =
+          new Services.TaskSpec(
+              TestCluster.container(null, List.of("x")),
+              Map.of("reservations", Map.of("memoryBytes", bytes)),
+              null,
+              null,
+              null,
+              null,
+              null,
+              "process");
+      cluster.done(createService("s" + bytes, with(spec("web" + bytes, 4), task)));
+      sim.settle();
+      assertEquals("{n1=1, n2=1, n3=1}", sim.spread());
+    }
+  }
+
   @Test
   void storedNullLabelCountsAsEmpty() {
     nodeSpec(1, Collections.singletonMap("zone", null), "active");

@@ -16,7 +16,6 @@ import io.meshd.daemon.http.RawHttpClient;
 import io.meshd.daemon.orchestrate.SimulatedLeader;
 import io.meshd.daemon.reconcile.NodePlans;
 import io.meshd.daemon.state.Command;
-import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
@@ -122,13 +121,6 @@ class ExtremeValuesTest extends ApiOnSocket {
       accepted += live(spec) ? 1 : 0;
     }
     assertTrue(accepted > 0, "seed " + seed);
-  }
-
-  @Test
-  void reservationsThatOverflowFitNoNode() {
-    assertFalse(ServiceSpecs.Reserved.fits(1, Long.MAX_VALUE, 8));
-    assertFalse(ServiceSpecs.Reserved.fits(Long.MIN_VALUE, 1, 8));
-    assertTrue(ServiceSpecs.Reserved.fits(7, 1, 8));
   }
 
   private static List<JsonPointer> fields(JsonNode node, JsonPointer at) {

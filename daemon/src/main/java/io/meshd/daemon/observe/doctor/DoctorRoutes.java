@@ -78,7 +78,8 @@ public final class DoctorRoutes {
   /** With {@code ingress-ports}, examines only the firewall for these, also outside a cluster. */
   private void local(Exchange exchange) throws InterruptedException {
     String ports = exchange.query("ingress-ports");
-    exchange.respond(200, ports == null ? own(true) : FirewallRulesCheck.ofPlannedPorts(hostname, ports));
+    exchange.respond(
+        200, ports == null ? own(true) : FirewallRulesCheck.ofPlannedPorts(hostname, ports));
   }
 
   private void time(Exchange exchange) {
