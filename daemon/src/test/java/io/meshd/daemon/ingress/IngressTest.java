@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.daemon.host.linux.ListeningPort;
 import io.meshd.daemon.ingress.IngressPort.Backend;
 import java.io.IOException;
 import java.net.BindException;
@@ -26,7 +27,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -332,6 +335,31 @@ class IngressTest {
     }
     await().atMost(Duration.ofSeconds(60)).until(() -> ingress.bindErrors().isEmpty());
     assertEquals("a", ask("127.0.0.1"));
+  }
+
+  /** Otherwise a DROP in DOCKER-USER and a service on port 22 would lock SSH out. */
+  @Test
+  void firewallLearnsNewPortsBeforeTheyOpenAndKeepsOnlyThoseThatAreHeld() throws Exception {
+    List<Set<ListeningPort>> reports = new CopyOnWriteArrayList<>();
+    ingress.reportPortsTo(reports::add);
+    Set<ListeningPort> all = Set.of(new ListeningPort("tcp", null, PORT));
+    try (ServerSocketChannel _ = listenAsAnother(false)) {
+      publish();
+      assertEquals(List.of(all, Set.of()), reports.stream().limit(2).toList());
+    }
+    await().atMost(Duration.ofSeconds(60)).until(() -> reports.getLast().equals(all));
+    ingress.apply(List.of());
+    assertEquals(Set.of(), reports.getLast());
+
+    namespaces.addHostAddress("10.78.0.1/32");
+    try (ServerSocketChannel _ = listenAsAnother("10.78.0.1", false)) {
+      publish();
+      Set<ListeningPort> held = reports.getLast();
+      assertTrue(held.contains(new ListeningPort("tcp", "127.0.0.1", PORT)), held.toString());
+      assertTrue(
+          held.stream().allMatch(p -> p.address() != null && !p.address().equals("10.78.0.1")),
+          held.toString());
+    }
   }
 
   /** Such as a database for the node's own programs. */

@@ -16,8 +16,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LegacyFilterTable {
   private static final String NAME = "filter";
-  private static final int SOCK_RAW = 3;
-  private static final int IPPROTO_RAW = 255;
   private static final int SOL_IP = 0;
   private static final int SOL_IPV6 = 41;
 
@@ -42,7 +40,11 @@ public final class LegacyFilterTable {
       return 0; // the query would create it
     }
     int family = ipv6 ? Libc.AF_INET6 : Libc.AF_INET;
-    int fd = Errno.check(Libc.socket(family, SOCK_RAW | Libc.SOCK_CLOEXEC, IPPROTO_RAW), "socket");
+    int fd = Libc.socket(family, Libc.SOCK_DGRAM | Libc.SOCK_CLOEXEC, 0);
+    if (fd < 0 && ipv6) {
+      return 0; // IPv6 is disabled
+    }
+    Errno.check(fd, "socket");
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment info = arena.allocate(INFO_BYTES, Integer.BYTES);
       info.setString(0, NAME);
@@ -60,7 +62,7 @@ public final class LegacyFilterTable {
     Path names = Path.of("/proc/thread-self/net", ipv6 ? "ip6_tables_names" : "ip_tables_names");
     try {
       // The file comes with the kernel's module. In a user namespace it may not be readable.
-      return Files.isReadable(names) && Files.readAllLines(names).contains(NAME);
+      return Files.isReadable(names) && Files.readString(names).contains(NAME + "\n");
     } catch (NoSuchFileException _) {
       return false;
     }

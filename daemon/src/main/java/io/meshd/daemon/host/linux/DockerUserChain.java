@@ -47,13 +47,17 @@ final class DockerUserChain {
   private final Map<String, Copy> copied = new HashMap<>();
   private final Map<String, List<String>> copies = new LinkedHashMap<>();
   private final List<Unsupported> unsupported = new ArrayList<>();
-  private final List<IptablesRule> originals = new ArrayList<>();
+  private final List<IptablesRule> working = new ArrayList<>();
   private boolean differs;
+
+  /** Whether a rule so far lets the packets of established connections pass. */
+  private boolean repliesPass;
+
   private final Copy top;
 
-  DockerUserChain(FilterTable table, SwarmView view) throws IOException {
+  DockerUserChain(FilterTable table) throws IOException {
     this.table = table;
-    this.view = view;
+    this.view = SwarmView.of(table);
     top = copy(NAME);
   }
 
@@ -76,9 +80,9 @@ final class DockerUserChain {
     return unsupported;
   }
 
-  /** The rules of DOCKER-USER and of the chains that it reaches. */
-  List<IptablesRule> originals() {
-    return originals;
+  /** The rules, also of other chains, that apply to ingress ports as they did in a Swarm. */
+  List<IptablesRule> working() {
+    return working;
   }
 
   private Copy copy(String chain) throws IOException {
@@ -96,8 +100,11 @@ final class DockerUserChain {
         continue; // of an earlier version, about to be deleted
       }
       IptablesRule rule = IptablesRule.parse(text);
-      originals.add(rule);
       String target = rule.target();
+      repliesPass |= target.matches("ACCEPT|RETURN") && text.contains("ESTABLISHED");
+      if (rule.denies() && !repliesPass && view.matchesOnlyReplies(rule)) {
+        unsupported.add(new Unsupported(chain, rule, "it drops replies, which are not forwarded"));
+      }
       SwarmView.Translation seen = view.translate(rule);
       IptablesRule here = seen.rule();
       differs |= !rule.equals(here);
@@ -113,6 +120,9 @@ final class DockerUserChain {
           unsupported.add(new Unsupported(chain, rule, "a queue's verdict would bypass INPUT"));
         }
         continue;
+      }
+      if (seen.doubt() == null) {
+        working.add(rule);
       }
       boolean decides = true;
       if (target.equals("ACCEPT")) {

@@ -33,14 +33,13 @@ public final class DockerUserReview {
       List<FilterTable> tables, @Nullable Path netns, Collection<ListeningPort> ports)
       throws IOException {
     List<FirewallFinding> findings = new ArrayList<>();
-    SwarmView view = SwarmView.of(netns);
     List<ListeningPort> deniedForIpv4 = new ArrayList<>();
     List<ListeningPort> coveredForIpv6 = new ArrayList<>();
     for (FilterTable table : tables) {
       Iptables iptables = table.iptables();
-      DockerUserChain user = new DockerUserChain(table, view);
+      DockerUserChain user = new DockerUserChain(table);
       List<ListeningPort> own = ports.stream().filter(p -> p.isIn(iptables.ipv6())).toList();
-      List<ListeningPort> undecided = own.stream().filter(p -> !isNamed(p, user, view)).toList();
+      List<ListeningPort> undecided = own.stream().filter(p -> !isNamed(p, user)).toList();
       for (DockerUserChain.Unsupported found : user.unsupported()) {
         report(
             findings,
@@ -51,11 +50,10 @@ public final class DockerUserReview {
             found.reason());
       }
       own.stream()
-          .filter(
-              port -> isDenied(port, user, view) || (iptables.ipv6() && !undecided.contains(port)))
+          .filter(port -> isDenied(port, user) || (iptables.ipv6() && !undecided.contains(port)))
           .forEach((iptables.ipv6() ? coveredForIpv6 : deniedForIpv4)::add);
     }
-    if (hasIpv6(netns)) {
+    if (!deniedForIpv4.isEmpty() && hasIpv6(netns)) {
       report(
           findings,
           "ip6tables",
@@ -95,23 +93,18 @@ public final class DockerUserReview {
                 .formatted(program, sorted.getFirst().protocol(), sorted.getFirst().port())));
   }
 
-  /** The rules that apply to packets to a port as they did in a Swarm. */
-  private static Stream<IptablesRule> working(
-      ListeningPort port, DockerUserChain user, SwarmView view) {
-    return user.originals().stream()
-        .filter(rule -> mayMatch(rule, port))
-        .filter(
-            rule -> view.translate(rule).rule() != null && view.translate(rule).doubt() == null);
+  private static Stream<IptablesRule> working(ListeningPort port, DockerUserChain user) {
+    return user.working().stream().filter(rule -> mayMatch(rule, port));
   }
 
-  private static boolean isNamed(ListeningPort port, DockerUserChain user, SwarmView view) {
-    return working(port, user, view).anyMatch(rule -> rule.option("--ctorigdstport") != null);
+  private static boolean isNamed(ListeningPort port, DockerUserChain user) {
+    return working(port, user).anyMatch(rule -> rule.option("--ctorigdstport") != null);
   }
 
   /** Rules for single clients, such as bans, and for invalid packets restrict no port. */
-  private static boolean isDenied(ListeningPort port, DockerUserChain user, SwarmView view) {
+  private static boolean isDenied(ListeningPort port, DockerUserChain user) {
     return user.denies()
-        && working(port, user, view)
+        && working(port, user)
             .filter(
                 rule ->
                     rule.options().stream().noneMatch(o -> o.name().equals("-s") && !o.negated()))

@@ -17,10 +17,16 @@ public final class ErrorList {
   public void attempt(Step step) {
     try {
       step.run();
-    } catch (LinuxException e) {
-      found.addAll(e.problems());
     } catch (IOException e) {
-      found.add(e.getMessage() == null ? e.toString() : e.getMessage());
+      add(e);
+    }
+  }
+
+  void add(IOException error) {
+    if (error instanceof LinuxException linux) {
+      found.addAll(linux.problems());
+    } else {
+      found.add(error.getMessage() == null ? error.toString() : error.getMessage());
     }
   }
 

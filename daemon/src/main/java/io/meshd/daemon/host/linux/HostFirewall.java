@@ -6,6 +6,7 @@ import io.meshd.dataplane.sys.NftTable;
 import io.meshd.dataplane.sys.Supervisor;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -34,6 +35,9 @@ public final class HostFirewall implements AutoCloseable {
 
   private static final long LONGEST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+  private static final Duration QUIET = Duration.ofMillis(100);
+  private static final int QUIET_ATTEMPTS = 20;
+
   /** Differs after a change of any nftables rule, and after most of iptables-legacy. */
   private record Revision(int nftables, int legacy, int legacyIpv6) {}
 
@@ -54,9 +58,11 @@ public final class HostFirewall implements AutoCloseable {
 
   private volatile @Nullable String failure;
 
+  /** Read before the last update that succeeded; null after one that failed. */
+  private volatile @Nullable Revision checked;
+
   // Guarded by this.
   private boolean active;
-  private @Nullable Revision checked;
   private @Nullable Set<ListeningPort> filtered;
 
   /** {@code program}: the host's default iptables for IPv4. */
@@ -87,14 +93,47 @@ public final class HostFirewall implements AutoCloseable {
   private void run() {
     long pause = POLL_NANOS;
     while (!closed) {
-      if (Uninterruptibles.tryAcquireUninterruptibly(wakeUps, pause, TimeUnit.NANOSECONDS)) {
-        wakeUps.drainPermits();
-      }
+      boolean woken =
+          Uninterruptibles.tryAcquireUninterruptibly(wakeUps, pause, TimeUnit.NANOSECONDS);
+      woken |= wakeUps.drainPermits() > 0;
       long began = System.nanoTime();
-      attempt(() -> refresh(false));
+      if (woken || awaitChangeAndQuiet()) {
+        began = System.nanoTime();
+        attempt(() -> refresh(false));
+      }
       long took = System.nanoTime() - began;
       pause = Math.clamp(PAUSE_FACTOR * took - POLL_NANOS, POLL_NANOS, LONGEST_PAUSE_NANOS);
     }
+  }
+
+  /**
+   * If a rule has changed, waits until the changes pause: a script that deletes and creates chains
+   * could fail if they reappeared in between.
+   *
+   * @return false if nothing has changed
+   */
+  private boolean awaitChangeAndQuiet() {
+    try {
+      Revision last = checked;
+      for (int i = 0; i < QUIET_ATTEMPTS && !closed; i++) {
+        Revision now = revision();
+        if (now.equals(last)) {
+          return i > 0;
+        }
+        last = now;
+        Uninterruptibles.sleepUninterruptibly(QUIET);
+      }
+      return true;
+    } catch (IOException _) {
+      return true; // the refresh reports it
+    }
+  }
+
+  private Revision revision() throws IOException {
+    return new Revision(
+        NftTable.generation(netns),
+        LegacyFilterTable.size(netns, false),
+        LegacyFilterTable.size(netns, true));
   }
 
   /**
@@ -117,7 +156,6 @@ public final class HostFirewall implements AutoCloseable {
   private void attempt(ErrorList.Step step) {
     try {
       step.run();
-      failure = null;
     } catch (IOException | RuntimeException e) {
       String text = e instanceof IOException ? String.valueOf(e.getMessage()) : e.toString();
       if (!text.equals(failure)) {
@@ -136,11 +174,7 @@ public final class HostFirewall implements AutoCloseable {
     if (!active) {
       return;
     }
-    Revision now =
-        new Revision(
-            NftTable.generation(netns),
-            LegacyFilterTable.size(netns, false),
-            LegacyFilterTable.size(netns, true));
+    Revision now = revision();
     Set<ListeningPort> wanted = ports;
     if (now.equals(checked)
         && (wanted == null || wanted.equals(filtered))
@@ -153,6 +187,7 @@ public final class HostFirewall implements AutoCloseable {
     errors.attempt(tables::restore);
     errors.throwIfAny();
     checked = now;
+    failure = null;
   }
 
   /**
@@ -161,47 +196,50 @@ public final class HostFirewall implements AutoCloseable {
    * @throws IOException if forwarded packets may be unfiltered
    */
   private void update(ErrorList errors) throws IOException {
+    List<FilterTable> all = read(program, netns);
+    boolean byIptables = false;
+    for (FilterTable table : all) {
+      boolean hasPolicy = table.iptables().standard() && !table.iptables().ipv6();
+      byIptables |= hasPolicy && table.dropsByPolicy(FilterTable.FORWARD);
+      try {
+        table.create(DockerUserChain.NAME);
+        if (!table.iptables().ipv6()) {
+          ForwardFilter.apply(table, hasPolicy && policy.apply(table));
+        }
+        table.commit(); // by itself: it must not fail with a copy of the administrator's rules
+        byIptables |= hasPolicy;
+      } catch (IOException e) {
+        errors.add(e);
+      }
+    }
+    policy.finish(byIptables);
+    errors.attempt(() -> filterIngress(all, errors));
+  }
+
+  private void filterIngress(List<FilterTable> all, ErrorList errors) throws IOException {
     Set<ListeningPort> wanted = ports;
     Set<Boolean> denyingFamilies = new HashSet<>();
-    List<FilterTable> withPolicy = new ArrayList<>();
-    List<FilterTable> all = read(program, netns);
     for (FilterTable table : all) {
-      Iptables iptables = table.iptables();
-      errors.attempt(
-          () -> {
-            table.create(DockerUserChain.NAME);
-            if (!iptables.ipv6()) {
-              ForwardFilter.apply(table, iptables.standard() && policy.apply(table));
-            }
-            table.commit(); // by itself: it must not fail with a copy of the administrator's rules
-            if (iptables.standard() && !iptables.ipv6()) {
-              withPolicy.add(table);
-            }
-          });
-    }
-    SwarmView view = SwarmView.of(netns);
-    for (FilterTable table : all) {
-      DockerUserChain user = new DockerUserChain(table, view);
+      DockerUserChain user;
+      try {
+        user = new DockerUserChain(table);
+      } catch (IllegalArgumentException e) {
+        throw new IOException(
+            "cannot parse DOCKER-USER of " + table.iptables().program() + ": " + e, e);
+      }
       if (user.denies()) {
         denyingFamilies.add(table.iptables().ipv6());
       }
       if (wanted != null) {
-        errors.attempt(() -> filterIngress(table, user, wanted));
+        IngressFilter.apply(table, user, wanted);
+        errors.attempt(table::commit);
       }
     }
     denying = !denyingFamilies.isEmpty();
     if (wanted != null) {
-      String guard = IngressFilter.guard(all.isEmpty() ? Set.of() : wanted, denyingFamilies);
-      errors.attempt(() -> tables.ensure("inet", IngressFilter.TABLE, guard));
+      tables.ensure("inet", IngressFilter.TABLE, IngressFilter.guard(wanted, denyingFamilies));
     }
     filtered = wanted;
-    policy.finish(!withPolicy.isEmpty());
-  }
-
-  private static void filterIngress(
-      FilterTable table, DockerUserChain user, Set<ListeningPort> wanted) throws IOException {
-    IngressFilter.apply(table, user, wanted);
-    table.commit();
   }
 
   /** The filter tables of the default backend, and those of the other that have DOCKER-USER. */
@@ -259,6 +297,7 @@ public final class HostFirewall implements AutoCloseable {
     wakeUps.release();
     if (watcher != null) {
       Uninterruptibles.joinUninterruptibly(watcher);
+      attempt(() -> refresh(false));
     }
   }
 }

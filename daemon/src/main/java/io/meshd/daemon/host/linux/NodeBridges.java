@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -94,6 +95,14 @@ public final class NodeBridges {
     bridge(changes, LOCAL, subnets.local());
     bridge(changes, GATEWAY, subnets.gateway());
     changes.apply(hostNetns);
+    if (Ipv6Interface.possible()) {
+      // Otherwise a task could announce itself as the host's IPv6 router.
+      Sysctls.apply(
+          hostNetns,
+          Map.of(
+              "ipv6/conf/" + LOCAL + "/accept_ra", "0",
+              "ipv6/conf/" + GATEWAY + "/accept_ra", "0"));
+    }
   }
 
   /**

@@ -37,8 +37,13 @@ record SwarmView(Cidr gateway) {
    */
   record Translation(@Nullable IptablesRule rule, @Nullable String doubt) {}
 
-  /** {@code netns}: null for the daemon's own. */
-  static SwarmView of(@Nullable Path netns) throws IOException {
+  /** The view on a table's host. Reads its routes, which may be many, only if it has the bridge. */
+  static SwarmView of(FilterTable table) throws IOException {
+    Path netns = table.iptables().netns();
+    if (table.rules(DockerUserChain.NAME).stream().allMatch("-j RETURN"::equals)
+        || Link.list(netns).stream().noneMatch(link -> link.name().equals(BRIDGE))) {
+      return new SwarmView(DEFAULT_GATEWAY);
+    }
     return new SwarmView(
         HostSubnets.hostRoutes(netns).stream()
             .filter(route -> route.device().equals(BRIDGE))
@@ -50,6 +55,9 @@ record SwarmView(Cidr gateway) {
   }
 
   Translation translate(IptablesRule rule) {
+    if (rule.toString().contains("-m policy --dir out --pol ipsec")) {
+      return new Translation(null, null); // not towards the sandbox, and invalid in INPUT
+    }
     List<Option> kept = new ArrayList<>();
     String doubt = null;
     boolean inTarget = false;
@@ -78,15 +86,49 @@ record SwarmView(Cidr gateway) {
   private @Nullable Boolean decide(Option option) {
     String value = option.value();
     return switch (option.name()) {
-      case "-o" ->
-          value.endsWith("+")
-              ? BRIDGE.startsWith(value.substring(0, value.length() - 1))
-              : BRIDGE.equals(value);
-      case "-d", "--ctreplsrc" ->
-          covers(value, value.contains(":") ? SANDBOX_IPV6 : Ipv4.format(gateway.at(2)));
+      case "-o" -> isBridge(value);
+      case "-d", "--ctreplsrc" -> isSandbox(value);
       case "--ctstate", "--state" -> value.contains("DNAT") ? true : null;
       default -> null;
     };
+  }
+
+  /**
+   * Whether a rule names the sandbox's replies, which pass DOCKER-USER in a Swarm but not here, and
+   * depends on nothing else but protocol and source port.
+   */
+  boolean matchesOnlyReplies(IptablesRule rule) {
+    boolean reply = false;
+    for (Option option : rule.options().stream().takeWhile(o -> !o.isJump()).toList()) {
+      String value = option.value();
+      boolean matches =
+          switch (option.name()) {
+            case "-i" -> isBridge(value) != option.negated();
+            case "-s" -> isSandbox(value) != option.negated();
+            case "-o" -> option.negated() || !value.matches("(docker|br-|mesh_).*");
+            case "-p", "-m", "--comment", "--sport", "--sports" -> true;
+            default -> false;
+          };
+      if (!matches) {
+        return false;
+      }
+      reply |=
+          option.name().equals("-o")
+              ? isBridge(value) == option.negated()
+              : !option.negated() && option.name().matches("-i|-s");
+    }
+    return reply;
+  }
+
+  /** {@code name}: an interface, or a prefix and {@code +}. */
+  private static boolean isBridge(String name) {
+    return name.endsWith("+")
+        ? BRIDGE.startsWith(name.substring(0, name.length() - 1))
+        : BRIDGE.equals(name);
+  }
+
+  private boolean isSandbox(String network) {
+    return covers(network, network.contains(":") ? SANDBOX_IPV6 : Ipv4.format(gateway.at(2)));
   }
 
   private static boolean isUndecided(Option option) {

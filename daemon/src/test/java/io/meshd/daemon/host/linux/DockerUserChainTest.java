@@ -164,6 +164,7 @@ class DockerUserChainTest {
         iptables -A DOCKER-USER -p tcp --syn -j TCPMSS --clamp-mss-to-pmtu 2>/dev/null || true
         iptables -A DOCKER-USER -d 198.51.100.0/24 -j DROP
         iptables -A DOCKER-USER -o up0 -j DROP
+        iptables -A DOCKER-USER -m policy --dir out --pol ipsec -j ACCEPT 2>/dev/null || true
         iptables -A DOCKER-USER -m conntrack ! --ctstate DNAT -j DROP
         iptables -t mangle -A PREROUTING -p tcp --dport 5432 -j MARK --set-mark 7
         iptables -A DOCKER-USER -m mark --mark 7 -m comment --comment 'no -o x' -j DROP
@@ -187,6 +188,18 @@ class DockerUserChainTest {
       node.sh(error.fix().split("`", -1)[1]);
       assertEquals(List.of(), bridges.firewall().review());
     }
+  }
+
+  @Test
+  void reportsRuleThatClosedPortsByDroppingTheirReplies() throws Exception {
+    node.sh("iptables -A DOCKER-USER -o docker0 -j DROP");
+    node.sh("iptables -A DOCKER-USER -s 172.18.0.0/16 -d 10.0.0.0/8 -j DROP");
+    assertEquals(List.of(), bridges.firewall().review());
+    node.sh("iptables -A DOCKER-USER -i docker_gwbridge -o up0 -j DROP");
+    String text = bridges.firewall().review().getFirst().text();
+    assertTrue(text.contains("-o up0 -j DROP`") && text.contains("it drops replies"), text);
+    node.sh("iptables -I DOCKER-USER -m conntrack --ctstate ESTABLISHED -j RETURN");
+    assertEquals(List.of(), bridges.firewall().review());
   }
 
   private FirewallFinding onlyFinding() throws Exception {

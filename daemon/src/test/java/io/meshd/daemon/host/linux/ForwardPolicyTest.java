@@ -43,6 +43,7 @@ class ForwardPolicyTest {
       assertClosed(node.neighbour, LAN);
       assertEquals(List.of(), restarted.firewall().review());
       assertEquals("0\n", node.sh("cat /proc/sys/net/ipv6/conf/all/forwarding"));
+      assertEquals("0\n0\n", node.sh("cat /proc/sys/net/ipv6/conf/mesh_*/accept_ra"));
 
       restarted.remove();
       assertClosed(node.neighbour, LAN);
