@@ -41,10 +41,6 @@ final class ServiceBody {
     return spec;
   }
 
-  static Services.ServiceSpec created(Exchange exchange, String name) {
-    return created(exchange, name, ClusterState.empty());
-  }
-
   /** The new spec of an existing service. */
   static Services.ServiceSpec updated(Exchange exchange, ServiceRecord old, ClusterState state) {
     Services.ServiceSpec requested =

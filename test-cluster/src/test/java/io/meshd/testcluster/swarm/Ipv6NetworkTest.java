@@ -50,9 +50,11 @@ class Ipv6NetworkTest {
 
   /** Returns the IPv6 virtual IP of {@code web}. */
   private String vip() {
-    String shown = services.inspect("web", "{{json .Endpoint}}");
-    assertTrue(shown.matches("(?s).*\"10\\.9\\.0\\.\\d+/24\".*\"fd00:9::[0-9a-f]+/64\".*"), shown);
-    return shown.replaceFirst("(?s).*\"(fd00:9::[0-9a-f]+)/64\".*", "$1");
+    String ipv4 = services.inspect("web", "{{range .Endpoint.VirtualIPs}}{{.Addr}} {{end}}");
+    assertTrue(ipv4.matches("[0-9./]+ 10\\.9\\.0\\.\\d+/24"), "ingress and net: " + ipv4);
+    String ipv6 = services.inspect("web", "{{range .Endpoint.IPv6VirtualIPs}}{{.Addr}}{{end}}");
+    assertTrue(ipv6.matches("fd00:9::[0-9a-f]+/64"), ipv6);
+    return ipv6.replace("/64", "");
   }
 
   /** Returns the task's IPv6 address, which ends with the same number as its IPv4 address. */
