@@ -4,6 +4,7 @@ import io.meshd.api.Paths;
 import io.meshd.api.Swarm;
 import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.command.PrivateFile;
+import io.meshd.cli.doctor.PlannedPorts;
 import io.meshd.cli.format.HumanText;
 import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.Failure;
@@ -67,7 +68,8 @@ public final class SwarmImport extends CliCommand {
     SettingDifferences.differences(copy.swarm(), here.swarm()).forEach(out()::println);
     ImportPlan plan = new ImportPlan(copy, here);
     if (dryRun) {
-      return new ImportRehearsal(session(), plan, contents).run(copy.swarm());
+      int code = new ImportRehearsal(session(), plan, contents).run(copy.swarm());
+      return PlannedPorts.check(session(), copy.services()) ? code : 1;
     }
     RegistryLogins logins =
         withRegistryAuth ? RegistryLogins.read(System.getenv(), session().err()::println) : null;
