@@ -46,14 +46,6 @@ final class RaftProposerTest {
 
     @Override
     public void restore(InputStream snapshot) {}
-
-    @SuppressWarnings({"MissingOverride", "UnusedMethod"})
-    public byte[] snapshot() {
-      return new byte[0];
-    }
-
-    @SuppressWarnings({"MissingOverride", "UnusedMethod"})
-    public void restore(byte[] snapshot) {}
   }
 
   @Test
