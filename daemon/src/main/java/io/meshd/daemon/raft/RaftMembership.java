@@ -40,6 +40,9 @@ final class RaftMembership {
   private final Duration recent;
   private long storedIndex = -1;
 
+  /** Whether the stored configuration was dropped, so that one with a lower index replaces it. */
+  private boolean superseded;
+
   /** Members that asked this leader for a vote, with the configuration in which they had none. */
   private final Map<MemberId, Long> promoted = new ConcurrentHashMap<>();
 
@@ -202,6 +205,7 @@ final class RaftMembership {
         raft.getCluster(),
         new Configuration(request.index() - 1, known.term(), known.time(), known.members()));
     storedIndex = -1;
+    superseded = true;
   }
 
   private static boolean supersedes(Configuration known, ConfigureRequest request) {
@@ -215,10 +219,11 @@ final class RaftMembership {
     Configuration known = raft.getCluster().getConfiguration();
     if (known != null && known.index() > storedIndex) {
       Configuration stored = raft.getMetaStore().loadConfiguration();
-      if (stored == null || storedIndex < 0 || stored.index() < known.index()) {
+      if (stored == null || superseded || stored.index() < known.index()) {
         raft.getMetaStore().storeConfiguration(known);
       }
       storedIndex = known.index();
+      superseded = false;
     }
   }
 }

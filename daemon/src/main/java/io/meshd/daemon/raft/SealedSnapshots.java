@@ -40,14 +40,14 @@ final class SealedSnapshots extends SnapshotStore {
    * Opens the store, and converts a snapshot of an earlier version.
    *
    * @param onUnreadable receives the reason when the snapshot cannot be read later
-   * @throws StorageException when the snapshot is corrupt or cannot be converted
+   * @throws StorageException when the snapshot is corrupt
+   * @throws IOException when it cannot be converted, for example on a full disk
    */
-  SealedSnapshots(RaftStorage storage, DataKeys keys, Consumer<String> onUnreadable) {
+  SealedSnapshots(RaftStorage storage, DataKeys keys, Consumer<String> onUnreadable) throws IOException {
     super(storage);
     this.directory = storage.directory().toPath();
     this.keys = keys;
     this.onUnreadable = onUnreadable;
-    try {
       for (Path draft : files(DRAFT_SUFFIX)) {
         Files.delete(draft);
       }
@@ -60,9 +60,6 @@ final class SealedSnapshots extends SnapshotStore {
           load(file);
         }
       }
-    } catch (IOException e) {
-      throw new StorageException(e);
-    }
   }
 
   private List<Path> files(String suffix) throws IOException {
@@ -127,6 +124,8 @@ final class SealedSnapshots extends SnapshotStore {
       draft.file().append(bytes, 0, bytes.length);
       draft.file().endAppending();
       draft.complete();
+    } catch (IOException e) {
+      throw new IOException("cannot convert the Raft snapshot in " + directory + ": " + e.getMessage(), e);
     }
   }
 

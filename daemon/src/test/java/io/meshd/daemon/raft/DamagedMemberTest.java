@@ -9,12 +9,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.atomix.cluster.MemberId;
+import io.atomix.protocols.raft.protocol.PollRequest;
+import io.atomix.protocols.raft.protocol.PollResponse;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiPredicate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -133,6 +137,38 @@ final class DamagedMemberTest {
           logged.list.stream().anyMatch(line -> line.getFormattedMessage().contains(advice)));
     } finally {
       logger.detachAppender(logged);
+    }
+  }
+
+  /** As after a crash between the deletion of the log and the first entries after a snapshot. */
+  @Test
+  void memberWithSnapshotAndEmptyLogElectsNoStaleCandidate() throws Exception {
+    try (ManagerGroup managers = new ManagerGroup(root).segments(1 << 14).begin("n1", "n2")) {
+      Path folder = managers.folder("n2");
+      while (Damage.all(folder, "*.sealed").isEmpty()) {
+        managers.propose("n1", "x".repeat(1000));
+      }
+      MemberId candidate = MemberId.from(managers.log("n1").member());
+      LogStatus end = managers.log("n1").status();
+      managers.stop("n1");
+      managers.stop("n2");
+      for (Path file : Damage.all(folder, "{*.log,acknowledged}")) {
+        Files.delete(file);
+      }
+      try (PersistentVote promises = PersistentVote.open(folder)) {
+        promises.acknowledge(1, end.term());
+      }
+      MemberId voter = MemberId.from(managers.again("n2").member());
+      RaftMessages messages = new RaftMessages(managers.network.node("n1"), candidate.id());
+      BiPredicate<Long, Long> accepts =
+          (index, term) ->
+              messages
+                  .<PollRequest, PollResponse>request(voter, "poll", new PollRequest(end.term() + 9, candidate.id(), index, term))
+                  .join()
+                  .accepted();
+      assertFalse(accepts.test(2L, end.term()), "it lacks entries of the snapshot");
+      assertFalse(accepts.test(end.last(), end.term() - 1), "its entries are of an older term");
+      assertTrue(accepts.test(end.last(), end.term()));
     }
   }
 }
