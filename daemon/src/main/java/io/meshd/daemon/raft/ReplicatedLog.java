@@ -94,32 +94,16 @@ public interface ReplicatedLog extends AutoCloseable {
      */
     byte[] apply(byte[] entry);
 
-    default byte[] snapshot() {
-      throw new UnsupportedOperationException("see image()");
-    }
-
-    /**
-     * @throws HaltException as for an entry
-     */
-    default void restore(byte[] snapshot) {
-      throw new UnsupportedOperationException("see restore(InputStream)");
-    }
-
     /**
      * Replaces the state by the one that an {@link Image} wrote. The stream ends with the snapshot;
      * its last read throws if the snapshot is corrupt.
      *
      * @throws HaltException as for an entry
      */
-    default void restore(InputStream snapshot) throws IOException {
-      restore(snapshot.readAllBytes());
-    }
+    void restore(InputStream snapshot) throws IOException;
 
     /** Captures the current state. Must be quick: no entry is applied meanwhile. */
-    default Image image() {
-      byte[] state = snapshot();
-      return out -> out.write(state);
-    }
+    Image image();
   }
 
   /** A state that later entries do not change. */
