@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  *  +---+--------+---------------------------+--------+--------+
  * </pre>
  *
- * The checksum covers all before it. Files of earlier versions lack the last two fields until the members change.
+ * The checksum covers all before it. Files of earlier versions lack the last two fields until the
+ * members change.
  */
 final class ConfigurationFile extends MetaStore {
   private static final int MAGIC = 0x4d434e46;

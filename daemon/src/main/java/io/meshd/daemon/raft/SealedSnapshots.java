@@ -43,23 +43,24 @@ final class SealedSnapshots extends SnapshotStore {
    * @throws StorageException when the snapshot is corrupt
    * @throws IOException when it cannot be converted, for example on a full disk
    */
-  SealedSnapshots(RaftStorage storage, DataKeys keys, Consumer<String> onUnreadable) throws IOException {
+  SealedSnapshots(RaftStorage storage, DataKeys keys, Consumer<String> onUnreadable)
+      throws IOException {
     super(storage);
     this.directory = storage.directory().toPath();
     this.keys = keys;
     this.onUnreadable = onUnreadable;
-      for (Path draft : files(DRAFT_SUFFIX)) {
-        Files.delete(draft);
+    for (Path draft : files(DRAFT_SUFFIX)) {
+      Files.delete(draft);
+    }
+    Snapshot plaintext = super.getCurrentSnapshot();
+    if (plaintext != null) {
+      convertPlaintext(plaintext);
+    }
+    for (Path file : files(SUFFIX)) {
+      if (Files.exists(file)) { // unless a newer one has replaced it
+        load(file);
       }
-      Snapshot plaintext = super.getCurrentSnapshot();
-      if (plaintext != null) {
-        convertPlaintext(plaintext);
-      }
-      for (Path file : files(SUFFIX)) {
-        if (Files.exists(file)) { // unless a newer one has replaced it
-          load(file);
-        }
-      }
+    }
   }
 
   private List<Path> files(String suffix) throws IOException {
@@ -125,7 +126,8 @@ final class SealedSnapshots extends SnapshotStore {
       draft.file().endAppending();
       draft.complete();
     } catch (IOException e) {
-      throw new IOException("cannot convert the Raft snapshot in " + directory + ": " + e.getMessage(), e);
+      throw new IOException(
+          "cannot convert the Raft snapshot in " + directory + ": " + e.getMessage(), e);
     }
   }
 

@@ -68,10 +68,12 @@ final class CompactedLog {
           .forEach(CompletableFuture::join);
       await()
           .atMost(Duration.ofSeconds(60))
-          .until(() -> {
- // A snapshot is completed after the next entry.
- log.propose(SECRET.getBytes(UTF_8)).join();
- return !Files.exists(folder.resolve("meshd-1.log")); });
+          .until(
+              () -> {
+                // A snapshot is completed after the next entry.
+                log.propose(SECRET.getBytes(UTF_8)).join();
+                return !Files.exists(folder.resolve("meshd-1.log"));
+              });
       log.propose(("last" + SECRET).getBytes(UTF_8)).join();
     }
     assertEquals(1, Damage.all(folder, "*.sealed").size());

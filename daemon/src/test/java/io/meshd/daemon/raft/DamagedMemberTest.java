@@ -163,7 +163,8 @@ final class DamagedMemberTest {
       BiPredicate<Long, Long> accepts =
           (index, term) ->
               messages
-                  .<PollRequest, PollResponse>request(voter, "poll", new PollRequest(end.term() + 9, candidate.id(), index, term))
+                  .<PollRequest, PollResponse>request(
+                      voter, "poll", new PollRequest(end.term() + 9, candidate.id(), index, term))
                   .join()
                   .accepted();
       assertFalse(accepts.test(2L, end.term()), "it lacks entries of the snapshot");

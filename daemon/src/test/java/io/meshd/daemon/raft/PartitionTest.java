@@ -114,10 +114,11 @@ final class PartitionTest {
       await()
           .atMost(Duration.ofSeconds(60))
           .until(
-() -> {
- managers.propose("n2", "a snapshot is completed after the next entry");
- return Damage.all(managers.folder("n1"), "*.log").size() < 4
-                      && Damage.all(managers.folder("n2"), "*.log").size() < 4; });
+              () -> {
+                managers.propose("n2", "a snapshot is completed after the next entry");
+                return Damage.all(managers.folder("n1"), "*.log").size() < 4
+                    && Damage.all(managers.folder("n2"), "*.log").size() < 4;
+              });
       managers.again("n3");
       catchUp(managers, "n3");
       await()

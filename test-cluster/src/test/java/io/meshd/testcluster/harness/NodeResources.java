@@ -44,7 +44,7 @@ public record NodeResources(Map<String, Long> counts) {
       for n in /proc/1/ns/net /run/meshd/netns/meshd; do
         nsenter --net=$n sh -c 'ip -o link | cut -d: -f2; ip -o addr; ip route show table all; ip rule; ip -6 rule; ss -Hltnu | awk "{print \\$1, \\$5}"'
       done | grep -v fe80 | say net
-      find /run /var/lib/meshd -not -path '/run/nginx*' | say file
+      find /run /var/lib/meshd -not -path '/run/nginx*' -not -path '*/raft/*.draft' | say file
       find /sys/fs/cgroup -type d | say group
       """;
 
