@@ -90,7 +90,7 @@ final class ConfigurationFile extends MetaStore {
     return "the list of managers in "
         + file
         + " is corrupt. If other managers have a quorum, remove this node and join it again;"
-        + " otherwise use swarm init --force-new-cluster";
+        + " otherwise restore a backup";
   }
 
   @Override
@@ -100,21 +100,16 @@ final class ConfigurationFile extends MetaStore {
 
   @Override
   public synchronized void storeConfiguration(Configuration configuration) {
-    try {
-      stored = write(file, configuration);
-    } catch (IOException e) {
-      throw new StorageException(e);
-    }
-  }
-
-  /** Replaces the file, whatever it holds. Returns the encoded configuration. */
-  static byte[] write(Path file, Configuration configuration) throws IOException {
     byte[] encoded = SERIALIZER.encode(configuration);
     ByteBuffer out = ByteBuffer.allocate(HEADER_BYTES + encoded.length + TRAILER_BYTES);
     out.put((byte) 1).putInt(encoded.length).put(encoded);
     out.putInt(checksum(out.array(), out.position())).putInt(MAGIC);
-    DurableFiles.write(file, out.array());
-    return encoded;
+    try {
+      DurableFiles.write(file, out.array());
+    } catch (IOException e) {
+      throw new StorageException(e);
+    }
+    stored = encoded;
   }
 
   private static int checksum(byte[] bytes, int length) {

@@ -7,6 +7,7 @@ import io.atomix.protocols.raft.protocol.RaftResponse;
 import io.atomix.protocols.raft.storage.log.RaftLogReader;
 import io.atomix.protocols.raft.storage.log.RaftLogWriter;
 import io.atomix.protocols.raft.storage.log.entry.RaftLogEntry;
+import io.atomix.storage.StorageException;
 import io.atomix.storage.journal.Indexed;
 import java.io.IOException;
 import java.lang.reflect.Field;
@@ -57,9 +58,11 @@ final class FollowerLog {
       }
       discardLog(request);
     }
+    requireAgreement(previous, request.prevLogTerm());
     long index = previous;
     for (RaftLogEntry entry : request.entries()) {
       index++;
+      requireAgreement(index, entry.term());
       if (index > settled && !has(index, entry.term())) {
         if (index <= writer.getLastIndex()) {
           writer.truncate(index - 1);
@@ -79,6 +82,19 @@ final class FollowerLog {
     }
     return !request.entries().isEmpty()
         && has(request.prevLogIndex() + 1, request.entries().getFirst().term());
+  }
+
+  /** Fails if the leader has another entry than the one that is committed here. */
+  private void requireAgreement(long index, long term) {
+    if (term != 0
+        && index >= raft.getLog().firstIndex()
+        && index <= raft.getCommitIndex()
+        && !has(index, term)) {
+      throw new StorageException(
+          "the leader's log differs from committed entry "
+              + index
+              + ": a quorum of the managers has lost data");
+    }
   }
 
   private boolean has(long index, long term) {

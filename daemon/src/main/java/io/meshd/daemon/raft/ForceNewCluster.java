@@ -7,13 +7,11 @@ import io.atomix.protocols.raft.storage.RaftStorage;
 import io.atomix.protocols.raft.storage.log.RaftLog;
 import io.atomix.protocols.raft.storage.system.Configuration;
 import io.atomix.protocols.raft.storage.system.MetaStore;
-import io.atomix.storage.StorageException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Makes a member of a lost majority the only member of its log. The new configuration names it
@@ -27,24 +25,24 @@ final class ForceNewCluster {
   static String of(Path directory, RaftStorage storage) throws IOException {
     MetaStore meta = storage.openMetaStore();
     try {
-      Configuration known = readable(storage);
-      long last = lastIndex(storage);
-      String old = MemberFile.read(directory);
-      if (old == null && known != null) {
-        old = known.members().iterator().next().memberId().id();
-      }
-      if (old == null || (known == null && last == 0)) {
+      ConfigurationFile file = new ConfigurationFile(storage);
+      Configuration known = file.loadConfiguration();
+      if (known == null) {
         throw new IOException("there is no Raft log in " + directory);
       }
-      String name = MemberFile.newName(RaftTransport.nodeOf(old));
+      String old = MemberFile.read(directory);
+      String name =
+          MemberFile.newName(
+              RaftTransport.nodeOf(
+                  old == null ? known.members().iterator().next().memberId().id() : old));
+      long last = lastIndex(storage);
       MemberFile.write(directory, name);
       Instant now = Instant.now();
       meta.storeTerm(meta.loadTerm() + 1);
       meta.storeVote(null);
-      ConfigurationFile.write(
-          ConfigurationFile.path(directory),
+      file.storeConfiguration(
           new Configuration(
-              Math.max(known == null ? 0 : known.index(), last) + 1,
+              Math.max(known.index(), last) + 1,
               meta.loadTerm(),
               now.toEpochMilli(),
               // ArrayList, because LogFormat has no number for the class of List.of().
@@ -54,15 +52,6 @@ final class ForceNewCluster {
       return name;
     } finally {
       meta.close();
-    }
-  }
-
-  /** The stored configuration, or null if it is missing or corrupt. */
-  private static @Nullable Configuration readable(RaftStorage storage) {
-    try {
-      return new ConfigurationFile(storage).loadConfiguration();
-    } catch (StorageException _) {
-      return null;
     }
   }
 

@@ -54,6 +54,8 @@ final class ServerProtocol implements RaftServerProtocol {
   /** Subject of a vote request from the candidate that the leader hands over to. */
   private static final String HANDED_OVER = "voteHandedOver";
 
+  private static final int CHUNK_ATTEMPTS = 5;
+
   private final RaftMessages messages;
   private final ServerRules rules;
 
@@ -118,7 +120,17 @@ final class ServerProtocol implements RaftServerProtocol {
 
   @Override
   public CompletableFuture<InstallResponse> install(MemberId member, InstallRequest request) {
-    return rules.answered(member, request.term(), messages.request(member, "install", request));
+    return install(member, request, request.chunkOffset() == 0 ? 1 : CHUNK_ATTEMPTS);
+  }
+
+  /** Repeats a chunk that got no response, because Atomix would begin the snapshot again. */
+  private CompletableFuture<InstallResponse> install(
+      MemberId member, InstallRequest request, int attempts) {
+    CompletableFuture<InstallResponse> response =
+        rules.answered(member, request.term(), messages.request(member, "install", request));
+    return attempts == 1
+        ? response
+        : response.exceptionallyCompose(_ -> install(member, request, attempts - 1));
   }
 
   @Override

@@ -206,7 +206,7 @@ final class AtomixLogTest {
   }
 
   @Test
-  void refusesCorruptOrErasedConfigurationUntilNewClusterIsForced() throws Exception {
+  void refusesCorruptOrErasedConfiguration() throws Exception {
     try (AtomixLog log = open()) {
       propose(log, "kept");
     }
@@ -215,10 +215,6 @@ final class AtomixLogTest {
     assertRefused(AtomixLog.Settings.of(directory, KEYS), "meshd.conf is corrupt");
     Files.write(file, new byte[(int) Files.size(file)]);
     assertRefused(AtomixLog.Settings.of(directory, KEYS), "meshd.conf is corrupt");
-    AtomixLog.forceAlone(directory, KEYS);
-    ListMachine again = new ListMachine();
-    open(AtomixLog.Settings.of(directory, KEYS), again).close();
-    assertEquals(List.of("kept"), again.entries());
   }
 
   @Test

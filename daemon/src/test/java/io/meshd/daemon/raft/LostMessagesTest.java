@@ -10,6 +10,7 @@ import io.atomix.protocols.raft.cluster.impl.DefaultRaftMember;
 import io.atomix.protocols.raft.protocol.AppendRequest;
 import io.atomix.protocols.raft.protocol.ConfigureRequest;
 import io.meshd.daemon.raft.TestNetwork.Interference;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -118,6 +120,45 @@ final class LostMessagesTest {
               new ConfigureRequest(term, sender.id(), 1000, 1, alone))
           .get(90, TimeUnit.SECONDS);
       assertEquals(managers.names(), next.members());
+    }
+  }
+
+  @Test
+  void snapshotArrivesAlthoughEveryThirdChunkFails() throws Exception {
+    try (ManagerGroup managers = new ManagerGroup(root).segments(1 << 18).begin("n1")) {
+      while (Files.exists(managers.folder("n1").resolve("meshd-1.log"))) {
+        managers.propose(
+            "n1", "x".repeat(managers.machine("n1").entries().size() < 10 ? 30_000 : 1));
+      }
+      AtomicInteger chunks = new AtomicInteger();
+      managers.network.refuse(
+          (_, subject) -> subject.endsWith("install") && chunks.incrementAndGet() % 3 == 0);
+      managers.join("n2");
+      managers.assertSameEntries("n1", "n2");
+      assertTrue(chunks.get() > 3);
+    }
+  }
+
+  @Test
+  void leaderThatContradictsCommittedEntryIsReported() throws Exception {
+    try (ManagerGroup managers = new ManagerGroup(root).begin("n1", "n2")) {
+      AtomixLog follower = managers.log(managers.follower());
+      CompletableFuture<String> broken = new CompletableFuture<>();
+      follower.onBroken(broken::complete);
+      long term = follower.status().term() + 1;
+      var _ =
+          new RaftMessages(managers.network.node("n3"), "n3")
+              .request(
+                  MemberId.from(follower.member()),
+                  "append",
+                  new AppendRequest(
+                      term,
+                      managers.log(managers.awaitLeader()).member(),
+                      1,
+                      term,
+                      new ArrayList<>(),
+                      0));
+      assertTrue(broken.get(90, TimeUnit.SECONDS).contains("differs from committed entry 1"));
     }
   }
 }
