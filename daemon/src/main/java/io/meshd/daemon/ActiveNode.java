@@ -22,7 +22,6 @@ import io.meshd.daemon.observe.traffic.NodeTraffic;
 import io.meshd.daemon.peers.PeerFacts.Life;
 import io.meshd.daemon.rest.HostNetworks;
 import io.meshd.daemon.security.NodeIdentity;
-import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.StateListener;
@@ -34,8 +33,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.BooleanSupplier;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -99,6 +96,9 @@ final class ActiveNode implements AutoCloseable {
       member.close();
       throw e;
     }
+    if (!context.files().keptSinceBoot()) {
+      components.reconciler().awaitCurrent();
+    }
     nodes = ClusterClient.ofNodes(member.credentials());
     reader = new NodeClient(nodes);
   }
@@ -118,7 +118,8 @@ final class ActiveNode implements AutoCloseable {
   }
 
   private synchronized void attach(ClusterMember to) {
-    StateGate opened = new StateGate(components.states(), to::upToDate);
+    StateGate opened =
+        new StateGate(components.states(), to::upToDate, components.reconciler()::onCurrent);
     gate = opened;
     if (to instanceof ManagerMember manager) {
       manager.setLivenessSource(this::livenessOf);
@@ -283,62 +284,5 @@ final class ActiveNode implements AutoCloseable {
     components.close();
     nodes.close();
     member.close();
-  }
-
-  /**
-   * Holds states back until one is the cluster's current one, or no manager can be reached: a task
-   * that was replaced while this node was away must end before frames are forwarded for it.
-   */
-  private static final class StateGate implements StateListener {
-    private final StateListener listener;
-    private final BooleanSupplier upToDate;
-    private ClusterState newest = ClusterState.empty();
-    private boolean open;
-    private volatile boolean closed;
-
-    StateGate(StateListener listener, BooleanSupplier upToDate) {
-      this.listener = listener;
-      this.upToDate = upToDate;
-    }
-
-    @Override
-    public synchronized void onState(ClusterState state) {
-      newest = state;
-      open |= upToDate.getAsBoolean();
-      if (open && !closed) {
-        listener.onState(state);
-      }
-    }
-
-    /** Passes no further state on. */
-    synchronized void close() {
-      closed = true;
-    }
-
-    /** Opens the gate by these conditions alone: a new state may never come. */
-    void openWhen(Predicate<Duration> worksAlone) {
-      Thread.ofVirtual()
-          .name("state-gate")
-          .start(
-              () -> {
-                long start = System.nanoTime();
-                while (!closed
-                    && !upToDate.getAsBoolean()
-                    && !worksAlone.test(Duration.ofNanos(System.nanoTime() - start))) {
-                  try {
-                    Thread.sleep(20);
-                  } catch (InterruptedException e) {
-                    Thread.currentThread().interrupt();
-                    return;
-                  }
-                }
-                synchronized (this) {
-                  if (!open && !closed) {
-                    open = true;
-                    listener.onState(newest);
-                  }
-                }
-              });
-    }
   }
 }

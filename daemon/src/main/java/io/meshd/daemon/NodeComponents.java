@@ -220,6 +220,10 @@ final class NodeComponents implements AutoCloseable {
     opened.push(plugin);
   }
 
+  Reconciler reconciler() {
+    return reconciler;
+  }
+
   /** Takes every new version of the cluster's state. */
   StateListener states() {
     return peers;
@@ -351,6 +355,7 @@ final class NodeComponents implements AutoCloseable {
                         named(held.client()), held.refusedQueries(), held.sinceLast()))
             .toList(),
         firewall,
+        reconciler.problem(),
         alone,
         locked);
   }

@@ -212,7 +212,7 @@ final class NodeMembership implements SwarmControl, AutoCloseable {
   }
 
   private StateFiles files() {
-    return StateFiles.of(config.dataDir(), config.runDir());
+    return new StateFiles(config.dataDir(), config.runDir());
   }
 
   @Override

@@ -52,6 +52,8 @@ final class BeatLine implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    socket.close();
+    try (socket) {
+      socket.setSoTimeout(0); // with a timeout, the JDK waits that long for the peer's last bytes
+    }
   }
 }

@@ -242,10 +242,13 @@ public final class LeaderForwarder {
   /** Passes on a streamed response. Once it has begun, a failure can only end it. */
   private static void stream(InputStream body, int status, String contentType, Exchange exchange) {
     exchange.onDisconnect(() -> closeQuietly(body));
-    try (OutputStream out = exchange.stream(status, contentType)) {
+    OutputStream out = exchange.stream(status, contentType);
+    try {
       body.transferTo(out);
+      out.close();
     } catch (IOException e) {
-      LOG.debug("a forwarded stream has ended: {}", e.getMessage());
+      // The response breaks off too: a listing that lacks its end must not look whole.
+      throw new ApiException(503, "the leader's response broke off: " + ErrorText.of(e));
     }
   }
 

@@ -5,10 +5,11 @@ import io.meshd.daemon.state.NodeSecrets;
 import io.meshd.daemon.state.StateDelta;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.function.Predicate;
 
 /**
  * Encodes the changes of the state for the nodes that watch it. Most nodes go from the same version
- * to the same next one, so their line is encoded once for all of them. A node whose own secrets are
+ * to the same next one, so their line is encoded once for all of them. A node whose own tasks are
  * among the changes gets a line of its own.
  */
 final class SharedLines {
@@ -18,7 +19,12 @@ final class SharedLines {
   private final Deque<Shared> recent = new ArrayDeque<>();
 
   @SuppressWarnings("ArrayRecordComponent") // never compared as a whole
-  private record Shared(ClusterState from, ClusterState to, StateDelta all, byte[] line) {
+  private record Shared(
+      ClusterState from,
+      ClusterState to,
+      StateDelta all,
+      Predicate<String> concerned,
+      byte[] line) {
     // The same version may exist in two forms, see ClusterState.withKeysOf.
     @SuppressWarnings("ReferenceEquality")
     boolean isBetween(ClusterState a, ClusterState b) {
@@ -29,7 +35,7 @@ final class SharedLines {
   /** The line with the changes between two versions, for that node. */
   byte[] delta(ClusterState from, ClusterState to, String nodeId) {
     Shared shared = shared(from, to);
-    return NodeSecrets.concern(shared.all, from, nodeId)
+    return shared.concerned.test(nodeId)
         ? new WatchLine.Delta(NodeSecrets.between(shared.all, from, to, nodeId)).encode()
         : shared.line;
   }
@@ -41,7 +47,13 @@ final class SharedLines {
       }
     }
     StateDelta all = StateDelta.between(from, to);
-    Shared made = new Shared(from, to, all, new WatchLine.Delta(NodeSecrets.without(all)).encode());
+    Shared made =
+        new Shared(
+            from,
+            to,
+            all,
+            NodeSecrets.concerned(all, from, to),
+            new WatchLine.Delta(NodeSecrets.without(all)).encode());
     recent.addFirst(made);
     if (recent.size() > KEPT) {
       recent.removeLast();

@@ -3,13 +3,11 @@ package io.meshd.daemon.control;
 import io.meshd.daemon.host.disk.DataKeys;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.PayloadStore;
-import io.meshd.daemon.state.RegistryAuth;
-import io.meshd.daemon.state.RegistryAuths;
+import io.meshd.daemon.state.NodeSecrets;
+import io.meshd.dataplane.sys.Failures;
 import io.meshd.dataplane.sys.Supervisor;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,19 +33,16 @@ public final class StateCache implements AutoCloseable {
   /** The record whose key rings were written last, as they rarely change. */
   private @Nullable ClusterRecord ringsOf;
 
-  /** The registry credentials that were written last. */
-  private @Nullable Map<String, RegistryAuth> auths;
-
-  /** The secrets and configs that were written last. */
-  private @Nullable PayloadStore payloads;
+  // What was written last of the node's own tasks.
+  private @Nullable ClusterState tasks;
+  private @Nullable ClusterState payloads;
 
   private boolean closed;
   private @Nullable Thread writer;
 
   /**
    * @param keys of this node's disk; null while they are locked, when nothing is written
-   * @param nodeId this node's ID: only the credentials, secrets and configs of its own tasks are
-   *     kept
+   * @param nodeId this node's ID: only the specs, secrets and configs of its own tasks are kept
    */
   public StateCache(StateFiles files, @Nullable DataKeys keys, String nodeId) {
     this.files = files;
@@ -58,7 +53,7 @@ public final class StateCache implements AutoCloseable {
   /** The state on disk; the empty one when there is none or it cannot be read. */
   public ClusterState load() {
     try {
-      return files.load(keys);
+      return files.load(keys, nodeId);
     } catch (IOException | RuntimeException e) {
       LOG.warn("The state in {} cannot be read: {}", files.state(), e.getMessage());
       return ClusterState.empty();
@@ -126,23 +121,34 @@ public final class StateCache implements AutoCloseable {
           files.keepKeys(cluster, keys);
           ringsOf = cluster;
         }
-        Map<String, RegistryAuth> own = RegistryAuths.ofTasks(state, nodeId);
-        if (!own.equals(auths)) {
-          files.keepAuths(own, keys);
-          auths = own;
-        }
-        PayloadStore ownPayloads = PayloadStore.ofNode(state, nodeId);
-        if (!ownPayloads.equals(payloads)) {
-          files.keepPayloads(ownPayloads, keys);
-          payloads = ownPayloads;
-        }
+        keepOwn(state);
         files.keep(state);
       }
     } catch (IOException e) {
       LOG.warn("The state could not be written to {}: {}", files.state(), e.getMessage());
     } catch (RuntimeException e) {
       // The next state may be better, and needs this thread.
-      LOG.error("The state could not be written to {}", files.state(), e);
+      Failures.record("thread state-cache", e);
+    }
+  }
+
+  private void keepOwn(ClusterState state) throws IOException {
+    ClusterState ownPayloads = NodeSecrets.ownPayloads(state, nodeId);
+    ClusterState ownTasks = NodeSecrets.ownTasks(state, nodeId);
+    try {
+      if (!ownPayloads.equals(payloads)) {
+        files.keepPayloads(ownPayloads);
+        payloads = ownPayloads;
+      }
+      if (!ownTasks.equals(tasks)) {
+        files.keepTasks(ownTasks);
+        tasks = ownTasks;
+      }
+    } catch (IOException e) {
+      LOG.warn("The tasks' specs could not be written to {}: {}", files.runDir(), e.getMessage());
+      payloads = null;
+      tasks = null;
+      files.dropTasks();
     }
   }
 

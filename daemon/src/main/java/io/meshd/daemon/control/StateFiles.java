@@ -9,10 +9,9 @@ import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeSecrets;
 import io.meshd.daemon.state.PayloadStore;
-import io.meshd.daemon.state.RegistryAuth;
-import io.meshd.daemon.state.RegistryAuths;
 import io.meshd.daemon.state.StateCodec;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -22,48 +21,53 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The files in which a node keeps its last state.
+ * The files in which a node keeps its last state. What is in memory survives a restart of the
+ * daemon, also of a locked manager, and does not survive a reboot.
  *
- * <p>Gossip and data keys are separate from the rest: sealed on disk, and in clear only in memory.
- * A daemon that restarts while its disk keys are locked can so go on, a machine that was rebooted
- * cannot. Registry credentials, secrets and configs are sealed too, and only those of the node's
- * own tasks are kept.
+ * <pre>
+ *   on disk    state.json      the state with outlines of specs ({@link NodeSecrets#without})
+ *              state.keys      gossip and data keys, encrypted by {@link DataKeys}
+ *   in memory  state.keys      the same in plaintext
+ *              state.tasks     specs and registry credentials of the node's own tasks
+ *              state.payloads  their secrets and configs
+ * </pre>
  *
- * @param state JSON
- * @param sealedKeys sealed by {@link DataKeys}
- * @param keysInMemory on a file system that does not survive a reboot
- * @param sealedAuths sealed like the keys; exists only with content, as does {@code sealedPayloads}
+ * @param runDir on a file system in memory
  */
-public record StateFiles(
-    Path state, Path sealedKeys, Path keysInMemory, Path sealedAuths, Path sealedPayloads) {
+public record StateFiles(Path dataDir, Path runDir) {
   private static final Logger LOG = LoggerFactory.getLogger(StateFiles.class);
   private static final ObjectMapper MAPPER = JsonMapper.builder().build();
   private static final String KIND = "cluster keys";
-  private static final String AUTHS = "registry credentials";
-  private static final String PAYLOADS = "secrets and configs";
+  private static final String KEYS = "state.keys";
+  private static final String TASKS = "state.tasks";
+  private static final String PAYLOADS = "state.payloads";
+
+  /** Versions up to log format 8 kept this file and {@link #PAYLOADS} encrypted on disk. */
+  private static final String AUTHS = "state.auths";
 
   private record Rings(List<String> gossip, List<String> data) {}
 
-  /**
-   * {@code state.json}, {@code state.keys}, {@code state.auths}, {@code state.payloads} and, in
-   * {@code runDir}, {@code state.keys}.
-   */
-  public static StateFiles of(Path dataDir, Path runDir) {
-    return new StateFiles(
-        dataDir.resolve("state.json"),
-        dataDir.resolve("state.keys"),
-        runDir.resolve("state.keys"),
-        dataDir.resolve("state.auths"),
-        dataDir.resolve("state.payloads"));
+  Path state() {
+    return dataDir.resolve("state.json");
+  }
+
+  /** Whether the node has had the cluster's current state since the machine booted. */
+  public boolean keptSinceBoot() {
+    return Files.exists(runDir.resolve(TASKS));
   }
 
   /** {@code keys}: null while the manager is locked. */
-  ClusterState load(@Nullable DataKeys keys) throws IOException {
-    if (!Files.exists(state)) {
+  ClusterState load(@Nullable DataKeys keys, String nodeId) throws IOException {
+    if (!Files.exists(state())) {
       return ClusterState.empty();
     }
-    ClusterState kept =
-        NodeSecrets.with(StateCodec.decode(Files.readAllBytes(state)), auths(keys), payloads(keys));
+    ClusterState kept = read(state());
+    if (!kept.equals(NodeSecrets.without(kept))) {
+      kept = migrate(kept, keys, nodeId);
+    } else if (keptSinceBoot()) {
+      PayloadStore payloads = read(runDir.resolve(PAYLOADS)).payloads();
+      kept = NodeSecrets.restore(kept, read(runDir.resolve(TASKS)), payloads, nodeId);
+    }
     ClusterRecord cluster = kept.cluster();
     // An older version stored the keys in the state.
     if (cluster == null || !cluster.gossipKeys().isEmpty()) {
@@ -73,32 +77,39 @@ public record StateFiles(
     return rings == null ? kept : kept.withKeys(rings.gossip, rings.data);
   }
 
-  private @Nullable Rings rings(@Nullable DataKeys keys) throws IOException {
-    if (keys != null && Files.exists(sealedKeys)) {
-      try {
-        return MAPPER.readValue(keys.open(KIND, Files.readAllBytes(sealedKeys)), Rings.class);
-      } catch (DataKeys.UnknownKeyException | IllegalArgumentException | IOException e) {
-        LOG.warn("{} cannot be read: {}", sealedKeys, e.getMessage());
+  /** Takes the specs and secrets off the disk, where versions up to log format 8 kept them. */
+  private ClusterState migrate(ClusterState old, @Nullable DataKeys keys, String nodeId)
+      throws IOException {
+    byte[] auths = opened(AUTHS, "registry credentials", keys);
+    byte[] payloads = opened(PAYLOADS, "secrets and configs", keys);
+    ClusterState whole =
+        NodeSecrets.with(
+            old,
+            auths == null ? Map.of() : MAPPER.readValue(auths, new TypeReference<>() {}),
+            payloads == null ? PayloadStore.EMPTY : StateCodec.decodePayloads(payloads));
+    try {
+      if (Files.exists(runDir.resolve(KEYS))) { // the old daemon ran since the boot
+        keepPayloads(NodeSecrets.ownPayloads(whole, nodeId));
+        keepTasks(NodeSecrets.ownTasks(whole, nodeId));
       }
+      writeOutlines(whole);
+    } catch (IOException e) {
+      LOG.warn("{} still holds the specs of services: {}", state(), e.getMessage());
     }
-    return Files.exists(keysInMemory)
-        ? MAPPER.readValue(Files.readAllBytes(keysInMemory), Rings.class)
-        : null;
+    return NodeSecrets.of(whole, nodeId);
   }
 
-  /** Registry credentials by task ({@link RegistryAuths#ofTasks}), or none when sealed. */
-  Map<String, RegistryAuth> auths(@Nullable DataKeys keys) throws IOException {
-    byte[] auths = opened(sealedAuths, AUTHS, keys);
-    return auths == null ? Map.of() : MAPPER.readValue(auths, new TypeReference<>() {});
+  private @Nullable Rings rings(@Nullable DataKeys keys) throws IOException {
+    byte[] rings = opened(KEYS, KIND, keys);
+    if (rings == null && Files.exists(runDir.resolve(KEYS))) {
+      rings = Files.readAllBytes(runDir.resolve(KEYS));
+    }
+    return rings == null ? null : MAPPER.readValue(rings, Rings.class);
   }
 
-  /** The secrets and configs of the node's own tasks; none when they cannot be opened. */
-  PayloadStore payloads(@Nullable DataKeys keys) throws IOException {
-    byte[] payloads = opened(sealedPayloads, PAYLOADS, keys);
-    return payloads == null ? PayloadStore.EMPTY : StateCodec.decodePayloads(payloads);
-  }
-
-  private static byte @Nullable [] opened(Path file, String kind, @Nullable DataKeys keys) {
+  /** The content of an encrypted file on disk; null if there is none or it cannot be opened. */
+  private byte @Nullable [] opened(String name, String kind, @Nullable DataKeys keys) {
+    Path file = dataDir.resolve(name);
     if (keys != null && Files.exists(file)) {
       try {
         return keys.open(kind, Files.readAllBytes(file));
@@ -109,40 +120,55 @@ public record StateFiles(
     return null;
   }
 
-  /** To be called before {@link #keep} with the state that they belong to. */
-  void keepAuths(Map<String, RegistryAuth> byTask, DataKeys keys) throws IOException {
-    if (byTask.isEmpty()) {
-      DurableFiles.delete(sealedAuths);
-    } else {
-      DurableFiles.write(sealedAuths, keys.seal(AUTHS, MAPPER.writeValueAsBytes(byTask)));
-    }
+  /** Keeps {@link NodeSecrets#ownPayloads}; to be called before {@link #keepTasks}. */
+  void keepPayloads(ClusterState own) throws IOException {
+    write(runDir.resolve(PAYLOADS), own);
   }
 
-  /** To be called before {@link #keep} with the state that they belong to. */
-  void keepPayloads(PayloadStore own, DataKeys keys) throws IOException {
-    if (own.records().isEmpty()) {
-      DurableFiles.delete(sealedPayloads);
-    } else {
-      DurableFiles.write(sealedPayloads, keys.seal(PAYLOADS, StateCodec.encode(own)));
-    }
+  /** Keeps {@link NodeSecrets#ownTasks}; to be called before {@link #keep}. */
+  void keepTasks(ClusterState own) throws IOException {
+    write(runDir.resolve(TASKS), own);
+  }
+
+  /** Makes the next daemon start as after a boot, when the files in memory could not be written. */
+  void dropTasks() throws IOException {
+    Files.deleteIfExists(runDir.resolve(TASKS));
+    Files.deleteIfExists(runDir.resolve(PAYLOADS));
   }
 
   /** To be called before {@link #keep} with the state that they belong to. */
   void keepKeys(ClusterRecord cluster, DataKeys keys) throws IOException {
     byte[] rings = MAPPER.writeValueAsBytes(new Rings(cluster.gossipKeys(), cluster.dataKeys()));
-    DurableFiles.write(sealedKeys, keys.seal(KIND, rings));
-    DurableFiles.write(keysInMemory, rings);
+    DurableFiles.write(dataDir.resolve(KEYS), keys.seal(KIND, rings));
+    DurableFiles.write(runDir.resolve(KEYS), rings);
   }
 
   void keep(ClusterState newest) throws IOException {
-    ClusterState clear = NodeSecrets.without(newest.withKeys(List.of(), List.of()));
-    DurableFiles.write(state, StateCodec.encode(clear));
+    writeOutlines(newest.withKeys(List.of(), List.of()));
+  }
+
+  private void writeOutlines(ClusterState state) throws IOException {
+    write(state(), NodeSecrets.without(state));
+    DurableFiles.delete(dataDir.resolve(AUTHS));
+    DurableFiles.delete(dataDir.resolve(PAYLOADS));
+  }
+
+  private static void write(Path file, ClusterState state) throws IOException {
+    DurableFiles.write(file, out -> StateCodec.encode(state, out));
+  }
+
+  private static ClusterState read(Path file) throws IOException {
+    try (InputStream in = Files.newInputStream(file)) {
+      return StateCodec.decode(in);
+    }
   }
 
   /** Deletes all files, after the node has left or before it joins anew. */
   public void delete() throws IOException {
-    for (Path file : List.of(state, sealedKeys, keysInMemory, sealedAuths, sealedPayloads)) {
-      Files.deleteIfExists(file);
+    Files.deleteIfExists(state());
+    for (String name : List.of(KEYS, TASKS, PAYLOADS, AUTHS)) {
+      Files.deleteIfExists(dataDir.resolve(name));
+      Files.deleteIfExists(runDir.resolve(name));
     }
   }
 }

@@ -2,14 +2,13 @@ package io.meshd.daemon.control;
 
 import io.meshd.api.http.HttpAnswer;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.Heap;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.dataplane.sys.Failures;
 import io.meshd.dataplane.sys.Supervisor;
-import java.io.BufferedReader;
+import java.io.BufferedInputStream;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.net.ConnectException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -203,6 +202,11 @@ public final class StateWatch implements AutoCloseable {
       }
       // A connect timeout is another exception, and its cause may be this node.
       return e instanceof ConnectException ? End.CONNECTION_REFUSED : End.OTHER;
+    } catch (Heap.TooSmallException e) {
+      refusal = String.valueOf(e.getMessage());
+      if (problems.isNew(manager, refusal)) {
+        LOG.error("{}", refusal);
+      }
     }
     return End.OTHER;
   }
@@ -215,10 +219,9 @@ public final class StateWatch implements AutoCloseable {
       return;
     }
     try {
-      BufferedReader lines =
-          new BufferedReader(new InputStreamReader(stream.answer().body(), StandardCharsets.UTF_8));
-      for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-        apply(WatchLine.decode(line));
+      BufferedInputStream lines = new BufferedInputStream(stream.answer().body());
+      for (WatchLine line = WatchLine.read(lines); line != null; line = WatchLine.read(lines)) {
+        apply(line);
         connected = true;
         failedRounds.set(0);
         refusal = "";

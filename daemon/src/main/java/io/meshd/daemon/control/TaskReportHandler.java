@@ -1,5 +1,6 @@
 package io.meshd.daemon.control;
 
+import io.meshd.api.Json;
 import io.meshd.daemon.command.Proposer;
 import io.meshd.daemon.command.RaftProposer;
 import io.meshd.daemon.http.ApiException;
@@ -16,6 +17,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Writes the nodes' reports about their tasks into the state. Each command costs all nodes work, so
@@ -23,8 +26,10 @@ import org.jspecify.annotations.Nullable;
  * Reports that arrive while a command is on its way are sent together in the next one.
  */
 public final class TaskReportHandler {
-  /** Keeps a command well below the size limit of a log entry. */
-  private static final int MAX_PER_COMMAND = 500;
+  private static final Logger LOG = LoggerFactory.getLogger(TaskReportHandler.class);
+
+  /** Keeps a command below the size limit of a log entry. */
+  private static final int COMMAND_BYTES = 200_000;
 
   /** How long a report waits for others. Swarm's managers gather them for up to half a second. */
   private static final Duration GATHERING = Duration.ofMillis(40);
@@ -34,7 +39,7 @@ public final class TaskReportHandler {
   private final ChangePace pace = new ChangePace(System.nanoTime());
   private boolean sending;
 
-  private record Pending(Command.Report report, CompletableFuture<Outcome> outcome) {}
+  private record Pending(Command.Report report, int bytes, CompletableFuture<Outcome> outcome) {}
 
   /** {@code proposer}: null while this manager has no leader. */
   public TaskReportHandler(Supplier<@Nullable Proposer> proposer) {
@@ -58,10 +63,10 @@ public final class TaskReportHandler {
     boolean first;
     synchronized (this) {
       for (Command.Report sent : reports) {
-        Command.Report report = sent.knownTo(writer.state());
+        Command.Report report = fitted(sent.knownTo(writer.state()));
         TaskRecord task = taskOf(nodeId, report, writer.state());
         if (task != null && !task.status().equals(report.status())) {
-          Pending one = new Pending(report, new CompletableFuture<>());
+          Pending one = new Pending(report, Json.bytes(report).length, new CompletableFuture<>());
           pending.add(one);
           outcomes.add(one.outcome);
         }
@@ -77,6 +82,28 @@ public final class TaskReportHandler {
         throw new ApiException(refused.reason().httpStatus(), refused.message());
       }
     }
+  }
+
+  /** Shortens a report that could fit into no command: its state matters more than its details. */
+  private static Command.Report fitted(Command.Report report) {
+    TaskRecord.Status status = report.status().abbreviated();
+    if (status.hostPorts() != null && Json.bytes(status).length > COMMAND_BYTES) {
+      LOG.warn("task {} has too many host-mode ports to list them in its status", report.taskId());
+      status = status.withoutPorts();
+    }
+    return new Command.Report(report.taskId(), status);
+  }
+
+  /** How many of the first pending reports fit into one command; at least one. */
+  private int fittingReports() {
+    int count = 1;
+    for (long bytes = pending.getFirst().bytes; count < pending.size(); count++) {
+      bytes += pending.get(count).bytes + 1;
+      if (bytes > COMMAND_BYTES) {
+        break;
+      }
+    }
+    return count;
   }
 
   /** The reported task, or null if it is not on that node. */
@@ -109,7 +136,7 @@ public final class TaskReportHandler {
           sending = false;
           return;
         }
-        List<Pending> head = pending.subList(0, Math.min(pending.size(), MAX_PER_COMMAND));
+        List<Pending> head = pending.subList(0, fittingReports());
         batch = List.copyOf(head);
         head.clear();
         pause = pending.isEmpty() ? pace.next(System.nanoTime()) : Duration.ZERO;

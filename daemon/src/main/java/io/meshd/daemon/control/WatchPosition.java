@@ -2,6 +2,8 @@ package io.meshd.daemon.control;
 
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeSecrets;
+import java.io.IOException;
+import java.io.OutputStream;
 import org.jspecify.annotations.Nullable;
 
 /** Remembers the state that a watching node has, and encodes the changes since then. */
@@ -17,12 +19,13 @@ final class WatchPosition {
     this.lines = lines;
   }
 
-  /** The first line, for a node that has the state {@code base}; null for none. */
-  byte[] first(@Nullable ClusterState base) {
+  /** Writes the first line, for a node that has the state {@code base}; null for none. */
+  void writeFirst(@Nullable ClusterState base, OutputStream out) throws IOException {
     if (base == null) {
-      return new WatchLine.Full(NodeSecrets.of(sent, nodeId)).encode();
+      new WatchLine.Full(NodeSecrets.of(sent, nodeId)).writeTo(out);
+    } else {
+      out.write(base.version() == sent.version() ? beat() : lines.delta(base, sent, nodeId));
     }
-    return base.version() == sent.version() ? beat() : lines.delta(base, sent, nodeId);
   }
 
   /** The line that brings the node from what it was sent to this state; a beat if that is it. */

@@ -56,7 +56,7 @@ final class WatchStreams {
     }
     liveness.returned(nodeId);
     try (OutputStream out = exchange.stream(200, "application/x-ndjson")) {
-      out.write(position.first(base));
+      position.writeFirst(base, out);
       long lastLeaderNanos = System.nanoTime();
       ChangePace pace = new ChangePace(lastLeaderNanos);
       while (position.isMember()

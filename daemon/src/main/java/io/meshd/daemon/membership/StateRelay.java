@@ -45,6 +45,8 @@ final class StateRelay implements StateListener, AutoCloseable {
       live = true;
       if (heldBack.version() > 0 && heldBack.version() < newest.version()) {
         publish(heldBack);
+      } else {
+        keep(newest);
       }
     }
   }
@@ -67,11 +69,16 @@ final class StateRelay implements StateListener, AutoCloseable {
 
   private void publish(ClusterState state) {
     newest = state;
-    if (state.version() > 0) {
-      cache.keep(state.redacted());
-    }
+    keep(state);
     for (StateListener listener : listeners) {
       Failures.isolate("a listener to the cluster state", () -> listener.onState(state));
+    }
+  }
+
+  /** Only a current state is kept: the next daemon starts tasks by it without asking a leader. */
+  private void keep(ClusterState state) {
+    if (live && state.version() > 0) {
+      cache.keep(state.redacted());
     }
   }
 

@@ -9,6 +9,7 @@ import io.meshd.daemon.state.NodeAddress;
 import io.meshd.daemon.state.OwnTasks;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.dataplane.ForwardingSpec;
+import io.meshd.dataplane.sys.Failures;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -59,7 +60,12 @@ final class CompiledNetworks {
           Compiled last = compiled.get(id);
           if (last == null || !last.from.hasSameRecords(part) || !last.here.equals(tasks)) {
             count++;
-            var network = ForwardingCompiler.compile(part, id, nodeId, hasPlaceHere, ports);
+            ForwardingSpec.Network network = last == null ? null : last.network;
+            try {
+              network = ForwardingCompiler.compile(part, id, nodeId, hasPlaceHere, ports);
+            } catch (RuntimeException e) {
+              Failures.record("network " + id, e); // it keeps its last table
+            }
             // An equal network stays the same object, which later comparisons see at once.
             if (last != null && Objects.equals(last.network, network)) {
               network = last.network;

@@ -16,6 +16,7 @@ import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.dataplane.PortSlice;
+import io.meshd.dataplane.sys.Failures;
 import io.meshd.ipam.Cidr;
 import io.meshd.ipam.Cidr6;
 import java.time.Instant;
@@ -141,7 +142,7 @@ final class IngressCompiler {
       List<ServiceBackend> own = backendsByService.getOrDefault(service.id(), List.of());
       for (PortConfig port : service.ports()) {
         if (ServiceSpecs.ingress(port) && ServiceSpecs.publishedPort(port) != 0) {
-          ports.add(port(service, port, own));
+          Failures.isolate("service " + service.name(), () -> ports.add(port(service, port, own)));
         }
       }
     }

@@ -15,6 +15,7 @@ import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.tasks.TaskRuntime;
 import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.ForwardingSpec;
+import io.meshd.dataplane.sys.Failures;
 import io.meshd.dataplane.sys.Supervisor;
 import io.meshd.ipam.Cidr;
 import java.io.IOException;
@@ -62,6 +63,9 @@ public final class Reconciler implements StateListener, AutoCloseable {
   /** Time between checks of the host's bridges and firewall, and of all devices. */
   private static final long HOST_CHECK_NANOS = TimeUnit.SECONDS.toNanos(30);
 
+  /** How long passes may fail before doctor reports it. */
+  private static final long PERSISTENT_NANOS = TimeUnit.SECONDS.toNanos(10);
+
   private static final long LEAVE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   private final String nodeId;
@@ -95,13 +99,14 @@ public final class Reconciler implements StateListener, AutoCloseable {
   private Set<String> lostTasks = Set.of();
 
   private final NewestState served = new NewestState();
-  private String lastProblem = "";
   private long hostCheckedNanos = System.nanoTime();
   private long devicesCheckedNanos = System.nanoTime();
 
   /** {@link Dataplane#lostPorts} before the last check of the devices. */
   private long lostPorts;
 
+  private volatile String lastProblem = "";
+  private volatile long failingSince;
   private volatile PassStatus status = new PassStatus(0, 0, 0, 0);
 
   /**
@@ -149,6 +154,29 @@ public final class Reconciler implements StateListener, AutoCloseable {
 
   public void start() {
     thread.start();
+  }
+
+  /** Starts no task until {@link #onCurrent}; for the first start after a boot. */
+  public void awaitCurrent() {
+    seen.awaitCurrent();
+  }
+
+  /** Notes that a manager confirms this version of the state. */
+  public void onCurrent(long version) {
+    if (seen.onCurrent(version)) {
+      wake();
+    }
+  }
+
+  /** Why this node does not match the state; empty if it does, or has failed only briefly. */
+  public String problem() {
+    if (seen.awaitsCurrent()) {
+      return "this node has had no state from a manager since it booted, and starts no tasks";
+    }
+    String last = lastProblem;
+    return !last.isEmpty() && System.nanoTime() - failingSince > PERSISTENT_NANOS
+        ? "the cluster's state is not fully applied: " + last
+        : "";
   }
 
   @Override
@@ -286,7 +314,7 @@ public final class Reconciler implements StateListener, AutoCloseable {
       problems.attempt(() -> taskPass.connect(state, stale, checkDevices));
       problems.attempt(() -> endpointTaps.attach(state, nodeId));
       announce.accept(presences(spec, state));
-      taskPass.launch(state);
+      taskPass.launch(state, stale);
       publish(state);
       served.onState(state);
       problems.attempt(() -> taskPass.removeEnded(state, stale));
@@ -304,20 +332,23 @@ public final class Reconciler implements StateListener, AutoCloseable {
       lastProblem = "";
       return true;
     } catch (IOException | RuntimeException e) {
-      // Logs a repeated problem once.
-      if (!e.toString().equals(lastProblem)) {
-        lastProblem = e.toString();
-        if (e instanceof RuntimeException) {
-          LOG.error("cannot apply state version {}", state.version(), e);
-        } else {
-          LOG.warn(
-              "state version {} is not fully applied, will retry: {}",
-              state.version(),
-              e.getMessage());
-        }
-      }
+      failed(state, e);
       return false;
     }
+  }
+
+  /** Logs a repeated problem once. */
+  private void failed(ClusterState state, Exception e) {
+    String problem = e instanceof IOException ? String.valueOf(e.getMessage()) : e.toString();
+    if (lastProblem.isEmpty()) {
+      failingSince = System.nanoTime();
+    }
+    if (e instanceof RuntimeException) {
+      Failures.record("thread reconcile", e);
+    } else if (!problem.equals(lastProblem)) {
+      LOG.warn("state version {} is not fully applied, will retry: {}", state.version(), problem);
+    }
+    lastProblem = problem;
   }
 
   /** This node's tasks and endpoints on each of its networks. */

@@ -9,6 +9,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,6 +18,8 @@ import org.slf4j.LoggerFactory;
  * The newest state version that this node has applied, kept across restarts. After a restart a node
  * may first see older versions, from a cache or while a log is replayed. It can forward by them,
  * but must not start a task again that an old version lists, nor end one that it does not list yet.
+ * After a boot this holds for every version until a manager confirms one: the node's tasks may have
+ * been replaced or removed while it was off.
  */
 final class SeenVersion {
   private static final Logger LOG = LoggerFactory.getLogger(SeenVersion.class);
@@ -24,6 +27,9 @@ final class SeenVersion {
   private final Path file;
   private String clusterId = "";
   private long version;
+
+  /** The first version that was current since the boot; MAX_VALUE while there is none. */
+  private final AtomicLong sinceBoot = new AtomicLong();
 
   /** Whether the file has the version. */
   private boolean written = true;
@@ -44,6 +50,20 @@ final class SeenVersion {
     }
   }
 
+  /** Makes every version stale until {@link #onCurrent}: the machine has booted. Thread-safe. */
+  void awaitCurrent() {
+    sinceBoot.set(Long.MAX_VALUE);
+  }
+
+  /** Notes a version that a manager confirms; true if it was awaited. Thread-safe. */
+  boolean onCurrent(long current) {
+    return sinceBoot.compareAndSet(Long.MAX_VALUE, current);
+  }
+
+  boolean awaitsCurrent() {
+    return sinceBoot.get() == Long.MAX_VALUE;
+  }
+
   /**
    * True for a version older than the newest one seen; otherwise records the version. If that fails
    * on the disk, the next call tries again: only a restarted daemon needs the file. A version is
@@ -54,7 +74,7 @@ final class SeenVersion {
   boolean isStale(ClusterState state, List<TaskRecord> own) {
     String id = state.cluster() == null ? "" : state.cluster().id();
     boolean known = id.equals(clusterId);
-    if (known && state.version() < version) {
+    if (state.version() < sinceBoot.get() || (known && state.version() < version)) {
       return true;
     }
     boolean news = !known || (state.version() > version && !own.equals(writtenTasks));

@@ -12,9 +12,11 @@ import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.tasks.DesiredTask;
 import io.meshd.daemon.tasks.TaskRuntime;
+import io.meshd.daemon.tasks.TaskSpecFiles;
 import io.meshd.daemon.tasks.TaskStatus;
 import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.TapAttachment;
+import io.meshd.dataplane.sys.Failures;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -132,7 +134,7 @@ final class TaskPass {
     ErrorList problems = new ErrorList();
     for (TaskRecord record : own(state)) {
       if (record.reachable() || (record.draining() && tasks.isDraining(record.id()))) {
-        problems.attempt(() -> connect(record, state, stale, checkDevices));
+        isolate(record, () -> problems.attempt(() -> connect(record, state, stale, checkDevices)));
       }
     }
     problems.throwIfAny();
@@ -218,6 +220,21 @@ final class TaskPass {
     return opened;
   }
 
+  /** Runs a step of one task. After a bug in it, that task is rejected and the others go on. */
+  private void isolate(TaskRecord record, Runnable step) {
+    try {
+      step.run();
+    } catch (RuntimeException e) {
+      Failures.record("a task of service " + record.serviceName(), e);
+      String why = "internal error, see the log of meshd: " + e;
+      if (tasks.task(record.id()) == null) {
+        refuse(record, why);
+      } else {
+        tasks.reject(record.id(), new IOException(why, e));
+      }
+    }
+  }
+
   private void refuse(TaskRecord record, String why) {
     reports.repeat(
         record.id(),
@@ -225,7 +242,10 @@ final class TaskPass {
   }
 
   /** 3. Starts prepared tasks. The switch knows them by now, so their first packet passes. */
-  void launch(ClusterState state) {
+  void launch(ClusterState state, boolean stale) {
+    if (stale) {
+      return;
+    }
     for (String id : tasks.ids()) {
       TaskRecord record = state.tasks().get(id);
       if (record != null
@@ -339,7 +359,10 @@ final class TaskPass {
     ErrorList problems = new ErrorList();
     for (String id : tasks.ids()) {
       TaskRecord record = state.tasks().get(id);
+      DesiredTask task = tasks.task(id);
       if (ended(id)
+          && task != null
+          && !TaskSpecFiles.isOutline(task)
           && record != null
           && record.nodeId().equals(nodeId)
           && LocalRestart.due(record, tasks.endedRuns(id), state, Instant.now())

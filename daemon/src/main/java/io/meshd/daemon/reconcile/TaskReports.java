@@ -1,5 +1,6 @@
 package io.meshd.daemon.reconcile;
 
+import io.meshd.api.Json;
 import io.meshd.api.Services.PortConfig;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.TaskRecord;
@@ -13,6 +14,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,6 +31,9 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
 
   /** How long a step before RUNNING waits for the next one. */
   private static final Duration STEP = Duration.ofMillis(250);
+
+  /** Well below the limit of a request's body. */
+  private static final int BATCH_BYTES = 1 << 20;
 
   /** Longer than managers need to elect another leader. */
   private static final long NO_LEADER_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -47,7 +52,7 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
   private final Thread thread;
 
   // Guarded by this.
-  private final Map<String, TaskRecord.Status> waiting = new LinkedHashMap<>();
+  private final SequencedMap<String, TaskRecord.Status> waiting = new LinkedHashMap<>();
   private Runnable changed = () -> {};
   private boolean sending;
   private boolean failing;
@@ -107,18 +112,19 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
 
   static TaskRecord.Status stateOf(TaskStatus status) {
     return new TaskRecord.Status(
-        stateOf(status.phase()),
-        status.at().toString(),
-        status.message(),
-        status.err(),
-        status.pid(),
-        status.exitCode(),
-        status.hostPorts().isEmpty()
-            ? null
-            : status.hostPorts().stream().map(TaskReports::portOf).toList(),
-        status.containerId(),
-        status.imageId(),
-        status.openPorts());
+            stateOf(status.phase()),
+            status.at().toString(),
+            status.message(),
+            status.err(),
+            status.pid(),
+            status.exitCode(),
+            status.hostPorts().isEmpty()
+                ? null
+                : status.hostPorts().stream().map(TaskReports::portOf).toList(),
+            status.containerId(),
+            status.imageId(),
+            status.openPorts())
+        .abbreviated();
   }
 
   static TaskState stateOf(TaskStatus.Phase phase) {
@@ -168,8 +174,12 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
       TimeUnit.NANOSECONDS.timedWait(this, left);
     }
     List<Command.Report> batch = new ArrayList<>();
-    waiting.forEach((id, status) -> batch.add(new Command.Report(id, status)));
-    waiting.clear();
+    long bytes = 0;
+    while (!waiting.isEmpty() && bytes < BATCH_BYTES) {
+      Map.Entry<String, TaskRecord.Status> next = waiting.pollFirstEntry();
+      batch.add(new Command.Report(next.getKey(), next.getValue()));
+      bytes += Json.bytes(batch.getLast()).length;
+    }
     sending = true;
     return batch;
   }

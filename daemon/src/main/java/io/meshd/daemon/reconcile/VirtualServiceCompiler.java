@@ -19,6 +19,7 @@ import io.meshd.dataplane.ForwardingSpec.Choice;
 import io.meshd.dataplane.ForwardingSpec.VirtualService;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.Ipv6Address;
+import io.meshd.dataplane.sys.Failures;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -60,7 +61,11 @@ final class VirtualServiceCompiler {
         boolean draining = !named.include(task);
         String since = task.status().timestamp();
         for (Attachment attachment : task.attachments()) {
-          add(task.id(), task.serviceId(), task.nodeId(), attachment, draining, since);
+          try {
+            add(task.id(), task.serviceId(), task.nodeId(), attachment, draining, since);
+          } catch (RuntimeException e) {
+            Failures.record("service " + task.serviceName(), e);
+          }
         }
       }
     }
@@ -113,7 +118,7 @@ final class VirtualServiceCompiler {
     for (ServiceRecord service : state.services().values()) {
       for (Services.VirtualIp vip : service.virtualIps()) {
         if (vip.networkId().equals(networkId)) {
-          services.add(service(service, vip));
+          Failures.isolate("service " + service.name(), () -> services.add(service(service, vip)));
         }
       }
     }

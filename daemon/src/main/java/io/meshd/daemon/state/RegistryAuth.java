@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Registry credentials that pull a service's image, as Docker's clients send them. They are never
- * printed, and a worker receives them only for its own tasks ({@link RegistryAuths}).
+ * printed, and a worker receives them only for its own tasks ({@link NodeSecrets}).
  *
  * @param header the value of {@code X-Registry-Auth}: a JSON object in base64url; empty for none
  */

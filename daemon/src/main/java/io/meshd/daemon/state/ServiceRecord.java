@@ -116,13 +116,6 @@ public record ServiceRecord(
         && !spec.equals(previousSpec);
   }
 
-  ServiceRecord withoutRegistryAuths() {
-    Edit edit = new Edit();
-    edit.registryAuth = null;
-    edit.previousRegistryAuth = null;
-    return edit.build();
-  }
-
   /** The fields of the next record that may change, by name. */
   final class Edit {
     private long version = ServiceRecord.this.version;
@@ -146,7 +139,7 @@ public record ServiceRecord(
       return build();
     }
 
-    private ServiceRecord build() {
+    ServiceRecord build() {
       return new ServiceRecord(
           id,
           version,

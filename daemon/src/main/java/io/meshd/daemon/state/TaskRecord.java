@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import io.meshd.api.Services;
 import java.util.List;
 import java.util.Map;
+import org.apache.commons.lang3.StringUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,6 +59,8 @@ public record TaskRecord(
       @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String containerId,
       @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String imageId,
       @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<String> openPorts) {
+    private static final int MAX_ERROR_CHARS = 2000;
+
     /** The status of a task without host-mode ports and container. */
     public Status(
         TaskState state,
@@ -97,6 +100,32 @@ public record TaskRecord(
     Status withOpenPorts(@Nullable List<String> ports) {
       return new Status(
           state, timestamp, message, err, pid, exitCode, hostPorts, containerId, imageId, ports);
+    }
+
+    /** This status with the error cut to a length that every report and log entry can hold. */
+    public Status abbreviated() {
+      return err == null || err.length() <= MAX_ERROR_CHARS
+          ? this
+          : withError(StringUtils.abbreviateMiddle(err, " [...] ", MAX_ERROR_CHARS));
+    }
+
+    public Status withoutPorts() {
+      return new Status(
+          state, timestamp, message, err, pid, exitCode, null, containerId, imageId, null);
+    }
+
+    Status withError(@Nullable String other) {
+      return new Status(
+          state,
+          timestamp,
+          message,
+          other,
+          pid,
+          exitCode,
+          hostPorts,
+          containerId,
+          imageId,
+          openPorts);
     }
 
     public Status in(TaskState other, String since) {
@@ -157,6 +186,7 @@ public record TaskRecord(
     private long version = TaskRecord.this.version;
     private String updatedAt = TaskRecord.this.updatedAt;
     String nodeId = TaskRecord.this.nodeId;
+    Services.TaskSpec spec = TaskRecord.this.spec;
     TaskState desiredState = TaskRecord.this.desiredState;
     Status status = TaskRecord.this.status;
     List<Attachment> attachments = TaskRecord.this.attachments;
@@ -170,7 +200,7 @@ public record TaskRecord(
       return build();
     }
 
-    private TaskRecord build() {
+    TaskRecord build() {
       return new TaskRecord(
           id,
           version,

@@ -52,6 +52,11 @@ public final class PayloadFolders {
     this.source = source;
   }
 
+  /** The tasks' specs, which are in memory for the same reason, beside {@code root}. */
+  public TaskSpecFiles specs() {
+    return new TaskSpecFiles(root.resolveSibling("specs"));
+  }
+
   /**
    * Writes a task's files, and replaces earlier ones.
    *

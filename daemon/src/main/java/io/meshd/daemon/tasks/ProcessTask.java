@@ -3,6 +3,7 @@ package io.meshd.daemon.tasks;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.tasks.TaskStatus.Phase;
 import io.meshd.dataplane.sys.Errno;
+import io.meshd.dataplane.sys.Failures;
 import io.meshd.dataplane.sys.Libc;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -136,6 +137,9 @@ final class ProcessTask extends ManagedTask {
       shim = launcher.launch(stored(), folder, interfaces.netns(task()), group);
     } catch (IOException e) {
       change(stored().to(Phase.FAILED, "starting", NOT_STARTED + messageOf(e)));
+    } catch (RuntimeException e) {
+      Failures.record("a task of service " + task().serviceName(), e);
+      change(stored().to(Phase.FAILED, "starting", NOT_STARTED + e));
     }
   }
 

@@ -210,6 +210,12 @@ public record StoredTask(
     return copy.build();
   }
 
+  StoredTask withTask(DesiredTask other) {
+    Copy copy = new Copy();
+    copy.task = other;
+    return copy.build();
+  }
+
   public StoredTask withHostPorts(List<HostPort> ports) {
     Copy copy = new Copy();
     copy.hostPorts = ports;
@@ -263,6 +269,7 @@ public record StoredTask(
 
   /** A copy whose fields can be changed before {@link #build}. */
   private final class Copy {
+    DesiredTask task = StoredTask.this.task;
     @Nullable String bridgeAddress = StoredTask.this.bridgeAddress;
     TaskStatus.Phase phase = StoredTask.this.phase;
     String changedAt = StoredTask.this.changedAt;

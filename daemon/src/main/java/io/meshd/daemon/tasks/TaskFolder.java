@@ -74,7 +74,7 @@ record TaskFolder(Path path) {
   }
 
   void write(StoredTask task) throws IOException {
-    DurableFiles.write(path.resolve("task.json"), Json.bytes(task));
+    DurableFiles.write(path.resolve("task.json"), Json.bytes(TaskSpecFiles.outline(task)));
   }
 
   /** The task's first process, or null before it has started. */

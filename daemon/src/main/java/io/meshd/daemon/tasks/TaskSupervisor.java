@@ -31,6 +31,7 @@ public final class TaskSupervisor extends AbstractTaskRuntime<ProcessTask> imple
   private final BridgeAddresses bridgeAddresses;
   private final HostPorts hostPorts;
   private final TaskLauncher launcher;
+  private final TaskSpecFiles specs;
   private final TaskExec exec;
   private final TaskStatus.Listener listener;
   private final FolderWatch watch;
@@ -67,6 +68,7 @@ public final class TaskSupervisor extends AbstractTaskRuntime<ProcessTask> imple
     this.bridgeAddresses = new BridgeAddresses(folder.resolve("bridge-addresses.json"), subnets);
     this.hostPorts = new HostPorts(hostNetns, tables, subnets, nodeName);
     this.launcher = new TaskLauncher(folder, subnets, payloads);
+    this.specs = payloads.specs();
     this.exec = new TaskExec(launcher.shim());
     this.listener = listener;
     this.watch = new FolderWatch(this::look, this::followOutput);
@@ -89,6 +91,7 @@ public final class TaskSupervisor extends AbstractTaskRuntime<ProcessTask> imple
       if (stored.phase().compareTo(Phase.STARTING) < 0 && task.begun()) {
         stored = stored.to(Phase.STARTING, "starting", null); // that step is not on disk
       }
+      stored = specs.restore(stored, task::write);
       ProcessTask managed = manage(stored, task);
       String address = stored.bridgeAddress();
       if (!stored.phase().terminal() && !stored.hostPorts().isEmpty() && address != null) {
@@ -137,6 +140,7 @@ public final class TaskSupervisor extends AbstractTaskRuntime<ProcessTask> imple
     if (managed == null) {
       TaskFolder path = new TaskFolder(folder.resolve(task.id()));
       StoredTask stored = StoredTask.accepted(task, bridgeAddress(task));
+      specs.keep(task);
       path.write(stored);
       managed = manage(stored, path);
       listener.onStatus(task.id(), stored.status());
@@ -192,6 +196,7 @@ public final class TaskSupervisor extends AbstractTaskRuntime<ProcessTask> imple
     }
     managed.release();
     managed.folder().delete();
+    specs.remove(taskId);
     remove(taskId);
   }
 

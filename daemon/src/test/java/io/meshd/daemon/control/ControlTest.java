@@ -16,6 +16,7 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.NodeRecord.NodeState;
+import java.io.BufferedInputStream;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -219,10 +220,8 @@ final class ControlTest extends ManagerAndNodes {
     long newest = manager.state().version();
     HttpResponse<InputStream> answer =
         call(client(node), "GET", AgentMessages.WATCH + "?since=" + base.version());
-    try (BufferedReader lines =
-        new BufferedReader(new InputStreamReader(answer.body(), StandardCharsets.UTF_8))) {
-      WatchLine.Delta first =
-          assertInstanceOf(WatchLine.Delta.class, WatchLine.decode(lines.readLine()));
+    try (BufferedInputStream lines = new BufferedInputStream(answer.body())) {
+      WatchLine.Delta first = assertInstanceOf(WatchLine.Delta.class, WatchLine.read(lines));
       assertTrue(first.delta().applyTo(base).version() >= newest);
     }
   }

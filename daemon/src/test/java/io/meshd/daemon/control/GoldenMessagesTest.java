@@ -153,7 +153,7 @@ class GoldenMessagesTest {
   @ParameterizedTest
   @MethodSource("lines")
   void readsAndWritesWatchLinesOfEarlierVersion(WatchLine line) throws IOException {
-    assertEquals(line, WatchLine.decode(stored(line)));
+    assertEquals(line, SimulatedWatch.decode((stored(line) + "\n").getBytes(UTF_8)));
     assertEquals(EARLIER.readTree(stored(line)), EARLIER.readTree(line.encode()));
   }
 
@@ -163,6 +163,6 @@ class GoldenMessagesTest {
   void ignoresLaterFieldsOfWatchLines(WatchLine line) throws IOException {
     String later =
         new String(line.encode(), UTF_8).strip().replaceFirst(":\\{", ":{\"later\":[1],");
-    assertEquals(line, WatchLine.decode(later));
+    assertEquals(line, SimulatedWatch.decode((later + "\n").getBytes(UTF_8)));
   }
 }

@@ -73,7 +73,7 @@ abstract class ManagerAndNodes {
 
   StateFiles files(String name) {
     Path place = folder.resolve(name);
-    return StateFiles.of(place, place.resolve("run"));
+    return new StateFiles(place, place.resolve("run"));
   }
 
   StateWatch watch(NodeIdentity node, String cache) {

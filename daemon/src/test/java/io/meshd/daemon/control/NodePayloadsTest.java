@@ -2,31 +2,25 @@ package io.meshd.daemon.control;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Json;
 import io.meshd.api.Services;
-import io.meshd.daemon.host.disk.DataKeys;
 import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.PayloadKind;
 import io.meshd.daemon.state.PayloadPart;
 import io.meshd.daemon.state.PayloadStore;
 import io.meshd.daemon.state.TaskState;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Which secrets the nodes receive, and what of them is on their disks. */
+/** Which secrets the nodes receive. */
 final class NodePayloadsTest extends ManagerAndNodes {
   private static final String AT = "2026-01-01T00:00:00Z";
 
   @Test
-  void nodeGetsAndSealsOnlySecretsOfItsOwnTasks() throws Exception {
+  void nodeGetsAndKeepsOnlySecretsOfItsOwnTasks() throws Exception {
     NodeIdentity mine = manager.join("w1");
     NodeIdentity other = manager.join("w2");
     StateWatch first = watch(mine, "mine");
@@ -69,18 +63,13 @@ final class NodePayloadsTest extends ManagerAndNodes {
     assertEquals(PayloadStore.EMPTY, second.state().payloads());
 
     first.close();
-    for (Path file : List.of(files("mine").state(), files("mine").sealedPayloads())) {
-      assertFalse(Files.readString(file, StandardCharsets.ISO_8859_1).contains("c2Vj"));
-    }
-    assertTrue(Files.exists(files("mine").sealedPayloads()));
-    assertEquals(first.state().payloads(), files("mine").load(diskKeys).payloads());
-    assertEquals(PayloadStore.EMPTY, files("mine").load(DataKeys.drawn()).payloads());
+    assertEquals(first.state().payloads(), files("mine").load(diskKeys, mine.nodeId()).payloads());
     var _ = manager.must(new Command.RemoveTasks(AT, List.of("t1")));
     StateWatch again = watch(mine, "mine");
     again.start();
     await().atMost(LIMIT).until(() -> !again.state().tasks().containsKey("t1"));
     again.close();
     assertEquals(PayloadStore.EMPTY, again.state().payloads());
-    assertFalse(Files.exists(files("mine").sealedPayloads()));
+    assertEquals(PayloadStore.EMPTY, files("mine").load(diskKeys, mine.nodeId()).payloads());
   }
 }

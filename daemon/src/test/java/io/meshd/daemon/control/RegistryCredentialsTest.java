@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.meshd.api.Json;
 import io.meshd.api.Services;
-import io.meshd.daemon.host.disk.DataKeys;
 import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
@@ -17,7 +16,6 @@ import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -75,17 +73,13 @@ final class RegistryCredentialsTest extends ManagerAndNodes {
     assertNull(Objects.requireNonNull(late.state().services().get("s1")).registryAuth());
 
     first.close();
-    for (Path file : List.of(files("mine").state(), files("mine").sealedAuths())) {
-      assertFalse(Files.readString(file, StandardCharsets.ISO_8859_1).contains("c2Vj"));
-    }
-    assertEquals(auth, task(files("mine").load(diskKeys)).registryAuth());
-    assertNull(task(files("mine").load(DataKeys.drawn())).registryAuth());
+    assertEquals(auth, task(files("mine").load(diskKeys, mine.nodeId())).registryAuth());
     var _ = manager.must(new Command.RemoveTasks(at, List.of("t1")));
     StateWatch again = watch(mine, "mine");
     again.start();
     await().atMost(LIMIT).until(() -> !again.state().tasks().containsKey("t1"));
     again.close();
-    assertFalse(Files.exists(files("mine").sealedAuths()));
+    assertFalse(Files.readString(files("mine").runDir().resolve("state.tasks")).contains("c2Vj"));
   }
 
   private static TaskRecord task(ClusterState state) {

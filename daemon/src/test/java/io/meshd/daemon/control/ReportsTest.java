@@ -103,6 +103,36 @@ final class ReportsTest {
     assertEquals(running, statusOf(task));
   }
 
+  /** Together they fit into no request, and as sent by an older node, each into no log entry. */
+  @Test
+  void longErrorsAreShortenedAndSentInParts() throws Exception {
+    List<String> tasks = tasks(node.nodeId(), 500);
+    String error = "expanding env " + "\1".repeat(300_000) + " failed";
+    remote.send(
+        List.of(
+            new Command.Report(
+                tasks.getFirst(),
+                new TaskRecord.Status(TaskState.REJECTED, AT, "preparing", error, null, null))));
+    try (TaskReports reports = new TaskReports(remote::send)) {
+      synchronized (reports) { // so that all wait at the same time
+        for (String task : tasks.subList(1, tasks.size())) {
+          reports.onStatus(
+              task,
+              new TaskStatus(
+                  TaskStatus.Phase.REJECTED, Instant.now(), "preparing", error, null, null));
+        }
+      }
+      await()
+          .atMost(LIMIT)
+          .until(() -> tasks.stream().allMatch(id -> statusOf(id).state() == TaskState.REJECTED));
+    }
+    for (String task : List.of(tasks.getFirst(), tasks.getLast())) {
+      String stored = String.valueOf(statusOf(task).err());
+      assertEquals(2000, stored.length());
+      assertEquals("expanding env  [...]  failed", stored.replace("\1", ""));
+    }
+  }
+
   @Test
   void ignoresReportsOfOtherNodesTasks() throws Exception {
     String task = tasks(manager.identity.nodeId(), 1).getFirst();

@@ -2,9 +2,13 @@ package io.meshd.daemon.control;
 
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.StateListener;
+import java.io.BufferedInputStream;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.Objects;
 
 /** A node's watch without a connection: the lines that a manager makes, and what a node reads. */
 public final class SimulatedWatch {
@@ -36,7 +40,13 @@ public final class SimulatedWatch {
 
   /** The first line, for a node that has no state. */
   public byte[] first() {
-    return position.first(null);
+    ByteArrayOutputStream line = new ByteArrayOutputStream();
+    try {
+      position.writeFirst(null, line);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return line.toByteArray();
   }
 
   /** Whether a newer state concerns the node, so that its line is sent at once. */
@@ -60,10 +70,15 @@ public final class SimulatedWatch {
 
   /** The node's state after a line. */
   public static ClusterState read(byte[] line, ClusterState before) throws IOException {
-    return switch (WatchLine.decode(new String(line, StandardCharsets.UTF_8).strip())) {
+    return switch (decode(line)) {
       case WatchLine.Full full -> full.state();
       case WatchLine.Delta delta -> delta.delta().applyTo(before);
       case WatchLine.Beat _ -> before;
     };
+  }
+
+  static WatchLine decode(byte[] line) throws IOException {
+    return Objects.requireNonNull(
+        WatchLine.read(new BufferedInputStream(new ByteArrayInputStream(line))));
   }
 }

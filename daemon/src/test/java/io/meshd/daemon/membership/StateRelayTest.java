@@ -31,7 +31,7 @@ final class StateRelayTest {
 
   private StateRelay relay(ClusterState cached) {
     DataKeys keys = DataKeys.drawn();
-    StateFiles files = StateFiles.of(folder, folder.resolve("run"));
+    StateFiles files = new StateFiles(folder, folder.resolve("run"));
     StateCache before = new StateCache(files, keys, "n1");
     before.keep(cached);
     before.close();
@@ -60,6 +60,20 @@ final class StateRelayTest {
       assertEquals(states.get(4).version(), relay.state().version());
       relay.goLive();
       assertEquals(states.get(2), relay.state());
+    }
+  }
+
+  @Test
+  void replayedStateDoesNotCountAsKeptSinceBoot() {
+    StateFiles files = new StateFiles(folder, folder.resolve("run"));
+    for (boolean live : List.of(false, true)) {
+      try (StateRelay relay = new StateRelay(new StateCache(files, DataKeys.drawn(), "n1"))) {
+        states(2).forEach(relay::onState);
+        if (live) {
+          relay.goLive();
+        }
+      }
+      assertEquals(live, files.keptSinceBoot());
     }
   }
 }

@@ -50,4 +50,17 @@ class SeenVersionTest {
     assertTrue(new SeenVersion(file).isStale(withoutTask, List.of()));
     assertFalse(new SeenVersion(file).isStale(withTask, own.in(withTask)));
   }
+
+  @Test
+  void afterBootEveryVersionIsStaleUntilManagerConfirmsOne() throws Exception {
+    TestCluster cluster = TestCluster.of(1);
+    ClusterState fromDisk = cluster.state();
+    cluster.node(2);
+    SeenVersion seen = new SeenVersion(folder.resolve("seen-version"));
+    seen.awaitCurrent();
+    assertTrue(seen.isStale(cluster.state(), List.of()));
+    assertTrue(seen.onCurrent(cluster.state().version()));
+    assertTrue(seen.isStale(fromDisk, List.of()));
+    assertFalse(seen.isStale(cluster.state(), List.of()));
+  }
 }

@@ -2,13 +2,11 @@ package io.meshd.daemon.state;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.meshd.api.Services;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -84,27 +82,17 @@ class RegistryAuthTest {
 
   @Test
   void nodeReceivesCredentialsOfItsTasksOnly() {
-    ClusterState before = cluster.state().redacted();
     create();
     cluster.tasks("s", "n1", "t1");
     cluster.tasks("s", "n2", "t2");
     update(spec("web:2"), null, SECOND);
-    ClusterState all = cluster.state().redacted();
-    ClusterState told = RegistryAuths.forNode(all, "n1");
-    assertEquals(
-        told, RegistryAuths.forNode(StateDelta.between(before, all), "n1").applyTo(before));
-    TaskRecord own = told.tasks().get("t1");
-    assertEquals(cluster.task("t1"), own);
-    assertEquals(cluster.task("t2").with((RegistryAuth) null), told.tasks().get("t2"));
-    ServiceRecord service = told.services().get("s");
-    assertNotEquals(cluster.service("web"), service);
-    assertEquals(cluster.service("web").withoutRegistryAuths(), service);
-    ClusterState clear = RegistryAuths.with(all, Map.of());
-    String text = new String(StateCodec.encode(clear), StandardCharsets.UTF_8);
+    ClusterState told = NodeSecrets.of(cluster.state().redacted(), "n1");
+    assertEquals(cluster.task("t1"), told.tasks().get("t1"));
+    ClusterState others = told.with(told.services(), told.tasks().minus("t1"));
+    String text = new String(StateCodec.encode(others), StandardCharsets.UTF_8);
     for (RegistryAuth auth : List.of(FIRST, SECOND)) {
       assertFalse(text.contains(auth.header()), text);
     }
-    assertEquals(told, RegistryAuths.with(clear, RegistryAuths.ofTasks(all, "n1")));
   }
 
   @Test

@@ -96,6 +96,6 @@ class GoldenTaskTest {
     task.write(TASK);
     Path file = folder.resolve("task.json");
     Files.writeString(file, Files.readString(file).replaceFirst("\\{", "{\"later\":[1],"));
-    assertEquals(TASK, task.read());
+    assertEquals(TaskSpecFiles.outline(TASK), task.read());
   }
 }

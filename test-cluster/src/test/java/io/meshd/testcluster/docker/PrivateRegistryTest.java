@@ -310,8 +310,8 @@ class PrivateRegistryTest {
     }
     for (String node : NODES) {
       String places = "/var/lib/meshd " + cluster.state().resolve(node).resolve("meshd.log");
-      // The search itself works: it finds the name of the image, which is stored in clear.
-      String search = "grep -rlaF team/web " + places + " || true";
+      // The search itself works: it finds the name of the service, which is stored in plaintext.
+      String search = "grep -rlaF st_app " + places + " || true";
       await().atMost(TIMEOUT).until(() -> cluster.sh(node, search).contains("state.json"));
       String secrets =
           "grep -rlaF -e %s -e %s -e %s -e %s %s || true"
@@ -361,6 +361,6 @@ class PrivateRegistryTest {
   }
 
   private boolean hasCredentials(String node) {
-    return Files.exists(cluster.state().resolve(node).resolve("data/state.auths"));
+    return cluster.run(node, "grep", "-q", "registryAuth", "/run/meshd/state.tasks").ok();
   }
 }

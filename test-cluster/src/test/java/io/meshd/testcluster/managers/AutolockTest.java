@@ -132,8 +132,11 @@ public class AutolockTest {
   @Order(1)
   void noClusterSecretIsOnDiskInClear() throws IOException {
     services.create(
-        "web", List.of("--mode", "global", "-p", PORT + ":80"), Cluster.pageServer(), "80");
-    List<String> secrets = new ArrayList<>(List.of("PRIVATE KEY", unlockKey()));
+        "web",
+        List.of("--mode", "global", "-p", PORT + ":80", "-e", "PASSWORD=hush"),
+        Cluster.pageServer(),
+        "80");
+    List<String> secrets = new ArrayList<>(List.of("PRIVATE KEY", unlockKey(), "PASSWORD=hush"));
     for (String role : List.of("worker", "manager")) {
       String token = cluster.meshctl(List.of("swarm", "join-token", "-q", role));
       secrets.add(token.substring(token.lastIndexOf('-') + 1));
@@ -193,6 +196,13 @@ public class AutolockTest {
     assertEquals(
         ERROR_PREFIX + "swarm could not be unlocked: invalid key provided",
         unlock("n3", wrongKey).err());
+    assertEquals("", filesContaining("n3", DATA, List.of("PASSWORD=hush")));
+    await()
+        .atMost(TIMEOUT)
+        .pollInterval(POLL)
+        .until(
+            () -> cluster.meshctl(List.of("node", "inspect", "-f", "{{json .Status}}", "n3")),
+            status -> status.contains("unknown") && status.contains("it keeps its tasks"));
     assertEquals("locked", swarmState("n3"));
   }
 

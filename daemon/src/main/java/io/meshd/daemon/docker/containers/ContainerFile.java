@@ -3,6 +3,7 @@ package io.meshd.daemon.docker.containers;
 import io.meshd.api.Json;
 import io.meshd.daemon.host.disk.DurableFiles;
 import io.meshd.daemon.tasks.StoredTask;
+import io.meshd.daemon.tasks.TaskSpecFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,7 +33,7 @@ record ContainerFile(Path path) {
   }
 
   void write(StoredTask task) throws IOException {
-    DurableFiles.write(path, Json.bytes(task));
+    DurableFiles.write(path, Json.bytes(TaskSpecFiles.outline(task)));
   }
 
   void delete() throws IOException {

@@ -78,7 +78,7 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
         new EngineEvents(
             engine, "container-events", EVENTS, this::lookAtAll, event -> look(taskOf(event)));
     for (ContainerFile file : ContainerFile.all(folder)) {
-      manage(file.read(), file);
+      manage(payloads.specs().restore(file.read(), file::write), file);
     }
     events.start();
     orphans.start();
@@ -136,6 +136,7 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
     if (!knows(task.id())) {
       StoredTask stored = StoredTask.accepted(task, null);
       ContainerFile file = ContainerFile.of(folder, task.id());
+      payloads.specs().keep(task);
       file.write(stored);
       listener.onStatus(task.id(), stored.status());
       manage(stored, file);
@@ -160,6 +161,7 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
     if (findEnded(taskId) != null) {
       payloads.remove(taskId);
       ContainerFile.of(folder, taskId).delete();
+      payloads.specs().remove(taskId);
       remove(taskId);
       orphans.soon();
     }

@@ -2,7 +2,8 @@ package io.meshd.daemon.host.disk;
 
 import io.meshd.api.Json;
 import java.io.IOException;
-import java.nio.ByteBuffer;
+import java.io.OutputStream;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -22,6 +23,17 @@ public final class DurableFiles {
 
   /** Replaces a file, and makes its folder. Returns when content and name are on the disk. */
   public static void write(Path file, byte[] content) throws IOException {
+    write(file, out -> out.write(content));
+  }
+
+  /** Writes the content of a file, and leaves the stream open. */
+  @FunctionalInterface
+  public interface Content {
+    void writeTo(OutputStream out) throws IOException;
+  }
+
+  /** The same for content that is too large to hold in memory. */
+  public static void write(Path file, Content content) throws IOException {
     Path folder = folderOf(file);
     createFolder(folder);
     Path next = file.resolveSibling(file.getFileName() + ".new");
@@ -31,11 +43,11 @@ public final class DurableFiles {
             next,
             Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
-      ByteBuffer buffer = ByteBuffer.wrap(content);
-      while (buffer.hasRemaining()) {
-        channel.write(buffer);
-      }
+      content.writeTo(Channels.newOutputStream(channel));
       channel.force(true);
+    } catch (IOException e) {
+      Files.deleteIfExists(next); // it may be what fills the file system
+      throw e;
     }
     Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     sync(folder);

@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param servers of the tasks on this node
  * @param engineDown whether this node has a Docker Engine that does not run
  * @param limitedClients clients with too many waiting queries for outside names
+ * @param reconcileProblem why the node does not match the state, or empty
  * @param alone whether no other node is examined now
  * @param locked whether this node is a locked manager, which cannot ask other nodes
  */
@@ -53,6 +54,7 @@ public record CheckContext(
     boolean engineDown,
     List<LimitedClient> limitedClients,
     HostFirewall firewall,
+    String reconcileProblem,
     boolean alone,
     boolean locked) {
 

@@ -6,12 +6,16 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 
-/** Reports the unexpected exceptions of the last day: of threads, and of single objects. */
+/** Reports a state that the node cannot apply, and the unexpected exceptions of the last day. */
 final class FailureCheck implements Check {
   private static final Duration SHOWN_FOR = Duration.ofDays(1);
 
   @Override
   public void run(CheckContext context, Notes notes) {
+    if (!context.reconcileProblem().isEmpty()) {
+      notes.error(
+          context.reconcileProblem(), "see `meshctl info` and the log of meshd on this node");
+    }
     judge(Failures.recent(), Instant.now(), notes);
   }
 

@@ -1,0 +1,78 @@
+package io.meshd.api;
+
+import io.meshd.api.Services.ContainerSpec;
+import io.meshd.api.Services.ServiceSpec;
+import io.meshd.api.Services.TaskSpec;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The part of a spec that a node needs without running its task: for names, addresses, ports and
+ * restart counts. Image, command, environment, labels, mounts and all other fields may hold
+ * passwords, and are left out. Only an outline is written to a disk in plaintext.
+ */
+public final class SpecOutline {
+  private SpecOutline() {}
+
+  /** Keeps hostname, TTY, restart policy, networks and runtime. */
+  public static TaskSpec of(TaskSpec spec) {
+    ContainerSpec whole = spec.containerSpec();
+    ContainerSpec container =
+        new ContainerSpec(
+            null,
+            null,
+            null,
+            null,
+            whole.hostname(),
+            null,
+            null,
+            null,
+            null,
+            null,
+            null,
+            null,
+            null,
+            null,
+            null,
+            null,
+            whole.tty(),
+            null,
+            null,
+            null,
+            null,
+            null,
+            null,
+            null,
+            null,
+            null,
+            null,
+            null);
+    return new TaskSpec(
+        container, null, spec.restartPolicy(), null, spec.networks(), null, null, spec.runtime());
+  }
+
+  /** Keeps name, mode, networks, ports, and the labels that the hostname's template names. */
+  public static ServiceSpec of(ServiceSpec spec) {
+    String hostname = spec.taskTemplate().containerSpec().hostname();
+    if (hostname == null || !hostname.contains(".Labels") || spec.labels() == null) {
+      return withLabels(spec, null);
+    }
+    Map<String, String> named = new TreeMap<>(spec.labels());
+    named.keySet().removeIf(key -> !hostname.contains(key));
+    return withLabels(spec, named);
+  }
+
+  /** The outline with these labels. */
+  public static ServiceSpec withLabels(ServiceSpec spec, @Nullable Map<String, String> labels) {
+    return new ServiceSpec(
+        spec.name(),
+        labels == null || labels.isEmpty() ? null : labels,
+        of(spec.taskTemplate()),
+        spec.mode(),
+        null,
+        null,
+        spec.networks(),
+        spec.endpointSpec());
+  }
+}
