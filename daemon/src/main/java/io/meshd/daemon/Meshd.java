@@ -88,6 +88,7 @@ public final class Meshd {
     StartupChecks.checkSocket(config.socket());
     logMissingPrivileges();
     DataDirLock lock = DataDirLock.take(config.dataDir());
+    HeapTrimmer.start();
     MeshdNode node = new MeshdNode(config);
     try {
       node.start();
