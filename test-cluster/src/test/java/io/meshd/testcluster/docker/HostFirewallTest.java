@@ -1,0 +1,125 @@
+package io.meshd.testcluster.docker;
+
+import static io.meshd.testcluster.harness.CommandWait.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.meshd.testcluster.harness.Cluster;
+import io.meshd.testcluster.harness.CommandResult;
+import io.meshd.testcluster.harness.ServiceCommands;
+import io.meshd.testcluster.harness.SharesCluster;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+
+/** DOCKER-USER beside a real Engine, on n1 and on n2, which has {@code flow-cache: kernel}. */
+@SharesCluster(SharesCluster.Shape.DOCKER)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class HostFirewallTest {
+  private static final List<String> NODES = List.of("n1", "n2");
+  private static final String TO_CONTAINERS =
+      "DOCKER-USER -m iprange --dst-range 172.18.0.2-172.18.0.9 -j DROP";
+
+  private final Cluster cluster = Cluster.shared(HostFirewallTest.class);
+
+  @BeforeAll
+  void publishNameServer() {
+    new ServiceCommands(cluster)
+        .start(
+            "dns",
+            List.of("-p", "5353:53/tcp", "-p", "5353:53/udp"),
+            ServiceCommands.nameServer("--address=/one.test/10.1.1.1"));
+    for (String node : NODES) {
+      await(node + " answers").until(() -> answers(node) == 2);
+    }
+  }
+
+  @AfterEach
+  void removeRules() {
+    for (String node : NODES) {
+      cluster.sh(node, "iptables -F DOCKER-USER; iptables -A DOCKER-USER -j RETURN");
+    }
+  }
+
+  @AfterAll
+  void down() {
+    cluster.close();
+  }
+
+  /** How many of TCP and UDP answer. */
+  private long answers(String node) {
+    String dig = "dig +short +time=1 +tries=1 -p 5353 @" + Cluster.address(node) + " one.test";
+    return cluster
+        .sh("client", dig + " & " + dig + " +tcp; wait")
+        .lines()
+        .filter("10.1.1.1"::equals)
+        .count();
+  }
+
+  @Test
+  void catchAllDropClosesIngressPortsAndLeavesClusterWorking() {
+    NODES.forEach(node -> cluster.sh(node, "iptables -I DOCKER-USER -j DROP"));
+    for (String node : NODES) {
+      await(node + " is closed").until(() -> answers(node) == 0);
+    }
+    // These requests cross VXLAN, or the control port, of the closed nodes.
+    await("n3 answers").until(() -> answers("n3") == 2);
+    cluster.meshctl(List.of("service", "logs", "dns"));
+
+    cluster.sh("n2", "iptables -I DOCKER-USER -i eth0 -j ACCEPT");
+    await("n2 answers").until(() -> answers("n2") == 2);
+  }
+
+  @Test
+  void doctorAndImportReportRuleThatCannotBeApplied() throws IOException {
+    cluster.sh("n1", "iptables -I " + TO_CONTAINERS);
+    String fix = "iptables -I DOCKER-USER -p tcp -m conntrack --ctorigdstport %d -j DROP";
+    CommandResult doctor = cluster.meshctl("n1", "doctor", "--local");
+    assertFalse(doctor.ok());
+    assertTrue(doctor.out().contains(fix.formatted(5353)), doctor.out());
+
+    Path saved =
+        Files.writeString(
+            cluster.state().resolve("firewall-swarm.json"),
+            """
+            {"Format": 1, "Swarm": {}, "Services": [{"ID": "s1",
+              "Spec": {"Name": "db", "Mode": {"Replicated": {"Replicas": 1}},
+                "TaskTemplate": {"ContainerSpec": {"Image": "busybox"}}},
+              "Endpoint": {"Ports": [{"Protocol": "tcp", "TargetPort": 5432,
+                "PublishedPort": 5432, "PublishMode": "ingress"}]}}]}
+            """);
+    String[] dryRun = {"swarm", "import", "--dry-run", saved.toString()};
+    CommandResult refused = cluster.meshctl("n1", dryRun);
+    assertEquals(1, refused.exitCode(), refused.out());
+    assertTrue(refused.err().contains(fix.formatted(5432)), refused.err());
+    cluster.sh("n1", fix.formatted(5432));
+    cluster.meshctl("n1", dryRun).orFail();
+  }
+
+  @Test
+  void neighbourFindsNoResolverOnBridge() {
+    String[] listener =
+        cluster
+            .sh("n1", "nft list chain ip meshd_names prerouting | grep -m1 -o 'dnat to .*'")
+            .strip()
+            .split("[ :]", -1);
+    String address = listener[2];
+    cluster.sh("client", "ip route add " + address + " via " + Cluster.address("n1"));
+    try {
+      await("the route works").until(() -> cluster.run("client", "ping", "-c1", address).ok());
+      CommandResult query =
+          cluster.run(
+              "client", "dig", "+time=1", "+tries=1", "-p", listener[3], "@" + address, ".");
+      assertTrue(query.out().contains("timed out"), query.out());
+    } finally {
+      cluster.sh("client", "ip route del " + address);
+    }
+  }
+}
