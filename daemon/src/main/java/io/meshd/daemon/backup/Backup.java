@@ -105,7 +105,7 @@ public record Backup(Head head, ClusterState state) {
           out -> {
             out.write(MAPPER.writeValueAsBytes(head));
             out.write('\n');
-            StateCodec.encode(state, out);
+            StateCodec.encodeByService(state, out);
           },
           locked ? unlockKey() : null);
     } catch (IOException e) {

@@ -20,8 +20,10 @@ import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.PMap;
@@ -70,22 +72,31 @@ public final class StateCodec {
 
   /** Encodes a state as it is; a worker's must be {@link ClusterState#redacted} first. */
   public static byte[] encode(ClusterState state) {
-    return write(document(state));
+    return write(document(state, Comparator.naturalOrder()));
   }
 
   /** Encodes a state without a copy in memory. Leaves the stream open. */
   public static void encode(ClusterState state, OutputStream out) throws IOException {
-    MAPPER.writeValue(out, document(state));
+    MAPPER.writeValue(out, document(state, Comparator.naturalOrder()));
   }
 
-  private static Document document(ClusterState state) {
+  /** Encodes a state with the tasks of each service together, so that their specs compress. */
+  public static void encodeByService(ClusterState state, OutputStream out) throws IOException {
+    Comparator<String> byService =
+        Comparator.comparing(id -> Objects.requireNonNull(state.tasks().get(id)).serviceId());
+    MAPPER.writeValue(out, document(state, byService.thenComparing(Comparator.naturalOrder())));
+  }
+
+  private static Document document(ClusterState state, Comparator<String> taskOrder) {
+    Map<String, TaskRecord> tasks = new TreeMap<>(taskOrder);
+    tasks.putAll(state.tasks());
     return new Document(
         state.version(),
         state.cluster(),
         new TreeMap<>(state.nodes()),
         new TreeMap<>(state.networks()),
         new TreeMap<>(state.services()),
-        new TreeMap<>(state.tasks()),
+        tasks,
         new TreeMap<>(state.endpoints()),
         new TreeMap<>(state.nodeAddresses()),
         state.allocation(),
