@@ -169,17 +169,16 @@ final class RandomizedRaftTest {
               node.equals(old)
                   || managers.snapshotIndex(node) > managers.log(old).status().last() + 60);
     }
-    AtomicInteger heartbeats = new AtomicInteger();
+    AtomicInteger fromLeader = new AtomicInteger();
     lost =
-        (request, _) -> {
-          boolean append = request.kind().equals("append");
-          if (append && request.to().equals(old)) {
-            heartbeats.incrementAndGet();
+        (request, term) -> {
+          if (term > 0 && request.to().equals(old)) {
+            fromLeader.incrementAndGet();
           }
-          return !append && request.to().equals(old);
+          return request.to().equals(old) && !request.kind().equals("append");
         };
     managers.network.heal();
-    until("heartbeats arrive", () -> heartbeats.get() >= 3);
+    until("the new leader calls", () -> fromLeader.get() >= 6);
   }
 
   /**
