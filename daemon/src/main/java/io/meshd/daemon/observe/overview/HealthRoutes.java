@@ -5,7 +5,6 @@ import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
-import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
@@ -117,6 +116,6 @@ public final class HealthRoutes {
    */
   private static boolean takesConnections(TaskRecord task, ClusterState state) {
     NodeRecord record = state.nodes().get(task.nodeId());
-    return record != null && record.status() != NodeState.DOWN;
+    return record != null && !record.lost();
   }
 }

@@ -76,11 +76,14 @@ class HealthRoutesTest {
 
   /** A node is disconnected while it restarts meshd; its tasks go on. */
   @Test
-  void taskCountsUntilItsNodeIsDown() throws Exception {
+  void taskCountsUntilItsNodeIsSilent() throws Exception {
     cluster.tasks("web", "n2", "t1");
     cluster.report(TaskState.RUNNING, "t1");
     cluster.status(2, NodeState.DISCONNECTED);
     assertEquals(200, status("/healthz/web"));
+    cluster.done(
+        new Command.SetNodeStatus(TestCluster.AT, "n2", NodeState.UNKNOWN, NodeRecord.SILENT));
+    assertEquals(503, status("/healthz/web"));
     cluster.status(2, NodeState.DOWN);
     assertEquals(503, status("/healthz/web"));
   }
