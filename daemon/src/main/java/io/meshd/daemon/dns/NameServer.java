@@ -1,5 +1,6 @@
 package io.meshd.daemon.dns;
 
+import io.meshd.dataplane.loop.EventLoopGuard;
 import io.meshd.dataplane.loop.IdleLoops;
 import io.meshd.dataplane.sys.DescriptorKeeper;
 import io.meshd.dataplane.sys.Supervisor;
@@ -102,7 +103,7 @@ public final class NameServer implements AutoCloseable {
     MultiThreadIoEventLoopGroup group =
         new MultiThreadIoEventLoopGroup(
             1, fast, ErrorProofIoHandler.factory(EpollIoHandler.newFactory()));
-    Supervisor.exitOnDeath("DNS", group);
+    EventLoopGuard.exitOnDeath("DNS", group);
     // Starts the thread now, because it inherits the namespace of the thread that starts it.
     EventLoop loop = group.next();
     loop.submit(() -> {}).syncUninterruptibly();

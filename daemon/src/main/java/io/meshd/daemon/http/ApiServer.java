@@ -1,5 +1,6 @@
 package io.meshd.daemon.http;
 
+import io.meshd.dataplane.loop.EventLoopGuard;
 import io.meshd.api.Paths;
 import io.meshd.daemon.host.epoll.HalfCloseIoHandler;
 import io.meshd.dataplane.loop.IdleLoops;
@@ -133,7 +134,7 @@ public final class ApiServer implements AutoCloseable {
   public ApiServer(Settings settings) {
     this.settings = settings;
     this.versions = new ApiVersions(settings.oldestVersion(), settings.newestVersion());
-    Supervisor.exitOnDeath("the API", loops);
+    EventLoopGuard.exitOnDeath("the API", loops);
   }
 
   public Routes routes() {

@@ -1,5 +1,6 @@
 package io.meshd.daemon.ingress;
 
+import io.meshd.dataplane.loop.EventLoopGuard;
 import io.meshd.daemon.host.epoll.Poller;
 import io.meshd.dataplane.loop.IdleLoops;
 import io.meshd.dataplane.sys.Supervisor;
@@ -56,7 +57,7 @@ final class ProxyLoops {
               pollers.add(poller);
               return poller;
             });
-    Supervisor.exitOnDeath("published ports", group);
+    EventLoopGuard.exitOnDeath("published ports", group);
     for (EventExecutor executor : group) {
       loops.add(
           new ProxyLoop(

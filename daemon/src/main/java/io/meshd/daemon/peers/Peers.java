@@ -1,5 +1,6 @@
 package io.meshd.daemon.peers;
 
+import io.meshd.dataplane.loop.EventLoopGuard;
 import io.meshd.api.Mesh;
 import io.meshd.daemon.peers.PeerFacts.Life;
 import io.meshd.daemon.state.ChangePace;
@@ -123,7 +124,7 @@ public final class Peers implements StateListener, AutoCloseable {
                 () -> seeds,
                 Timing.lan()),
             table);
-    Supervisor.exitOnDeath("gossip", gossip.thread());
+    EventLoopGuard.exitOnDeath("gossip", gossip.thread());
     thread = Thread.ofPlatform().daemon().name("peers").start(Supervisor.restarting(this::run));
   }
 

@@ -186,7 +186,7 @@ public final class LoopDataplane implements Dataplane {
             config.loops(),
             new DefaultThreadFactory("meshd-data", true),
             EpollIoHandler.newFactory());
-    Supervisor.exitOnDeath("forwarding", group);
+    EventLoopGuard.exitOnDeath("forwarding", group);
     try {
       PathTable paths = PathTable.unknown(underlay.link());
       List<DataLoop> loops = new ArrayList<>();

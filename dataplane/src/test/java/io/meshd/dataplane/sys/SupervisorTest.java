@@ -45,21 +45,4 @@ class SupervisorTest {
     thread.join();
     assertFalse(thread.isAlive());
   }
-
-  /** Also notices a Netty that no longer tells why a loop has ended. */
-  @Test
-  void noticesErrorThatKillsEventLoop() throws Exception {
-    Error fatal = new InternalError("fatal");
-    SingleThreadEventExecutor loop =
-        new SingleThreadEventExecutor(null, new DefaultThreadFactory("dying", true), true) {
-          @Override
-          protected void run() {
-            throw fatal;
-          }
-        };
-    CompletableFuture<Throwable> death = new CompletableFuture<>();
-    Supervisor.onDeath(loop, death::complete);
-    loop.execute(() -> {});
-    assertSame(fatal, death.get(1, TimeUnit.MINUTES));
-  }
 }

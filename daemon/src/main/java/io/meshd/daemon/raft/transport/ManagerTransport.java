@@ -1,5 +1,6 @@
 package io.meshd.daemon.raft.transport;
 
+import io.meshd.dataplane.loop.EventLoopGuard;
 import io.meshd.daemon.raft.RaftTransport;
 import io.meshd.daemon.raft.TimeLimit;
 import io.meshd.daemon.raft.transport.Frames.Frame;
@@ -102,6 +103,7 @@ public final class ManagerTransport implements RaftTransport {
     this.addresses = addresses;
     this.admission = new Admission(managers, counters);
     loops.forEach(IdleLoops::letSleep);
+    EventLoopGuard.exitOnDeath("Raft", loops);
   }
 
   /** Takes over accepted channels of the control port whose client selected {@link #PROTOCOL}. */
