@@ -155,12 +155,9 @@ public final class StateCodec {
   private record Payloads(
       Map<String, PayloadRecord> payloads, @Nullable Map<String, PayloadPart> payloadParts) {}
 
-  /** Encodes secrets and configs with their contents in plain text; the caller encrypts them. */
-  public static byte[] encode(PayloadStore store) {
-    return write(new Payloads(new TreeMap<>(store.records()), new TreeMap<>(store.parts())));
-  }
-
   /**
+   * Reads the secrets and configs that nodes up to log format 8 kept on disk.
+   *
    * @throws UncheckedIOException when the bytes are no such store
    */
   public static PayloadStore decodePayloads(byte[] json) {
