@@ -3,7 +3,6 @@ package io.meshd.daemon.dns;
 import io.meshd.dataplane.loop.EventLoopGuard;
 import io.meshd.dataplane.loop.IdleLoops;
 import io.meshd.dataplane.sys.DescriptorKeeper;
-import io.meshd.dataplane.sys.Supervisor;
 import io.meshd.ipam.Cidr;
 import io.netty.channel.EventLoop;
 import io.netty.channel.MultiThreadIoEventLoopGroup;

@@ -1,10 +1,9 @@
 package io.meshd.daemon.http;
 
-import io.meshd.dataplane.loop.EventLoopGuard;
 import io.meshd.api.Paths;
 import io.meshd.daemon.host.epoll.HalfCloseIoHandler;
+import io.meshd.dataplane.loop.EventLoopGuard;
 import io.meshd.dataplane.loop.IdleLoops;
-import io.meshd.dataplane.sys.Supervisor;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;

@@ -1,9 +1,8 @@
 package io.meshd.daemon.ingress;
 
-import io.meshd.dataplane.loop.EventLoopGuard;
 import io.meshd.daemon.host.epoll.Poller;
+import io.meshd.dataplane.loop.EventLoopGuard;
 import io.meshd.dataplane.loop.IdleLoops;
-import io.meshd.dataplane.sys.Supervisor;
 import io.netty.channel.IoEventLoop;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.util.concurrent.EventExecutor;

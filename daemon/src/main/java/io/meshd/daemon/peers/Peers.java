@@ -1,6 +1,5 @@
 package io.meshd.daemon.peers;
 
-import io.meshd.dataplane.loop.EventLoopGuard;
 import io.meshd.api.Mesh;
 import io.meshd.daemon.peers.PeerFacts.Life;
 import io.meshd.daemon.state.ChangePace;
@@ -8,6 +7,7 @@ import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.StateListener;
+import io.meshd.dataplane.loop.EventLoopGuard;
 import io.meshd.dataplane.sys.Failures;
 import io.meshd.dataplane.sys.Supervisor;
 import io.meshd.gossip.Gossip;

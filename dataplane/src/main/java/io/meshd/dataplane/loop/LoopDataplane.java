@@ -23,7 +23,6 @@ import io.meshd.dataplane.seal.SealTable;
 import io.meshd.dataplane.switching.ForwardingTables;
 import io.meshd.dataplane.switching.LoopCounters;
 import io.meshd.dataplane.sys.PeriodicCheck;
-import io.meshd.dataplane.sys.Supervisor;
 import io.meshd.dataplane.tap.TapDevice;
 import io.meshd.dataplane.underlay.PathProber;
 import io.meshd.dataplane.underlay.UdpUnderlay;

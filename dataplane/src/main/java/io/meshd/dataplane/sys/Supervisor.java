@@ -1,11 +1,6 @@
 package io.meshd.dataplane.sys;
 
-import io.netty.util.concurrent.EventExecutor;
-import io.netty.util.concurrent.EventExecutorGroup;
 import java.time.Duration;
-import java.util.function.Consumer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Keeps long-lived threads from dying unnoticed, by starting their loops again. */
 public final class Supervisor {

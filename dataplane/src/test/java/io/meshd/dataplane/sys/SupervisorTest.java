@@ -2,13 +2,8 @@ package io.meshd.dataplane.sys;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertSame;
 
-import io.netty.util.concurrent.DefaultThreadFactory;
-import io.netty.util.concurrent.SingleThreadEventExecutor;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 

@@ -1,12 +1,12 @@
 package io.meshd.daemon.raft.transport;
 
-import io.meshd.dataplane.loop.EventLoopGuard;
 import io.meshd.daemon.raft.RaftTransport;
 import io.meshd.daemon.raft.TimeLimit;
 import io.meshd.daemon.raft.transport.Frames.Frame;
 import io.meshd.daemon.raft.transport.Frames.Kind;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.TlsContexts;
+import io.meshd.dataplane.loop.EventLoopGuard;
 import io.meshd.dataplane.loop.IdleLoops;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
