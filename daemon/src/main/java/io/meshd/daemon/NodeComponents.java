@@ -34,7 +34,7 @@ import io.meshd.daemon.reconcile.Reconciler;
 import io.meshd.daemon.reconcile.TaskReports;
 import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.NewestState;
+import io.meshd.daemon.state.StateHolder;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.tasks.LocalTasks;
 import io.meshd.daemon.tasks.NodeTasks;
@@ -83,7 +83,7 @@ final class NodeComponents implements AutoCloseable {
   private final PayloadFolders payloads;
   private final Peers peers;
   private final Reconciler reconciler;
-  private final NewestState states = new NewestState();
+  private final StateHolder states = new StateHolder();
   private final NetworkPlugin plugin;
   private final NodeBridges.Subnets subnets;
   private final String nodeId;

@@ -34,9 +34,18 @@ import picocli.CommandLine.Model.OptionSpec;
 /**
  * Checks that programs and configurations of earlier releases still work: meshd's flags and keys,
  * the API's calls, and the fields of its JSON must include all that {@code released/*.txt} list. No
- * line there may be changed, except when a record is renamed in Java.
+ * line there may be changed.
  */
 class ReleasedSurfaceTest {
+  /** The names under which the list has the records that were renamed in Java. */
+  private static final Map<String, String> LISTED_AS =
+      Map.of(
+          "DryRuns.Answer", "Rehearsals.Answer",
+          "DryRuns.Call", "Rehearsals.Call",
+          "DryRuns.Request", "Rehearsals.Request",
+          "Overviews.BackendSummary", "Overviews.Backend",
+          "Traces.Candidate", "Traces.Backend");
+
   @TempDir Path folder;
 
   @Test
@@ -146,12 +155,17 @@ class ReleasedSurfaceTest {
           lines.add(
               "%s %s %s"
                   .formatted(
-                      type.getCanonicalName().substring("io.meshd.api.".length()),
+                      listedName(type),
                       jsonName(field),
                       kind(field.getType())));
         }
       }
     }
+  }
+
+  private static String listedName(Class<?> type) {
+    String name = type.getCanonicalName().substring("io.meshd.api.".length());
+    return LISTED_AS.getOrDefault(name, name);
   }
 
   private static String jsonName(RecordComponent field) {

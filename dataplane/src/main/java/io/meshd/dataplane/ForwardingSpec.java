@@ -167,7 +167,7 @@ public record ForwardingSpec(List<Network> networks, List<DataKey> dataKeys) {
       String name,
       Address vip,
       Balancing balancing,
-      List<Backend> backends,
+      List<VipBackend> backends,
       boolean wantsTasks) {
     public VirtualService {
       backends = List.copyOf(backends);
@@ -232,6 +232,6 @@ public record ForwardingSpec(List<Network> networks, List<DataKey> dataKeys) {
    * @param draining whether it gets no new flows; it keeps those it has
    * @param readySinceMillis milliseconds since the epoch; slow start counts from there
    */
-  public record Backend(
+  public record VipBackend(
       String id, Ipv4Address ip, int weight, boolean draining, long readySinceMillis) {}
 }

@@ -43,14 +43,14 @@ public record ProbeStep(
    * @param backends all backends, as the choice saw them
    */
   public record Balanced(
-      String service, boolean byClient, @Nullable String chosen, List<Backend> backends) {}
+      String service, boolean byClient, @Nullable String chosen, List<ProbedBackend> backends) {}
 
   /**
    * A backend at the time of the choice.
    *
    * @param weightNow percent of its weight that slow start allows now
    */
-  public record Backend(
+  public record ProbedBackend(
       String id,
       Ipv4Address address,
       int weight,

@@ -73,7 +73,7 @@ class BalancingTest {
   }
 
   private void backends(String... addresses) {
-    ForwardingSpec.Backend[] all = new ForwardingSpec.Backend[addresses.length];
+    ForwardingSpec.VipBackend[] all = new ForwardingSpec.VipBackend[addresses.length];
     for (int i = 0; i < addresses.length; i++) {
       all[i] = TestNode.backend(addresses[i]);
     }

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.dataplane.ForwardingSpec.Address;
-import io.meshd.dataplane.ForwardingSpec.Backend;
+import io.meshd.dataplane.ForwardingSpec.VipBackend;
 import io.meshd.dataplane.ForwardingSpec.Balancing;
 import io.meshd.dataplane.ForwardingSpec.Choice;
 import io.meshd.dataplane.ForwardingSpec.LocalPort;
@@ -236,7 +236,7 @@ class ChurnTest {
     }
     List<VirtualService> services = new ArrayList<>();
     for (int i = random.nextInt(4); i > 0 && !remotes.isEmpty(); i--) {
-      List<Backend> backends =
+      List<VipBackend> backends =
           remotes.stream()
               .limit(1 + random.nextInt(3))
               .map(remote -> TestNode.backend(remote.address().ip().toString()))

@@ -1,7 +1,7 @@
 package io.meshd.dataplane;
 
 import io.meshd.dataplane.ForwardingSpec.Address;
-import io.meshd.dataplane.ForwardingSpec.Backend;
+import io.meshd.dataplane.ForwardingSpec.VipBackend;
 import io.meshd.dataplane.ForwardingSpec.Balancing;
 import io.meshd.dataplane.loop.LoopDataplane;
 import io.meshd.dataplane.sys.DescriptorKeeper;
@@ -195,7 +195,7 @@ final class TestNode implements AutoCloseable {
   }
 
   /** Adds a virtual IP with its backends, or replaces it. */
-  void service(String vip, Balancing balancing, Backend... backends) {
+  void service(String vip, Balancing balancing, VipBackend... backends) {
     services.removeIf(service -> service.name().equals(vip));
     services.add(
         new ForwardingSpec.VirtualService(
@@ -203,8 +203,8 @@ final class TestNode implements AutoCloseable {
   }
 
   /** A backend with Swarm's defaults. */
-  static Backend backend(String ip) {
-    return new Backend("t" + ip, Ipv4Address.parse(ip), 100, false, 0);
+  static VipBackend backend(String ip) {
+    return new VipBackend("t" + ip, Ipv4Address.parse(ip), 100, false, 0);
   }
 
   /** Encrypts the network with this ring of keys, which may be empty, from the next apply on. */

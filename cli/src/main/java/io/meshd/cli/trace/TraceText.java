@@ -1,7 +1,7 @@
 package io.meshd.cli.trace;
 
 import io.meshd.api.Traces;
-import io.meshd.api.Traces.Backend;
+import io.meshd.api.Traces.Candidate;
 import io.meshd.api.Traces.Hop;
 import io.meshd.api.Traces.Trace;
 import java.util.ArrayList;
@@ -36,10 +36,10 @@ final class TraceText {
     };
   }
 
-  private static void backends(StringBuilder text, String indent, List<Backend> backends) {
+  private static void backends(StringBuilder text, String indent, List<Candidate> backends) {
     int name = width(backends.stream().map(TraceText::name).toList());
-    int address = width(backends.stream().map(Backend::address).toList());
-    for (Backend backend : backends) {
+    int address = width(backends.stream().map(Candidate::address).toList());
+    for (Candidate backend : backends) {
       List<String> notes = new ArrayList<>();
       notes.add(
           "weight "
@@ -67,7 +67,7 @@ final class TraceText {
     }
   }
 
-  private static String name(Traces.Backend backend) {
+  private static String name(Traces.Candidate backend) {
     return Objects.requireNonNullElse(backend.name(), backend.id());
   }
 

@@ -106,7 +106,7 @@ public final class Overviews {
       @JsonProperty("Networks") List<String> networks,
       @JsonProperty("Update") @Nullable String update,
       @JsonProperty("Ports") List<Port> ports,
-      @JsonProperty("Backends") List<Backend> backends) {}
+      @JsonProperty("Backends") List<BackendSummary> backends) {}
 
   /**
    * A published port, on all nodes together.
@@ -137,7 +137,7 @@ public final class Overviews {
    * @param error why it ended, or what it waits for; null for neither
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
-  public record Backend(
+  public record BackendSummary(
       @JsonProperty("ID") String id,
       @JsonProperty("Name") String name,
       @JsonProperty("NodeID") String node,

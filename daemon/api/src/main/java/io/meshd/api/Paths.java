@@ -120,10 +120,10 @@ public final class Paths {
   public static final String STATE_VERSION_HEADER = "Meshd-State-Version";
 
   /**
-   * {@code POST} of {@link Rehearsals.Request}: a list of {@link Rehearsals.Answer}, what becomes
+   * {@code POST} of {@link DryRuns.Request}: a list of {@link DryRuns.Answer}, what becomes
    * of calls that make something, without making it. On a manager, or on a node in no cluster.
    */
-  public static final String REHEARSAL = MESH + "/rehearsal";
+  public static final String DRY_RUN = MESH + "/rehearsal";
 
   /** {@code GET}: {@link Mesh.State} of the asked node. */
   public static final String STATE = MESH + "/state";

@@ -83,7 +83,7 @@ public final class Traces {
       @JsonProperty("Node") String node,
       @JsonProperty("Step") String step,
       @JsonProperty("Text") String text,
-      @JsonProperty("Backends") @Nullable List<Backend> backends) {}
+      @JsonProperty("Backends") @Nullable List<Candidate> backends) {}
 
   /**
    * A candidate for a flow.
@@ -94,7 +94,7 @@ public final class Traces {
    * @param avoided left out for a while, because it refused connections or did not answer
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
-  public record Backend(
+  public record Candidate(
       @JsonProperty("ID") String id,
       @JsonProperty("Name") @Nullable String name,
       @JsonProperty("Address") String address,
@@ -224,7 +224,7 @@ public final class Traces {
       @JsonProperty("Neighbor") @Nullable String neighbor,
       @JsonProperty("Service") @Nullable String service,
       @JsonProperty("ByClient") boolean byClient,
-      @JsonProperty("Backends") @Nullable List<Backend> backends,
+      @JsonProperty("Backends") @Nullable List<Candidate> backends,
       @JsonProperty("Source") String source,
       @JsonProperty("Destination") String destination,
       @JsonProperty("Owners") List<Owner> owners,
@@ -255,6 +255,6 @@ public final class Traces {
       @JsonProperty("Fallback") @Nullable String fallback,
       @JsonProperty("PreservedFrom") int preservedFrom,
       @JsonProperty("ByClient") boolean byClient,
-      @JsonProperty("Backends") List<Backend> backends,
+      @JsonProperty("Backends") List<Candidate> backends,
       @JsonProperty("TargetPort") int targetPort) {}
 }

@@ -39,7 +39,7 @@ public final class ControlRoutes {
   private static final Logger LOG = LoggerFactory.getLogger(ControlRoutes.class);
 
   /** The ALPN name of the protocol that {@link #serveBeats} speaks. */
-  public static final String BEATS = BeatLine.PROTOCOL;
+  public static final String BEATS = HeartbeatConnection.PROTOCOL;
 
   private static final Duration CONTACT_LIMIT = Duration.ofSeconds(1);
   private static final Duration CONTACT_POLL = Duration.ofMillis(20);
@@ -231,7 +231,7 @@ public final class ControlRoutes {
    * Takes over a connection of :2377, after the handshake, whose node has chosen {@link #BEATS}.
    */
   public void serveBeats(Channel channel) {
-    BeatReceiver.open(
+    HeartbeatReceiver.open(
         channel,
         node -> proposer.get() != null && feed.current().nodes().containsKey(node),
         liveness::returned);

@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tells the leader each second that this node is alive. An empty report finds the leader; then a
- * {@link BeatLine} to it carries the beats for as long as it works. Managers of older versions have
+ * {@link HeartbeatConnection} to it carries the beats for as long as it works. Managers of older versions have
  * none and get a report each second.
  */
 public final class Heartbeat implements AutoCloseable {
@@ -27,7 +27,7 @@ public final class Heartbeat implements AutoCloseable {
   private final BooleanSupplier leads;
   private final Supplier<List<String>> relayed;
   private final Thread thread;
-  private @Nullable BeatLine line;
+  private @Nullable HeartbeatConnection line;
   private long nextLine = System.nanoTime();
 
   /** The heartbeat of a worker. */

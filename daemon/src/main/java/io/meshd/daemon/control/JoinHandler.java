@@ -102,7 +102,7 @@ final class JoinHandler {
         role.word(),
         Pem.of(certificate),
         Authorities.rootPem(leading.state()),
-        managers(leading.state()),
+        ManagerAddresses.inState(leading.state()),
         advertise,
         control,
         vtep,
@@ -123,14 +123,5 @@ final class JoinHandler {
       // refused like a well-formed token of another cluster
     }
     throw new ApiException(400, INVALID_TOKEN);
-  }
-
-  /** Control addresses of the managers, in the order of their IDs. */
-  static List<String> managers(ClusterState state) {
-    return state.nodes().values().stream()
-        .filter(NodeRecord::manager)
-        .sorted((a, b) -> a.id().compareTo(b.id()))
-        .map(NodeRecord::controlAddress)
-        .toList();
   }
 }

@@ -51,7 +51,7 @@ public final class ManagerAddresses {
         return;
       }
       nodes = state.nodes();
-      List<String> managers = JoinHandler.managers(state);
+      List<String> managers = inState(state);
       if (managers.isEmpty() || (known.size() == managers.size() && known.containsAll(managers))) {
         return;
       }
@@ -59,5 +59,14 @@ public final class ManagerAddresses {
       next = managers;
     }
     changed.accept(next);
+  }
+
+  /** The control addresses of the state's managers, ordered by node ID. */
+  public static List<String> inState(ClusterState state) {
+    return state.nodes().values().stream()
+        .filter(NodeRecord::manager)
+        .sorted((a, b) -> a.id().compareTo(b.id()))
+        .map(NodeRecord::controlAddress)
+        .toList();
   }
 }

@@ -30,7 +30,7 @@ public final class RemoteReports {
   private final Duration beatLimit;
 
   public RemoteReports(ManagerAddresses managers, ClusterClient client) {
-    this(managers, client, LIMIT, LEAVE_LIMIT, BeatLine.ANSWER_LIMIT);
+    this(managers, client, LIMIT, LEAVE_LIMIT, HeartbeatConnection.ANSWER_LIMIT);
   }
 
   /**
@@ -77,14 +77,14 @@ public final class RemoteReports {
   /**
    * Opens a line for beats to the manager that answered last; null when it is of an older version.
    */
-  @Nullable BeatLine openBeatLine() throws IOException {
+  @Nullable HeartbeatConnection openBeatLine() throws IOException {
     List<String> known = managers.list();
     if (known.isEmpty()) {
       return null;
     }
     String manager = known.getFirst();
-    SSLSocket socket = client.connect(manager, BeatLine.PROTOCOL);
-    return socket == null ? null : new BeatLine(socket, () -> managers.prefer(manager), beatLimit);
+    SSLSocket socket = client.connect(manager, HeartbeatConnection.PROTOCOL);
+    return socket == null ? null : new HeartbeatConnection(socket, () -> managers.prefer(manager), beatLimit);
   }
 
   /**

@@ -9,11 +9,11 @@ import org.jspecify.annotations.Nullable;
 /** Remembers the state that a watching node has, and encodes the changes since then. */
 final class WatchPosition {
   private final String nodeId;
-  private final SharedLines lines;
+  private final EncodedDeltaCache lines;
   private ClusterState sent;
 
   /** Begins with the newest state: a starting node must not act on an older one. */
-  WatchPosition(String nodeId, ClusterState newest, SharedLines lines) {
+  WatchPosition(String nodeId, ClusterState newest, EncodedDeltaCache lines) {
     this.nodeId = nodeId;
     this.sent = newest;
     this.lines = lines;

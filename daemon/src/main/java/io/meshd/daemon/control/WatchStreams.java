@@ -32,7 +32,7 @@ final class WatchStreams {
   private static final Duration COALESCE = Duration.ofMillis(20);
 
   private final StateFeed feed;
-  private final SharedLines lines = new SharedLines();
+  private final EncodedDeltaCache lines = new EncodedDeltaCache();
   private final NodeLiveness liveness;
   private final BooleanSupplier hasLeader;
 

@@ -96,8 +96,8 @@ final class BackendHealth {
     return traffic;
   }
 
-  PortStatus.Backend status(boolean avoided) {
-    return new PortStatus.Backend(
+  PortStatus.BackendStats status(boolean avoided) {
+    return new PortStatus.BackendStats(
         backend.taskId(),
         new PortStatus.Usage(openConnections(), begun.sum(), traffic.received(), traffic.sent()),
         failed.sum(),

@@ -89,7 +89,7 @@ final class BackendPool {
     return localBackend == null ? all.copy().pickAny(List.of(), client, nowNanos) : localBackend;
   }
 
-  List<PortStatus.Backend> statuses() {
+  List<PortStatus.BackendStats> statuses() {
     long now = System.nanoTime();
     return all.backends().stream().map(load -> load.status(ejects && load.avoided(now))).toList();
   }

@@ -249,10 +249,10 @@ public final class Ingress implements AutoCloseable {
    * @param client the client's address, IPv4
    * @param asked the address of this node that it connects to, IPv4
    */
-  public @Nullable PortTrial tryConnection(
+  public @Nullable PortDryRun tryConnection(
       IngressPort.Protocol protocol, int publishedPort, InetAddress client, InetAddress asked) {
     String address = asked.getHostAddress();
-    return this.<@Nullable PortTrial>callOnHost(
+    return this.<@Nullable PortDryRun>callOnHost(
         () -> {
           PublishedPort bound = ports.get(new IngressPort.Key(protocol, address, publishedPort));
           PublishedPort port =

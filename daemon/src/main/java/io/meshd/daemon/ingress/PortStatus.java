@@ -17,7 +17,7 @@ public record PortStatus(
     String port,
     String service,
     Usage carried,
-    List<Backend> backends,
+    List<BackendStats> backends,
     boolean bound,
     boolean wantsTasks) {
 
@@ -40,5 +40,5 @@ public record PortStatus(
    * @param failed attempts that it refused or did not answer
    * @param avoided whether it failed lately and gets no new connections
    */
-  public record Backend(String id, Usage carried, long failed, boolean avoided) {}
+  public record BackendStats(String id, Usage carried, long failed, boolean avoided) {}
 }

@@ -133,8 +133,8 @@ abstract sealed class PublishedPort permits TcpPort, UdpPort {
   abstract PortStatus.Usage usage();
 
   /** What would happen to a new connection. */
-  final PortTrial tryConnection(InetAddress client, InetAddress asked) {
-    return PortTrial.of(desired, errorOn(asked), pool, preservation, client, hash(client), asked);
+  final PortDryRun tryConnection(InetAddress client, InetAddress asked) {
+    return PortDryRun.of(desired, errorOn(asked), pool, preservation, client, hash(client), asked);
   }
 
   /** The client's hash, which picks its backend. */

@@ -2,7 +2,7 @@ package io.meshd.daemon.peers;
 
 import io.meshd.daemon.peers.PeerFacts.Announcer;
 import io.meshd.daemon.peers.PeerFacts.Life;
-import io.meshd.daemon.peers.PresenceCodec.Backend;
+import io.meshd.daemon.peers.PresenceCodec.BackendRecord;
 import io.meshd.daemon.peers.PresenceCodec.Place;
 import io.meshd.daemon.state.RecordMap;
 import io.meshd.gossip.GossipListener;
@@ -33,7 +33,7 @@ final class PeerTable implements GossipListener {
 
   // Guarded by this.
   private final Map<Key, Place> places = new HashMap<>();
-  private final Map<Key, Backend> backends = new HashMap<>();
+  private final Map<Key, BackendRecord> backends = new HashMap<>();
 
   /** The endpoints of each announcer whose complete list is known. */
   private final Map<Announcer, PMap<String, Presence>> complete = new HashMap<>();
@@ -185,7 +185,7 @@ final class PeerTable implements GossipListener {
 
   private @Nullable Presence presence(Key key) {
     Place place = places.get(key);
-    Backend backend = backends.getOrDefault(key, Backend.NONE);
+    BackendRecord backend = backends.getOrDefault(key, BackendRecord.NONE);
     return place == null
         ? null
         : new Presence(place.address(), place.mac(), backend.answers(), backend.since());

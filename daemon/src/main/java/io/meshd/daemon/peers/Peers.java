@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * This node's part in gossip. Passes its part of each version of the state, corrected by what other
- * nodes announce ({@link OwnState}), to one listener, and again after each announcement, at a
+ * nodes announce ({@link LocalStateView}), to one listener, and again after each announcement, at a
  * {@link ChangePace} and a {@link DeploymentPace}, but at once when a node fails or returns.
  * Announces what this node has.
  *
@@ -64,7 +64,7 @@ public final class Peers implements StateListener, AutoCloseable {
   private final PeerTable table;
 
   // Used on the thread only.
-  private final OwnState own;
+  private final LocalStateView own;
   private final DeploymentPace deployments = new DeploymentPace(System.nanoTime());
 
   private final Gossip gossip;
@@ -107,7 +107,7 @@ public final class Peers implements StateListener, AutoCloseable {
     this.port = port;
     this.vtep = vtep;
     this.listener = listener;
-    this.own = new OwnState(self);
+    this.own = new LocalStateView(self);
     ChangePace pace = new ChangePace(System.nanoTime());
     this.rounds = new RoundSignal(() -> pace.next(System.nanoTime()));
     this.table = new PeerTable(self, rounds::change, rounds::urgentChange);

@@ -34,8 +34,8 @@ final class PresenceCodec {
   private static final HexFormat MAC_TEXT = HexFormat.ofDelimiter(":");
 
   /** The content of a backend record. */
-  record Backend(Answers answers, long since) {
-    static final Backend NONE = new Backend(Answers.NOTHING, 0);
+  record BackendRecord(Answers answers, long since) {
+    static final BackendRecord NONE = new BackendRecord(Answers.NOTHING, 0);
   }
 
   /** The content of an endpoint record. */
@@ -89,7 +89,7 @@ final class PresenceCodec {
   }
 
   /** Null for an unreadable record. */
-  static @Nullable Backend backend(Bytes value) {
+  static @Nullable BackendRecord backend(Bytes value) {
     ByteBuffer in = ByteBuffer.wrap(value.toArray());
     if (in.remaining() < BACKEND_BYTES || in.get() != VERSION) {
       return null;
@@ -97,8 +97,8 @@ final class PresenceCodec {
     byte code = in.get();
     long since = in.getLong();
     return switch (code) {
-      case TAKES_NEW -> new Backend(Answers.NEW_FLOWS, since);
-      case KEEPS_OLD -> new Backend(Answers.OLD_FLOWS, since);
+      case TAKES_NEW -> new BackendRecord(Answers.NEW_FLOWS, since);
+      case KEEPS_OLD -> new BackendRecord(Answers.OLD_FLOWS, since);
       default -> null;
     };
   }

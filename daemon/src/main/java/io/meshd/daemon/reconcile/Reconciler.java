@@ -10,7 +10,7 @@ import io.meshd.daemon.peers.Presence.Answers;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
-import io.meshd.daemon.state.NewestState;
+import io.meshd.daemon.state.StateHolder;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.tasks.TaskRuntime;
 import io.meshd.dataplane.Dataplane;
@@ -98,7 +98,7 @@ public final class Reconciler implements StateListener, AutoCloseable {
   private @Nullable List<IngressPort> published;
   private Set<String> lostTasks = Set.of();
 
-  private final NewestState served = new NewestState();
+  private final StateHolder served = new StateHolder();
   private long hostCheckedNanos = System.nanoTime();
   private long devicesCheckedNanos = System.nanoTime();
 
@@ -221,7 +221,7 @@ public final class Reconciler implements StateListener, AutoCloseable {
   }
 
   /** The state whose tables and ports are in place. */
-  public NewestState served() {
+  public StateHolder served() {
     return served;
   }
 

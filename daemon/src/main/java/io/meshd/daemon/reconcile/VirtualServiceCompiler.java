@@ -13,7 +13,7 @@ import io.meshd.daemon.state.SwarmNetwork;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.dataplane.ForwardingSpec.Address;
-import io.meshd.dataplane.ForwardingSpec.Backend;
+import io.meshd.dataplane.ForwardingSpec.VipBackend;
 import io.meshd.dataplane.ForwardingSpec.Balancing;
 import io.meshd.dataplane.ForwardingSpec.Choice;
 import io.meshd.dataplane.ForwardingSpec.VirtualService;
@@ -46,7 +46,7 @@ final class VirtualServiceCompiler {
   private final Set<String> removed = new HashSet<>();
 
   /** {@code waits}: whether the node's daemon is restarting, so that new connections would wait. */
-  private record FoundBackend(Backend backend, boolean waits) {}
+  private record FoundBackend(VipBackend backend, boolean waits) {}
 
   VirtualServiceCompiler(ClusterState state) {
     this.state = state;
@@ -100,7 +100,7 @@ final class VirtualServiceCompiler {
         .computeIfAbsent(key(attachment.networkId(), serviceId), k -> new ArrayList<>())
         .add(
             new FoundBackend(
-                new Backend(id, ip, weight, draining || node.unattended(), readySince),
+                new VipBackend(id, ip, weight, draining || node.unattended(), readySince),
                 !node.up()));
   }
 
@@ -145,16 +145,16 @@ final class VirtualServiceCompiler {
   }
 
   /** Sorted by ID. A backend on a restarting node counts as draining while there is another. */
-  private static List<Backend> sorted(List<FoundBackend> found) {
+  private static List<VipBackend> sorted(List<FoundBackend> found) {
     boolean others = found.stream().anyMatch(each -> !each.waits && !each.backend.draining());
     return found.stream()
         .map(each -> each.waits && others ? draining(each.backend) : each.backend)
-        .sorted(Comparator.comparing(Backend::id))
+        .sorted(Comparator.comparing(VipBackend::id))
         .toList();
   }
 
-  private static Backend draining(Backend of) {
-    return new Backend(of.id(), of.ip(), of.weight(), true, of.readySinceMillis());
+  private static VipBackend draining(VipBackend of) {
+    return new VipBackend(of.id(), of.ip(), of.weight(), true, of.readySinceMillis());
   }
 
   /** A Docker Swarm's service, with those of its tasks that run on this cluster's nodes. */
@@ -168,8 +168,8 @@ final class VirtualServiceCompiler {
       boolean has = stays || service.draining().contains(attachment.address());
       if (node != null && has && attachment.networkId().equals(networkId)) {
         long since = IngressCompiler.millis(endpoint.createdAt());
-        Backend backend =
-            new Backend(
+        VipBackend backend =
+            new VipBackend(
                 endpoint.id(),
                 Ipv4Address.parse(attachment.address()),
                 ServiceSpecs.DEFAULT_WEIGHT,

@@ -2,7 +2,7 @@ package io.meshd.daemon.rest;
 
 import io.meshd.api.Paths;
 import io.meshd.daemon.command.Proposer;
-import io.meshd.daemon.control.LongAnswer;
+import io.meshd.daemon.control.StreamedResponse;
 import io.meshd.daemon.control.NodeReader;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
@@ -61,7 +61,7 @@ final class RemoteLogs {
                 wanted.details(),
                 wanted.timeQuery());
     try {
-      return new LongAnswer(nodes, leader)
+      return new StreamedResponse(nodes, leader)
           .read(
               node,
               path,

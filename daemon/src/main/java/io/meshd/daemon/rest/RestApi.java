@@ -104,7 +104,7 @@ public record RestApi(
       new PayloadRoutes(cluster, ids, kind).addTo(routes);
     }
     PortSurvey expected = survey.afterDockerSwarm();
-    new RehearsalRoutes(
+    new DryRunRoutes(
             cluster,
             host,
             Map.of(

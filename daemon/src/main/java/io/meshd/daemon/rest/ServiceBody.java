@@ -116,7 +116,7 @@ final class ServiceBody {
           object.remove(List.of("Name", "name"));
           object.put("Name", name);
         }
-        ServiceWords.toLowerCase(object);
+        ServiceEnumCase.toLowerCase(object);
         complete.accept(object);
         withoutBridge(JsonBody.field(object, "Networks"));
         withoutBridge(JsonBody.field(JsonBody.field(object, "TaskTemplate"), "Networks"));

@@ -47,7 +47,7 @@ final class ServiceEdit {
   /** Compares with what clients read first: most edits send the template back as it was. */
   private static boolean meanSame(TaskSpec requested, TaskSpec old) {
     return requested.equals(ProcessImage.toRuntime(ProcessImage.toImage(old)))
-        || ServiceMeaning.of(requested).equals(ServiceMeaning.of(old));
+        || CanonicalTaskTemplate.of(requested).equals(CanonicalTaskTemplate.of(old));
   }
 
   private static TaskSpec withPlacement(TaskSpec task, ServiceSpec requested) {

@@ -1,5 +1,6 @@
 package io.meshd.daemon.tasks;
 
+import io.meshd.daemon.host.disk.DurableFiles;
 import io.meshd.daemon.host.linux.ToolRun;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
@@ -165,7 +166,7 @@ public final class PayloadFolders {
 
   /** Deletes the files of a task that has ended. */
   public synchronized void remove(String taskId) throws IOException {
-    new TaskFolder(root.resolve(taskId)).delete();
+    DurableFiles.deleteFolder(root.resolve(taskId));
   }
 
   /** Unmounts the file system, when the node leaves and all tasks have ended. */

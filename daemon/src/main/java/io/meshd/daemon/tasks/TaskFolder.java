@@ -103,7 +103,7 @@ record TaskFolder(Path path) {
   }
 
   private String[] words(String file) throws IOException {
-    String text = ShortFile.read(path.resolve(file));
+    String text = OptionalTextFile.read(path.resolve(file));
     return text.isEmpty() ? new String[0] : text.split(" ", -1);
   }
 }

@@ -52,7 +52,7 @@ final class TaskLog {
    * log since.
    */
   private long lastCut() throws IOException {
-    String start = ShortFile.read(startFile);
+    String start = OptionalTextFile.read(startFile);
     return start.isEmpty() ? 0 : Long.parseLong(start);
   }
 

@@ -16,7 +16,7 @@ public final class SimulatedWatch {
   private final StateFeed feed;
   private final WatchPosition position;
 
-  private SimulatedWatch(StateFeed feed, SharedLines lines, String nodeId) {
+  private SimulatedWatch(StateFeed feed, EncodedDeltaCache lines, String nodeId) {
     this.nodeId = nodeId;
     this.feed = feed;
     this.position = new WatchPosition(nodeId, feed.current(), lines);
@@ -25,7 +25,7 @@ public final class SimulatedWatch {
   /** The watches that one manager serves. */
   public static final class Manager {
     private final StateFeed feed = new StateFeed();
-    private final SharedLines lines = new SharedLines();
+    private final EncodedDeltaCache lines = new EncodedDeltaCache();
 
     public StateListener feed() {
       return feed;

@@ -7,11 +7,11 @@ import java.util.Map;
 /** A node's view of the others by gossip, whose records come at once. */
 public final class SimulatedPeers {
   private final PeerTable table;
-  private final OwnState own;
+  private final LocalStateView own;
 
   public SimulatedPeers(String self) {
     this.table = new PeerTable(self, () -> {}, () -> {});
-    this.own = new OwnState(self);
+    this.own = new LocalStateView(self);
   }
 
   /** Receives another node's complete list of endpoints on a network. */

@@ -5,7 +5,7 @@ import io.meshd.daemon.state.TaskRecord;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Corrects every record of a state anew: the slow form of what {@link OwnState} does. */
+/** Corrects every record of a state anew: the slow form of what {@link LocalStateView} does. */
 public final class WholeLiveState {
   private final String self;
   private Set<String> awaited = Set.of();

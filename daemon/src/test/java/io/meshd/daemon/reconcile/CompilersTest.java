@@ -153,9 +153,9 @@ class CompilersTest {
                 new ForwardingSpec.Balancing(
                     ForwardingSpec.Choice.CLIENT_ADDRESS, false, 5_000, true),
                 List.of(
-                    new ForwardingSpec.Backend(
+                    new ForwardingSpec.VipBackend(
                         serving, Ipv4Address.parse("10.0.1.3"), 7, false, READY_MILLIS),
-                    new ForwardingSpec.Backend(
+                    new ForwardingSpec.VipBackend(
                         draining, Ipv4Address.parse("10.0.1.4"), 100, true, READY_MILLIS)),
                 true)),
         compile("n1").networks().getFirst().services());

@@ -42,7 +42,7 @@ class VirtualServiceCompilerTest {
   private Map<String, Boolean> draining(String net) {
     VirtualServiceCompiler compiler = new VirtualServiceCompiler(cluster.state());
     Map<String, Boolean> draining = new HashMap<>();
-    for (ForwardingSpec.Backend backend : compiler.on(net).getFirst().backends()) {
+    for (ForwardingSpec.VipBackend backend : compiler.on(net).getFirst().backends()) {
       draining.put(backend.ip().toString(), backend.draining());
     }
     return draining;

@@ -256,7 +256,7 @@ public final class LoadBalancer implements AutoCloseable {
   public ServiceTable service(
       int vni, ForwardingSpec.VirtualService spec, IntPredicate isEndpoint, IntPredicate isLocal) {
     List<Candidate> candidates = new ArrayList<>();
-    for (ForwardingSpec.Backend backend : spec.backends()) {
+    for (ForwardingSpec.VipBackend backend : spec.backends()) {
       int ip = backend.ip().bits();
       if (isEndpoint.test(ip)) {
         candidates.add(

@@ -565,9 +565,9 @@ public final class LoopDataplane implements Dataplane {
     return flowCache.carrier(port, other);
   }
 
-  private FrameTrial trial() {
+  private FrameDryRun trial() {
     Map<Integer, String> ports = portsOfSlots();
-    return new FrameTrial(spec, tables, seals, slot -> ports.getOrDefault(slot, ""));
+    return new FrameDryRun(spec, tables, seals, slot -> ports.getOrDefault(slot, ""));
   }
 
   private Map<Integer, String> portsOfSlots() {

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.dataplane.ForwardingSpec.Address;
-import io.meshd.dataplane.ForwardingSpec.Backend;
+import io.meshd.dataplane.ForwardingSpec.VipBackend;
 import io.meshd.dataplane.ForwardingSpec.Balancing;
 import io.meshd.dataplane.ForwardingSpec.VirtualService;
 import io.meshd.dataplane.Ipv4Address;
@@ -46,7 +46,7 @@ class ClientShareTest {
   void open() throws IOException {
     balancer = LoadBalancer.open(null, CAPACITY, () -> seconds * 1_000_000_000);
     Address vip = new Address(new Ipv4Address(VIP), new MacAddress(VIP));
-    Backend backend = new Backend("t", new Ipv4Address(BACKEND), 100, false, 0);
+    VipBackend backend = new VipBackend("t", new Ipv4Address(BACKEND), 100, false, 0);
     service =
         balancer.service(
             1,

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.dataplane.ForwardingSpec.Address;
-import io.meshd.dataplane.ForwardingSpec.Backend;
+import io.meshd.dataplane.ForwardingSpec.VipBackend;
 import io.meshd.dataplane.ForwardingSpec.Balancing;
 import io.meshd.dataplane.ForwardingSpec.Choice;
 import io.meshd.dataplane.ForwardingSpec.VirtualService;
@@ -75,7 +75,7 @@ class ServiceTableTest {
 
   @Test
   void drainingOrWeightlessBackendGetsNoNewFlows() {
-    Backend draining = new Backend("t2", new Ipv4Address(2), 100, true, 0);
+    VipBackend draining = new VipBackend("t2", new Ipv4Address(2), 100, true, 0);
     ServiceTable service = service(Balancing.DEFAULT, one(1), draining, weighted(3, 0));
     assertEquals(Map.of(1, FLOWS), open(service, FLOWS));
     assertTrue(service.has(2));
@@ -87,8 +87,8 @@ class ServiceTableTest {
   void newBackendStartsWithATenthOfItsShare() {
     long now = System.currentTimeMillis();
     Balancing slow = new Balancing(Choice.FEWEST_FLOWS, false, 3_600_000_000_000L, true);
-    Backend young = new Backend("t2", new Ipv4Address(2), 100, false, now);
-    Backend old = new Backend("t1", new Ipv4Address(1), 100, false, now - 3_600_000);
+    VipBackend young = new VipBackend("t2", new Ipv4Address(2), 100, false, now);
+    VipBackend old = new VipBackend("t1", new Ipv4Address(1), 100, false, now - 3_600_000);
     Map<Integer, Integer> shares = open(service(slow, old, young), FLOWS);
     assertEquals(0.1 / 1.1, share(shares, 2), 0.03);
   }
@@ -162,7 +162,7 @@ class ServiceTableTest {
    */
   @Test
   void refusedConnectionIsOfferedToBackendsWithDistantNumbers() {
-    Backend[] many = new Backend[63];
+    VipBackend[] many = new VipBackend[63];
     Arrays.setAll(many, i -> one(1000 + i));
     ServiceTable first = service(Balancing.DEFAULT, one(1));
     ServiceTable between = service(Balancing.DEFAULT, many);
@@ -219,7 +219,7 @@ class ServiceTableTest {
 
   @Test
   void eachOfManyBackendsGetsItsShare() {
-    Backend[] many = new Backend[20_000];
+    VipBackend[] many = new VipBackend[20_000];
     for (int i = 0; i < many.length; i++) {
       many[i] = weighted(1000 + i, i < 1000 ? 1900 : 100);
     }
@@ -236,7 +236,7 @@ class ServiceTableTest {
     assertTrue(chosen.size() > 14_000, "only " + chosen.size());
   }
 
-  private void assertShares(Map<Integer, Double> expected, double tolerance, Backend... backends) {
+  private void assertShares(Map<Integer, Double> expected, double tolerance, VipBackend... backends) {
     Map<Integer, Integer> shares = open(service(Balancing.DEFAULT, backends), FLOWS);
     expected.forEach((ip, share) -> assertEquals(share, share(shares, ip), tolerance));
   }
@@ -245,7 +245,7 @@ class ServiceTableTest {
     return (double) flows.getOrDefault(ip, 0) / FLOWS;
   }
 
-  private ServiceTable service(Balancing balancing, Backend... backends) {
+  private ServiceTable service(Balancing balancing, VipBackend... backends) {
     VirtualService spec = new VirtualService("s", "s", VIP, balancing, List.of(backends), false);
     return balancer.service(1, spec, ip -> true, ip -> ip == 1);
   }
@@ -292,11 +292,11 @@ class ServiceTableTest {
     return flow;
   }
 
-  private static Backend one(int ip) {
+  private static VipBackend one(int ip) {
     return weighted(ip, 100);
   }
 
-  private static Backend weighted(int ip, int weight) {
-    return new Backend("t" + ip, new Ipv4Address(ip), weight, false, 0);
+  private static VipBackend weighted(int ip, int weight) {
+    return new VipBackend("t" + ip, new Ipv4Address(ip), weight, false, 0);
   }
 }

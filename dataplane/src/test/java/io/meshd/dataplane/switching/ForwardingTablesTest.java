@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 
 import io.meshd.dataplane.ForwardingSpec;
 import io.meshd.dataplane.ForwardingSpec.Address;
-import io.meshd.dataplane.ForwardingSpec.Backend;
+import io.meshd.dataplane.ForwardingSpec.VipBackend;
 import io.meshd.dataplane.ForwardingSpec.Balancing;
 import io.meshd.dataplane.ForwardingSpec.LocalPort;
 import io.meshd.dataplane.ForwardingSpec.Network;
@@ -95,7 +95,7 @@ class ForwardingTablesTest {
                 "s",
                 address(VIP),
                 Balancing.DEFAULT,
-                List.of(new Backend("t" + vni, new Ipv4Address(endpoint(1)), 100, false, 0)),
+                List.of(new VipBackend("t" + vni, new Ipv4Address(endpoint(1)), 100, false, 0)),
                 false)));
   }
 

@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.dataplane.ForwardingSpec;
 import io.meshd.dataplane.ForwardingSpec.Address;
-import io.meshd.dataplane.ForwardingSpec.Backend;
+import io.meshd.dataplane.ForwardingSpec.VipBackend;
 import io.meshd.dataplane.ForwardingSpec.Balancing;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.Iterations;
@@ -65,7 +65,7 @@ class Ipv6SwitchTest {
                     "s",
                     withoutIpv6(8),
                     Balancing.DEFAULT,
-                    List.of(new Backend("t", new Ipv4Address(ip(5)), 100, false, 0)),
+                    List.of(new VipBackend("t", new Ipv4Address(ip(5)), 100, false, 0)),
                     false))),
         Map.of("p3", SLOT_3, "p4", SLOT_4, "node", NODE_SLOT, "p7", SLOT_7));
   }

@@ -66,7 +66,7 @@ class Ipv6VirtualAddressTest {
                 Arrays.stream(lasts)
                     .mapToObj(
                         last ->
-                            new ForwardingSpec.Backend(
+                            new ForwardingSpec.VipBackend(
                                 "t" + last, new Ipv4Address(ip(last)), 100, false, 0))
                     .toList(),
                 false)));

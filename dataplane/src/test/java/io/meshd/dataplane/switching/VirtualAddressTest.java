@@ -65,11 +65,11 @@ class VirtualAddressTest {
   }
 
   private void backends(int... lasts) {
-    List<ForwardingSpec.Backend> backends =
+    List<ForwardingSpec.VipBackend> backends =
         Arrays.stream(lasts)
             .mapToObj(
                 last ->
-                    new ForwardingSpec.Backend(
+                    new ForwardingSpec.VipBackend(
                         "t" + last, new Ipv4Address(ip(last)), 100, false, 0))
             .toList();
     services(

@@ -2,7 +2,7 @@ package io.meshd.testcluster.bench;
 
 import io.meshd.dataplane.ForwardingSpec;
 import io.meshd.dataplane.ForwardingSpec.Address;
-import io.meshd.dataplane.ForwardingSpec.Backend;
+import io.meshd.dataplane.ForwardingSpec.VipBackend;
 import io.meshd.dataplane.ForwardingSpec.Balancing;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.MacAddress;
@@ -108,11 +108,11 @@ final class BalancedSwitch implements AutoCloseable {
     }
     Ipv4Address remoteNode = Ipv4Address.parse("10.99.0.2");
     List<ForwardingSpec.RemoteEndpoint> remotes = new ArrayList<>();
-    List<Backend> backends = new ArrayList<>();
+    List<VipBackend> backends = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       Address backend = address(FIRST_BACKEND + i);
       remotes.add(new ForwardingSpec.RemoteEndpoint(backend, remoteNode));
-      backends.add(new Backend("task" + i, backend.ip(), 100, false, 0));
+      backends.add(new VipBackend("task" + i, backend.ip(), 100, false, 0));
     }
     return new ForwardingSpec(
         List.of(

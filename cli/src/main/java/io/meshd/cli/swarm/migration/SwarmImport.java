@@ -68,7 +68,7 @@ public final class SwarmImport extends CliCommand {
     SettingDifferences.differences(copy.swarm(), here.swarm()).forEach(out()::println);
     ImportPlan plan = new ImportPlan(copy, here);
     if (dryRun) {
-      int code = new ImportRehearsal(session(), plan, contents).run(copy.swarm());
+      int code = new ImportDryRun(session(), plan, contents).run(copy.swarm());
       return PlannedPorts.check(session(), copy.services()) ? code : 1;
     }
     RegistryLogins logins =

@@ -5,7 +5,7 @@ import io.meshd.daemon.host.linux.NodeNamespace;
 import io.meshd.daemon.reconcile.ContainerTaps;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
-import io.meshd.daemon.state.NewestState;
+import io.meshd.daemon.state.StateHolder;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.ipam.Cidr;
 import io.meshd.ipam.Ipv4;
@@ -45,7 +45,7 @@ final class NetworkDriver {
   private final OverlayLookup overlays;
   private final IpamDriver addresses;
   private final ContainerTaps taps;
-  private final NewestState served;
+  private final StateHolder served;
 
   /** When this daemon made each endpoint, in nanoseconds. Guarded by itself. */
   private final Map<String, Long> made = new HashMap<>();
@@ -56,7 +56,7 @@ final class NetworkDriver {
       OverlayLookup overlays,
       IpamDriver addresses,
       ContainerTaps taps,
-      NewestState served) {
+      StateHolder served) {
     this.bindings = bindings;
     this.overlays = overlays;
     this.addresses = addresses;

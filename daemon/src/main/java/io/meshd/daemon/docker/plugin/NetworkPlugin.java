@@ -10,7 +10,7 @@ import io.meshd.daemon.docker.plugin.PluginMessages.Reference;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.LinuxException;
 import io.meshd.daemon.reconcile.ContainerTaps;
-import io.meshd.daemon.state.NewestState;
+import io.meshd.daemon.state.StateHolder;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -57,8 +57,8 @@ public final class NetworkPlugin implements AutoCloseable {
   public NetworkPlugin(
       String nodeId,
       Locations locations,
-      NewestState states,
-      NewestState served,
+      StateHolder states,
+      StateHolder served,
       ContainerTaps taps,
       Consumer<Set<String>> isolated)
       throws IOException {

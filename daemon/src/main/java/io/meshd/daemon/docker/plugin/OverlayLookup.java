@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
-import io.meshd.daemon.state.NewestState;
+import io.meshd.daemon.state.StateHolder;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,11 +28,11 @@ final class OverlayLookup {
   /** Time to wait for a network that was made just now; the state arrives sooner. */
   private static final Duration STATE_LIMIT = Duration.ofSeconds(2);
 
-  private final NewestState states;
+  private final StateHolder states;
   private final Bindings bindings;
   private final Engine engine;
 
-  OverlayLookup(NewestState states, Bindings bindings, Engine engine) {
+  OverlayLookup(StateHolder states, Bindings bindings, Engine engine) {
     this.states = states;
     this.bindings = bindings;
     this.engine = engine;

@@ -1,6 +1,6 @@
 package io.meshd.daemon.observe.overview;
 
-import io.meshd.api.Overviews.Backend;
+import io.meshd.api.Overviews.BackendSummary;
 import io.meshd.api.Overviews.BackendReading;
 import io.meshd.api.Overviews.Event;
 import io.meshd.api.Overviews.Load;
@@ -196,7 +196,7 @@ final class ClusterSummary {
   private Service service(ServiceRecord service) {
     Services.Balancing balancing = ServiceSpecs.balancing(service.spec());
     List<TaskRecord> shown = tasksToShow(service);
-    List<Backend> backends = new ArrayList<>();
+    List<BackendSummary> backends = new ArrayList<>();
     shown.forEach(task -> backends.add(backend(task, balancing)));
     sorted(state.endpoints().values(), EndpointRecord::name)
         .filter(endpoint -> service.id().equals(endpoint.serviceId()))
@@ -276,9 +276,9 @@ final class ClusterSummary {
         host ? List.of() : refused.getOrDefault(name, List.of()).stream().sorted().toList());
   }
 
-  private Backend backend(TaskRecord task, Services.Balancing balancing) {
+  private BackendSummary backend(TaskRecord task, Services.Balancing balancing) {
     NodeRecord node = state.nodes().get(task.nodeId());
-    return new Backend(
+    return new BackendSummary(
         task.id(),
         task.serviceName() + "." + (task.slot() > 0 ? Long.toString(task.slot()) : hostname(task)),
         task.nodeId(),
@@ -296,9 +296,9 @@ final class ClusterSummary {
     return hostname(task.nodeId());
   }
 
-  private Backend backend(EndpointRecord endpoint, Services.Balancing balancing) {
+  private BackendSummary backend(EndpointRecord endpoint, Services.Balancing balancing) {
     NodeRecord node = state.nodes().get(endpoint.nodeId());
-    return new Backend(
+    return new BackendSummary(
         endpoint.id(),
         endpoint.name(),
         endpoint.nodeId(),

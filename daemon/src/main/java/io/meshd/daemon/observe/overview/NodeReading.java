@@ -65,7 +65,7 @@ public final class NodeReading {
 
   /** A port's failures are the sum of its backends' failures. */
   static PortReading port(PortStatus port) {
-    long failed = port.backends().stream().mapToLong(PortStatus.Backend::failed).sum();
+    long failed = port.backends().stream().mapToLong(PortStatus.BackendStats::failed).sum();
     return new PortReading(port.port(), port.bound(), load(port.carried(), failed));
   }
 
@@ -77,7 +77,7 @@ public final class NodeReading {
   private static List<BackendReading> backends(Dataplane dataplane, List<PortStatus> ports) {
     Map<String, BackendReading> all = new TreeMap<>();
     for (PortStatus port : ports) {
-      for (PortStatus.Backend backend : port.backends()) {
+      for (PortStatus.BackendStats backend : port.backends()) {
         add(all, backend.id(), load(backend.carried(), backend.failed()), backend.avoided());
       }
     }

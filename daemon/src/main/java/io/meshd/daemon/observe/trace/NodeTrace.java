@@ -5,7 +5,7 @@ import io.meshd.daemon.dns.NameTrial;
 import io.meshd.daemon.dns.NodeNames;
 import io.meshd.daemon.ingress.Ingress;
 import io.meshd.daemon.ingress.IngressPort;
-import io.meshd.daemon.ingress.PortTrial;
+import io.meshd.daemon.ingress.PortDryRun;
 import io.meshd.daemon.reconcile.PortNames;
 import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.FlowCarrier;
@@ -143,11 +143,11 @@ public final class NodeTrace {
     return new Traces.Found(null, frame, null, null);
   }
 
-  private static List<Traces.Backend> backends(ProbeStep.Balanced balanced) {
+  private static List<Traces.Candidate> backends(ProbeStep.Balanced balanced) {
     return balanced.backends().stream()
         .map(
             backend ->
-                new Traces.Backend(
+                new Traces.Candidate(
                     backend.id(),
                     null,
                     backend.address().toString(),
@@ -162,7 +162,7 @@ public final class NodeTrace {
   }
 
   private Traces.@Nullable Port connect(Traces.Connect connect) {
-    PortTrial trial =
+    PortDryRun trial =
         ingress.tryConnection(
             IngressPort.Protocol.valueOf(connect.protocol().toUpperCase(Locale.ROOT)),
             connect.port(),
@@ -186,7 +186,7 @@ public final class NodeTrace {
         trial.backends().stream()
             .map(
                 backend ->
-                    new Traces.Backend(
+                    new Traces.Candidate(
                         backend.taskId(),
                         null,
                         backend.address(),
@@ -200,7 +200,7 @@ public final class NodeTrace {
             .toList(),
         trial.backends().stream()
             .filter(backend -> backend.taskId().equals(trial.chosen()))
-            .mapToInt(PortTrial.Backend::port)
+            .mapToInt(PortDryRun.BackendState::port)
             .findFirst()
             .orElse(0));
   }

@@ -1,7 +1,7 @@
 package io.meshd.daemon.observe.trace;
 
 import io.meshd.api.Traces;
-import io.meshd.api.Traces.Backend;
+import io.meshd.api.Traces.Candidate;
 import io.meshd.api.Traces.End;
 import io.meshd.api.Traces.Frame;
 import io.meshd.api.Traces.Outcome;
@@ -45,7 +45,7 @@ final class OverlayTrace {
     if (sent.service() != null && sent.answered() == null && sent.dropped() == null) {
       String chosen =
           run.named(sent.backends()).stream()
-              .filter(Backend::chosen)
+              .filter(Candidate::chosen)
               .findFirst()
               .map(TraceRun::nameOf)
               .orElse(sent.destination());

@@ -1,7 +1,7 @@
 package io.meshd.daemon.observe.trace;
 
 import io.meshd.api.Traces;
-import io.meshd.api.Traces.Backend;
+import io.meshd.api.Traces.Candidate;
 import io.meshd.api.Traces.End;
 import io.meshd.api.Traces.Hop;
 import io.meshd.api.Traces.Outcome;
@@ -115,18 +115,18 @@ final class TraceRun {
     hops.add(new Hop(lookup.hostname(nodeId), step, text, null));
   }
 
-  void hop(String nodeId, String step, String text, List<Backend> backends) {
+  void hop(String nodeId, String step, String text, List<Candidate> backends) {
     hops.add(new Hop(lookup.hostname(nodeId), step, text, backends));
   }
 
   /** Adds the names that the state has for the backends. */
-  List<Backend> named(@Nullable List<Backend> backends) {
+  List<Candidate> named(@Nullable List<Candidate> backends) {
     return backends == null
         ? List.of()
         : backends.stream()
             .map(
                 backend ->
-                    new Backend(
+                    new Candidate(
                         backend.id(),
                         lookup.name(backend.id()),
                         backend.address(),
@@ -140,7 +140,7 @@ final class TraceRun {
             .toList();
   }
 
-  static String nameOf(Backend backend) {
+  static String nameOf(Candidate backend) {
     return Objects.requireNonNullElse(backend.name(), backend.id());
   }
 

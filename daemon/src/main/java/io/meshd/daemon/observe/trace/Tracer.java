@@ -2,7 +2,7 @@ package io.meshd.daemon.observe.trace;
 
 import io.meshd.api.Services;
 import io.meshd.api.Traces;
-import io.meshd.api.Traces.Backend;
+import io.meshd.api.Traces.Candidate;
 import io.meshd.api.Traces.End;
 import io.meshd.api.Traces.Outcome;
 import io.meshd.api.Traces.Trace;
@@ -208,8 +208,8 @@ final class Tracer {
       throw new TraceRun.Stop(
           Outcome.ENDS, "ingress.listener.bind_failed", "the port is not answered on this node");
     }
-    List<Backend> backends = run.named(found.backends());
-    Backend chosen = backends.stream().filter(Backend::chosen).findFirst().orElse(null);
+    List<Candidate> backends = run.named(found.backends());
+    Candidate chosen = backends.stream().filter(Candidate::chosen).findFirst().orElse(null);
     if (chosen == null) {
       run.hop(
           node.id(),

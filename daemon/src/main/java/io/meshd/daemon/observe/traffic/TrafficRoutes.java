@@ -7,7 +7,7 @@ import io.meshd.daemon.command.Proposer;
 import io.meshd.daemon.control.ClusterAccess;
 import io.meshd.daemon.control.DocumentLines;
 import io.meshd.daemon.control.FanIn;
-import io.meshd.daemon.control.LongAnswer;
+import io.meshd.daemon.control.StreamedResponse;
 import io.meshd.daemon.control.NodeReader;
 import io.meshd.daemon.control.NodeRequests;
 import io.meshd.daemon.http.ApiException;
@@ -116,7 +116,7 @@ public final class TrafficRoutes {
       NodeRecord node, Traffic.Question question, DocumentLines lines, Proposer leader)
       throws IOException, InterruptedException {
     boolean ended =
-        new LongAnswer(nodes, leader)
+        new StreamedResponse(nodes, leader)
             .read(
                 node,
                 LOCAL_TRAFFIC + NodeRequests.query(question),

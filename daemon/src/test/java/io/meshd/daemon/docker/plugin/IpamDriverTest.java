@@ -13,7 +13,7 @@ import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.NetworkRecord;
-import io.meshd.daemon.state.NewestState;
+import io.meshd.daemon.state.StateHolder;
 import io.meshd.daemon.state.TestCluster;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -34,7 +34,7 @@ class IpamDriverTest {
   @TempDir Path folder;
 
   private final TestCluster leader = TestCluster.of(1);
-  private final NewestState states = new NewestState();
+  private final StateHolder states = new StateHolder();
   private final ApiServer api =
       new ApiServer(new ApiServer.Settings(Map.of(), "1.12", "1.41", Duration.ofMinutes(1)));
   private IpamDriver driver;

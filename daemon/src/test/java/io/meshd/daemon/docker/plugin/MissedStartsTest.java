@@ -9,7 +9,7 @@ import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.ApiServer;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.NewestState;
+import io.meshd.daemon.state.StateHolder;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,7 +33,7 @@ class MissedStartsTest {
   private final Map<String, Map<String, Object>> containers = new ConcurrentHashMap<>();
   private final List<String> started = new CopyOnWriteArrayList<>();
   private final AtomicInteger questions = new AtomicInteger();
-  private final NewestState states = new NewestState();
+  private final StateHolder states = new StateHolder();
   private final ApiServer engine = server();
   private final ApiServer cluster = server();
   private MissedStarts missed;

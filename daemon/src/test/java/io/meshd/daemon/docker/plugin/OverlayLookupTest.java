@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.state.Command;
-import io.meshd.daemon.state.NewestState;
+import io.meshd.daemon.state.StateHolder;
 import io.meshd.daemon.state.TestCluster;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -26,7 +26,7 @@ class OverlayLookupTest {
   /** A stopped container keeps the Engine's network after the cluster's is gone. */
   @Test
   void networkWithSubnetOfRemovedOneIsAnother(@TempDir Path folder) throws IOException {
-    NewestState states = new NewestState();
+    StateHolder states = new StateHolder();
     Bindings bindings = new Bindings(folder.resolve("bindings"));
     OverlayLookup overlays =
         new OverlayLookup(

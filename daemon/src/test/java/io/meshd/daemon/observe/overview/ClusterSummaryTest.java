@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.meshd.api.Overviews.Backend;
+import io.meshd.api.Overviews.BackendSummary;
 import io.meshd.api.Overviews.BackendReading;
 import io.meshd.api.Overviews.Edge;
 import io.meshd.api.Overviews.Event;
@@ -113,7 +113,7 @@ class ClusterSummaryTest {
     Service web = overview.services().getFirst();
     assertEquals(List.of("front"), web.networks());
     assertEquals(1, web.running());
-    Backend first = web.backends().getFirst();
+    BackendSummary first = web.backends().getFirst();
     assertEquals("web.1", first.name());
     assertEquals(new Load(2, 20, 4, 200, 2000), first.load());
     assertEquals(2, first.avoidedBy());
@@ -137,7 +137,7 @@ class ClusterSummaryTest {
     assertEquals(2, overview(heard).services().getFirst().backends().size(), "one is draining");
     cluster.status(3, NodeState.DOWN);
     Overview overview = overview(heard);
-    Backend only = overview.services().getFirst().backends().getFirst();
+    BackendSummary only = overview.services().getFirst().backends().getFirst();
     assertEquals(1, overview.services().getFirst().backends().size());
     assertEquals("successor", only.id());
     assertEquals(new Load(0, 10, 2, 100, 1000), only.load());

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.meshd.api.Overviews.Load;
 import io.meshd.api.Overviews.PortReading;
 import io.meshd.daemon.ingress.PortStatus;
-import io.meshd.daemon.ingress.PortStatus.Backend;
+import io.meshd.daemon.ingress.PortStatus.BackendStats;
 import io.meshd.daemon.ingress.PortStatus.Usage;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -19,7 +19,7 @@ class NodeReadingTest {
             "8080/tcp",
             "web",
             new Usage(2, 9, 100, 200),
-            List.of(new Backend("t1", none, 3, true), new Backend("t2", none, 1, false)),
+            List.of(new BackendStats("t1", none, 3, true), new BackendStats("t2", none, 1, false)),
             true,
             true);
     assertEquals(

@@ -11,7 +11,7 @@ import java.util.Set;
  * Writes the words of a service spec's enumerations in lower case, as the state and the Engine know
  * them. Swarm accepts these in any case (moby daemon/cluster/convert), and others as they are only.
  */
-final class ServiceWords {
+final class ServiceEnumCase {
   private static final String CONTAINER = "tasktemplate.containerspec.";
 
   /** Paths in lower case, through lists too. */
@@ -23,7 +23,7 @@ final class ServiceWords {
           "endpointspec.ports.protocol",
           "endpointspec.ports.publishmode");
 
-  private ServiceWords() {}
+  private ServiceEnumCase() {}
 
   /** Changes the spec in place. */
   static void toLowerCase(ObjectNode spec) {

@@ -23,7 +23,7 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /** Trials on two nodes with a task on each, and a virtual IP in front of both tasks. */
-class FrameTrialTest {
+class FrameDryRunTest {
   private static final Ipv4Address NODE_A = Ipv4Address.parse("10.99.0.1");
   private static final Ipv4Address NODE_B = Ipv4Address.parse("10.99.0.2");
   private static final Ipv4Address ON_A = Ipv4Address.parse("10.0.1.3");
@@ -34,12 +34,12 @@ class FrameTrialTest {
   /** The tables and the balancer of one node. */
   private static final class Node {
     final LoadBalancer balancer;
-    final FrameTrial trial;
+    final FrameDryRun trial;
 
     Node(ForwardingSpec spec, Ipv4Address vtep) throws IOException {
       balancer = LoadBalancer.open(null, 1024, System::nanoTime);
       trial =
-          new FrameTrial(
+          new FrameDryRun(
               spec,
               ForwardingTables.compile(spec, port -> 0, balancer),
               new SealTable.Compiler(vtep).compile(spec),
@@ -131,10 +131,10 @@ class FrameTrialTest {
 
   private static ForwardingSpec spec(
       Ipv4Address here, Ipv4Address there, Ipv4Address vtep, boolean encrypted, DataKey... keys) {
-    List<ForwardingSpec.Backend> backends =
+    List<ForwardingSpec.VipBackend> backends =
         List.of(
-            new ForwardingSpec.Backend("a", ON_A, 100, false, 0),
-            new ForwardingSpec.Backend("b", ON_B, 100, false, 0));
+            new ForwardingSpec.VipBackend("a", ON_A, 100, false, 0),
+            new ForwardingSpec.VipBackend("b", ON_B, 100, false, 0));
     ForwardingSpec.Network network =
         new ForwardingSpec.Network(
             "net",

@@ -3,7 +3,7 @@ package io.meshd.cli.swarm.migration;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Paths;
-import io.meshd.api.Rehearsals;
+import io.meshd.api.DryRuns;
 import io.meshd.cli.command.Session;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -11,7 +11,7 @@ import java.util.Iterator;
 import java.util.List;
 
 /** Says what would become of a plan. The daemon judges it as it would the real calls. */
-final class ImportRehearsal {
+final class ImportDryRun {
   /** Stands for the content of secrets and configs, in base64. */
   private static final String CONTENT = "eA==";
 
@@ -21,7 +21,7 @@ final class ImportRehearsal {
   private final ImportPlan plan;
   private final SecretContents secrets;
 
-  ImportRehearsal(Session session, ImportPlan plan, SecretContents secrets) {
+  ImportDryRun(Session session, ImportPlan plan, SecretContents secrets) {
     this.session = session;
     this.plan = plan;
     this.secrets = secrets;
@@ -34,13 +34,13 @@ final class ImportRehearsal {
    */
   int run(JsonNode swarm) {
     List<ImportStep> steps = plan.steps();
-    List<Rehearsals.Call> calls = new ArrayList<>();
+    List<DryRuns.Call> calls = new ArrayList<>();
     for (ImportStep step : steps) {
       if (step instanceof ImportStep.Create create && !lacksContent(create)) {
-        calls.add(new Rehearsals.Call(create.path(), create.id(), body(create)));
+        calls.add(new DryRuns.Call(create.path(), create.id(), body(create)));
       }
     }
-    Iterator<Rehearsals.Answer> answers = Arrays.asList(ask(swarm, calls)).iterator();
+    Iterator<DryRuns.Answer> answers = Arrays.asList(ask(swarm, calls)).iterator();
     ImportReport report = new ImportReport(session, steps);
     for (ImportStep step : steps) {
       switch (step) {
@@ -63,16 +63,16 @@ final class ImportRehearsal {
     return isSecret(step) && secrets.missing(step.name());
   }
 
-  private Rehearsals.Answer[] ask(JsonNode swarm, List<Rehearsals.Call> calls) {
+  private DryRuns.Answer[] ask(JsonNode swarm, List<DryRuns.Call> calls) {
     return session
         .api()
         .post(
-            Paths.REHEARSAL,
-            new Rehearsals.Request(
+            Paths.DRY_RUN,
+            new DryRuns.Request(
                 swarm.path("DefaultAddrPool").valueStream().map(JsonNode::asText).toList(),
                 swarm.path("SubnetSize").asInt(),
                 calls),
-            Rehearsals.Answer[].class);
+            DryRuns.Answer[].class);
   }
 
   private ObjectNode body(ImportStep.Create step) {
@@ -84,7 +84,7 @@ final class ImportRehearsal {
     return body;
   }
 
-  private void show(ImportReport report, ImportStep.Create step, Rehearsals.Answer answer) {
+  private void show(ImportReport report, ImportStep.Create step, DryRuns.Answer answer) {
     if (answer.error() != null) {
       report.refused(step, REFUSED, answer.error());
     } else {

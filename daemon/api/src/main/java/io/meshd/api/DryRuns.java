@@ -6,9 +6,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** JSON types of {@link Paths#REHEARSAL}. */
-public final class Rehearsals {
-  private Rehearsals() {}
+/** JSON types of {@link Paths#DRY_RUN}. */
+public final class DryRuns {
+  private DryRuns() {}
 
   /**
    * Calls whose answers are wanted although nothing is to change. Each sees what those before it

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param byClient whether the client's address picks the backend
  * @param chosen ID of the task; null without a backend
  */
-public record PortTrial(
+public record PortDryRun(
     String port,
     String service,
     @Nullable String problem,
@@ -29,14 +29,14 @@ public record PortTrial(
     int preservedFrom,
     boolean byClient,
     @Nullable String chosen,
-    List<Backend> backends) {
+    List<BackendState> backends) {
 
   /**
    * A backend at the time of the choice.
    *
    * @param avoided whether it failed lately
    */
-  public record Backend(
+  public record BackendState(
       String taskId,
       String address,
       int port,
@@ -49,7 +49,7 @@ public record PortTrial(
    * @param hash of the client, as the port's protocol computes it
    * @param asked the address of this node that the client connects to
    */
-  static PortTrial of(
+  static PortDryRun of(
       IngressPort port,
       @Nullable BindError error,
       BackendPool pool,
@@ -58,11 +58,11 @@ public record PortTrial(
       long hash,
       InetAddress asked) {
     long now = System.nanoTime();
-    List<Backend> backends = new ArrayList<>();
+    List<BackendState> backends = new ArrayList<>();
     for (BackendHealth health : pool.backends()) {
       IngressPort.Backend backend = health.backend();
       backends.add(
-          new Backend(
+          new BackendState(
               backend.taskId(),
               backend.address(),
               backend.port(),
@@ -78,7 +78,7 @@ public record PortTrial(
             ? preservation.obstacle(
                 client, asked, pool.backends().stream().findFirst().orElse(null))
             : null;
-    return new PortTrial(
+    return new PortDryRun(
         BindError.portLabel(port),
         port.serviceName(),
         error == null ? null : error.message(),

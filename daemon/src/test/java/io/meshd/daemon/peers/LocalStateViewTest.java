@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.pcollections.PMap;
 
-class OwnStateTest {
+class LocalStateViewTest {
   private static final int STEPS = 1500;
   private static final String SELF = "n1";
 
@@ -36,7 +36,7 @@ class OwnStateTest {
     RandomCommands commands = new RandomCommands(seed);
     Random random = new Random(seed);
     StateMachine machine = new StateMachine();
-    OwnState own = new OwnState(SELF);
+    LocalStateView own = new LocalStateView(SELF);
     WholeLiveState whole = new WholeLiveState(SELF);
     int corrected = 0;
     for (int i = 0; i < STEPS; i++) {

@@ -6,7 +6,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Keeps the newest state, and lets threads wait for a state that meets a condition. */
-public final class NewestState implements StateListener {
+public final class StateHolder implements StateListener {
   private @Nullable ClusterState state;
 
   @Override

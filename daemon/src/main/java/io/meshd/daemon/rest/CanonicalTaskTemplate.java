@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * same template in many ways: they omit empty fields, send zeros and empty objects, or fill in
  * defaults.
  */
-final class ServiceMeaning {
-  private ServiceMeaning() {}
+final class CanonicalTaskTemplate {
+  private CanonicalTaskTemplate() {}
 
   private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 

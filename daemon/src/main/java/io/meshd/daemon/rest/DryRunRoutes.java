@@ -3,7 +3,7 @@ package io.meshd.daemon.rest;
 import io.meshd.api.Json;
 import io.meshd.api.Nodes;
 import io.meshd.api.Paths;
-import io.meshd.api.Rehearsals;
+import io.meshd.api.DryRuns;
 import io.meshd.api.Services;
 import io.meshd.daemon.command.Ids;
 import io.meshd.daemon.command.Proposer;
@@ -31,7 +31,7 @@ import java.util.function.Function;
  * them: the calls' own handlers work on a copy of the state that nobody else sees. On a node in no
  * cluster they work on the state that {@code swarm init} would make there.
  */
-final class RehearsalRoutes {
+final class DryRunRoutes {
   private static final String CREATE = "/create";
 
   private final ClusterAccess cluster;
@@ -41,7 +41,7 @@ final class RehearsalRoutes {
   /**
    * @param handlers what creates an object, by the path of its kind; they get the source of its ID
    */
-  RehearsalRoutes(
+  DryRunRoutes(
       ClusterAccess cluster,
       HostFacts host,
       Map<String, Function<Ids, ClusterAccess.OnLeader>> handlers) {
@@ -51,12 +51,12 @@ final class RehearsalRoutes {
   }
 
   void addTo(Routes routes) {
-    routes.add(Access.LOCAL_AND_NODES, "POST", Paths.REHEARSAL, this::rehearse);
+    routes.add(Access.LOCAL_AND_NODES, "POST", Paths.DRY_RUN, this::rehearse);
   }
 
   private void rehearse(Exchange exchange) throws Exception {
     if (cluster.control().membership().localNodeState().equals("inactive")) {
-      Rehearsals.Request request = read(exchange);
+      DryRuns.Request request = read(exchange);
       answer(exchange, request, newCluster(request));
     } else {
       cluster.onManager(
@@ -66,21 +66,21 @@ final class RehearsalRoutes {
     }
   }
 
-  private static Rehearsals.Request read(Exchange exchange) {
-    return JsonBody.readStrictly(exchange.body(), Rehearsals.Request.class);
+  private static DryRuns.Request read(Exchange exchange) {
+    return JsonBody.readStrictly(exchange.body(), DryRuns.Request.class);
   }
 
-  private void answer(Exchange exchange, Rehearsals.Request request, StateMachine machine)
+  private void answer(Exchange exchange, DryRuns.Request request, StateMachine machine)
       throws Exception {
     Trial trial = new Trial(machine);
-    List<Rehearsals.Answer> answers = new ArrayList<>();
-    for (Rehearsals.Call call : request.calls()) {
+    List<DryRuns.Answer> answers = new ArrayList<>();
+    for (DryRuns.Call call : request.calls()) {
       answers.add(answer(exchange, call, trial));
     }
     exchange.respond(200, answers);
   }
 
-  private Rehearsals.Answer answer(Exchange exchange, Rehearsals.Call call, Trial trial)
+  private DryRuns.Answer answer(Exchange exchange, DryRuns.Call call, Trial trial)
       throws Exception {
     String path = call.path();
     Function<Ids, ClusterAccess.OnLeader> handler =
@@ -94,14 +94,14 @@ final class RehearsalRoutes {
     try {
       handler.apply(call::id).handle(made, trial);
     } catch (ApiException e) {
-      return new Rehearsals.Answer(e.text(), null);
+      return new DryRuns.Answer(e.text(), null);
     }
-    return new Rehearsals.Answer(
+    return new DryRuns.Answer(
         null, made.answer() instanceof Services.CreateResponse created ? created.warnings() : null);
   }
 
   /** The state of a new cluster of this node, which has a Docker Engine. */
-  private StateMachine newCluster(Rehearsals.Request request) {
+  private StateMachine newCluster(DryRuns.Request request) {
     StateMachine machine = new StateMachine();
     String at = cluster.now();
     require(

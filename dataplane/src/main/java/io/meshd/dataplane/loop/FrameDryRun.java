@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * decides, with real choices and real keys, but without effect. The frame goes nowhere, its flow is
  * not stored, no backend's flow count rises, and no counter of the data plane changes.
  */
-final class FrameTrial {
+final class FrameDryRun {
   private static final int MEMORY = 2048;
 
   /** Offset of the frame: VXLAN, sealed or not, fits before it, tag and answer behind it. */
@@ -57,7 +57,7 @@ final class FrameTrial {
   private final IntFunction<String> portOfSlot;
 
   /** {@code portOfSlot} finds the port that a TAP's slot belongs to. */
-  FrameTrial(
+  FrameDryRun(
       ForwardingSpec spec,
       ForwardingTables tables,
       SealTable seals,
@@ -183,7 +183,7 @@ final class FrameTrial {
       return null;
     }
     Ipv4Address now = run.destination();
-    List<ProbeStep.Backend> backends = new ArrayList<>();
+    List<ProbeStep.ProbedBackend> backends = new ArrayList<>();
     String chosen = null;
     for (ServiceTable.BackendStatus one :
         run.balancer.statuses(table, probe.protocol(), probe.destinationPort())) {
@@ -191,12 +191,12 @@ final class FrameTrial {
       String id =
           service.backends().stream()
               .filter(each -> each.ip().equals(ip))
-              .map(ForwardingSpec.Backend::id)
+              .map(ForwardingSpec.VipBackend::id)
               .findFirst()
               .orElse("");
       int share = one.weight() == 0 ? 0 : (int) Math.round(100 * one.weightNow() / one.weight());
       backends.add(
-          new ProbeStep.Backend(
+          new ProbeStep.ProbedBackend(
               id,
               ip,
               one.weight(),

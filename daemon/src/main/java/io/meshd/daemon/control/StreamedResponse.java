@@ -11,13 +11,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * An answer that another node gives the leader bit by bit, perhaps for days. It ends when the
  * leader sees the node down: a machine that loses its power closes no connection.
  */
-public final class LongAnswer {
+public final class StreamedResponse {
   private static final Duration POLL = Duration.ofMillis(500);
 
   private final NodeReader nodes;
   private final Proposer leader;
 
-  public LongAnswer(NodeReader nodes, Proposer leader) {
+  public StreamedResponse(NodeReader nodes, Proposer leader) {
     this.nodes = nodes;
     this.leader = leader;
   }

@@ -24,12 +24,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** A node's beats on a connection of their own, and what ends it. */
-final class BeatLineTest extends ManagerAndNodes {
+final class HeartbeatConnectionTest extends ManagerAndNodes {
   private NodeIdentity node;
-  private BeatLine line;
+  private HeartbeatConnection line;
 
   @SuppressWarnings("NullAway.Init") // set before each test
-  BeatLineTest() {}
+  HeartbeatConnectionTest() {}
 
   @BeforeEach
   void open() throws Exception {
@@ -60,7 +60,7 @@ final class BeatLineTest extends ManagerAndNodes {
   void answerPutsLeaderBeforeOtherManagers() throws Exception {
     String leader = manager.identity.controlAddress();
     ManagerAddresses managers = new ManagerAddresses(List.of(leader, "127.0.0.1:1"), _ -> {});
-    BeatLine own = closing(Objects.requireNonNull(reports(managers).openBeatLine()));
+    HeartbeatConnection own = closing(Objects.requireNonNull(reports(managers).openBeatLine()));
     own.beat();
     managers.prefer("127.0.0.1:1");
     own.beat();
@@ -82,8 +82,8 @@ final class BeatLineTest extends ManagerAndNodes {
     assertEnds();
   }
 
-  private BeatLine answeredLine(RemoteReports reports) throws IOException {
-    BeatLine opened = closing(Objects.requireNonNull(reports.openBeatLine()));
+  private HeartbeatConnection answeredLine(RemoteReports reports) throws IOException {
+    HeartbeatConnection opened = closing(Objects.requireNonNull(reports.openBeatLine()));
     opened.beat();
     opened.beat();
     return opened;

@@ -21,7 +21,7 @@ import org.pcollections.PMap;
  * a map of such records: what was compiled from them stays. Not thread-safe.
  */
 @SuppressWarnings("ReferenceEquality") // versions of the state and of the facts share what is same
-final class OwnState {
+final class LocalStateView {
   private final String self;
   private final NodePart parts;
   private final RecordGroups<TaskRecord> tasksByAnnouncer =
@@ -40,7 +40,7 @@ final class OwnState {
   private ClusterState corrected = part;
 
   /** {@code self}: the node's ID. */
-  OwnState(String self) {
+  LocalStateView(String self) {
     this.self = self;
     this.parts = new NodePart(self);
   }

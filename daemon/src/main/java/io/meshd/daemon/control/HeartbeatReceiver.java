@@ -21,11 +21,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The leader's side of a {@link BeatLine}: answers each beat with the same byte. Closes the
+ * The leader's side of a {@link HeartbeatConnection}: answers each beat with the same byte. Closes the
  * connection instead when this manager does not lead, or a request of the node would be refused.
  */
-final class BeatReceiver extends SimpleChannelInboundHandler<ByteBuf> {
-  private static final Logger LOG = LoggerFactory.getLogger(BeatReceiver.class);
+final class HeartbeatReceiver extends SimpleChannelInboundHandler<ByteBuf> {
+  private static final Logger LOG = LoggerFactory.getLogger(HeartbeatReceiver.class);
 
   /** Most beats that wait in a connection: more than a node sends before it expects an answer. */
   private static final int MAX_WAITING = 16;
@@ -38,7 +38,7 @@ final class BeatReceiver extends SimpleChannelInboundHandler<ByteBuf> {
   private final Predicate<String> accepted;
   private final Consumer<String> heard;
 
-  private BeatReceiver(
+  private HeartbeatReceiver(
       String node, Instant expires, Predicate<String> accepted, Consumer<String> heard) {
     this.node = node;
     this.expires = expires;
@@ -64,7 +64,7 @@ final class BeatReceiver extends SimpleChannelInboundHandler<ByteBuf> {
         .pipeline()
         .addLast(
             new ReadTimeoutHandler(SILENCE.toSeconds(), TimeUnit.SECONDS),
-            new BeatReceiver(node, expires, accepted, heard));
+            new HeartbeatReceiver(node, expires, accepted, heard));
   }
 
   @Override
@@ -72,7 +72,7 @@ final class BeatReceiver extends SimpleChannelInboundHandler<ByteBuf> {
     int count = beats.readableBytes();
     boolean known = count <= MAX_WAITING && context.channel().isWritable();
     for (int i = 0; i < count; i++) {
-      known &= beats.getByte(beats.readerIndex() + i) == BeatLine.BEAT;
+      known &= beats.getByte(beats.readerIndex() + i) == HeartbeatConnection.BEAT;
     }
     if (!known || Instant.now().isAfter(expires) || !accepted.test(node)) {
       var _ = context.close();

@@ -7,8 +7,8 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 
 /** Reads files of a few words, which are mostly missing. */
-final class ShortFile {
-  private ShortFile() {}
+final class OptionalTextFile {
+  private OptionalTextFile() {}
 
   /**
    * The text without surrounding space, or an empty string for a missing file. Every task is

@@ -9,7 +9,7 @@ import javax.net.ssl.SSLSocket;
  * the same byte back. This costs both sides a small part of what a request costs. The leader closes
  * the connection when it stops to lead.
  */
-final class BeatLine implements AutoCloseable {
+final class HeartbeatConnection implements AutoCloseable {
   /** The protocol's name in ALPN. */
   static final String PROTOCOL = "meshd-beat/1";
 
@@ -27,7 +27,7 @@ final class BeatLine implements AutoCloseable {
    * @param answered runs at each answer: the manager leads
    * @param answerLimit how long to wait for an answer
    */
-  BeatLine(SSLSocket socket, Runnable answered, Duration answerLimit) throws IOException {
+  HeartbeatConnection(SSLSocket socket, Runnable answered, Duration answerLimit) throws IOException {
     this.socket = socket;
     this.answered = answered;
     socket.setSoTimeout((int) answerLimit.toMillis());

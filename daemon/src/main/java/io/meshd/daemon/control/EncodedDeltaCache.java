@@ -12,7 +12,7 @@ import java.util.function.Predicate;
  * to the same next one, so their line is encoded once for all of them. A node whose own tasks are
  * among the changes gets a line of its own.
  */
-final class SharedLines {
+final class EncodedDeltaCache {
   /** Versions that watches are at, at one time: those that wait for a beat, and some in between. */
   private static final int KEPT = 8;
 
