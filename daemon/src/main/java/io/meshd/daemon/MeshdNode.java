@@ -4,7 +4,7 @@ import io.meshd.api.Nodes;
 import io.meshd.api.Version;
 import io.meshd.daemon.config.MeshdConfig;
 import io.meshd.daemon.control.ClusterAccess;
-import io.meshd.daemon.control.ControlRoutes;
+import io.meshd.daemon.membership.ControlRoutes;
 import io.meshd.daemon.control.SelfDescription;
 import io.meshd.daemon.docker.containers.SwarmSocket;
 import io.meshd.daemon.docker.engine.Engine;

@@ -1,5 +1,14 @@
 package io.meshd.daemon;
 
+import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.assignableTo;
+import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
+import java.util.random.RandomGenerator;
+import java.time.InstantSource;
+import java.net.Socket;
+import java.io.File;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
@@ -31,12 +40,8 @@ class PackageArrowsTest {
   /** Each package with those that it may use. The root package may use all, and none may use it. */
   private static final Map<String, Set<String>> ARROWS =
       Map.ofEntries(
-          Map.entry(
-              "rest",
-              Set.of("command", "control", "docker.engine", "http", "reconcile", "state", "tasks")),
-          Map.entry(
-              "observe.doctor",
-              Set.of("command", "control", "host.linux", "http", "ingress", "reconcile", "state")),
+          Map.entry("rest", Set.of("command", "control", "control.certs", "docker.engine", "http", "reconcile", "state", "tasks", "tasks.process")),
+          Map.entry("observe.doctor", Set.of("command", "control", "control.certs", "host.linux", "http", "ingress", "reconcile", "state")),
           Map.entry(
               "observe.metrics",
               Set.of("command", "http", "ingress", "raft", "reconcile", "state")),
@@ -52,39 +57,27 @@ class PackageArrowsTest {
           Map.entry(
               "docker.containers",
               Set.of("docker.engine", "docker.plugin", "host.disk", "host.linux", "http", "tasks")),
-          Map.entry(
-              "docker.plugin",
-              Set.of("docker.engine", "host.disk", "host.linux", "http", "reconcile", "state")),
+          Map.entry("docker.plugin", Set.of("docker.engine", "host.disk", "host.linux", "http", "reconcile", "state", "state.view")),
           Map.entry("docker.engine", Set.of("http")),
-          Map.entry(
-              "membership",
-              Set.of(
-                  "backup",
-                  "command",
-                  "config",
-                  "control",
-                  "http",
-                  "observe.metrics",
-                  "orchestrate",
-                  "raft",
-                  "raft.transport",
-                  "reconcile",
-                  "security",
-                  "state")),
+          Map.entry("membership", Set.of("backup", "command", "config", "control", "control.certs", "control.join", "control.watch", "http", "observe.metrics", "orchestrate", "raft", "raft.transport", "reconcile", "security", "state")),
           Map.entry("config", Set.of("host.linux", "host.systemd", "http", "peers")),
-          Map.entry("control", Set.of("command", "host.disk", "http", "security", "state")),
-          Map.entry("orchestrate", Set.of("command", "state")),
+          Map.entry("control.join", Set.of("command", "control", "control.certs", "http", "security", "state")),
+          Map.entry("control.certs", Set.of("command", "control", "http", "security", "state")),
+          Map.entry("control.watch", Set.of("command", "control", "host.disk", "http", "state", "state.view")),
+          Map.entry("control", Set.of("command", "http", "security", "state", "state.view")),
+          Map.entry("orchestrate", Set.of("command", "state", "state.view")),
           Map.entry("backup", Set.of("host.disk", "security", "state")),
           Map.entry("command", Set.of("http", "raft", "state")),
-          Map.entry(
-              "reconcile", Set.of("host.disk", "host.linux", "ingress", "peers", "state", "tasks")),
-          Map.entry("peers", Set.of("state")),
+          Map.entry("reconcile", Set.of("host.disk", "host.linux", "ingress", "peers", "state", "state.view", "tasks")),
+          Map.entry("peers", Set.of("state", "state.view")),
+          Map.entry("state.view", Set.of("state")),
           Map.entry("state", Set.of("raft")),
           Map.entry("raft.transport", Set.of("raft", "security")),
           Map.entry("raft", Set.of("host.disk")),
+          Map.entry("tasks.process", Set.of("host.disk", "host.linux", "tasks")),
           Map.entry("tasks", Set.of("host.disk", "host.linux")),
           Map.entry("ingress", Set.of("host.epoll", "host.linux")),
-          Map.entry("dns", Set.of("host.linux", "state")),
+          Map.entry("dns", Set.of("host.linux", "state", "state.view")),
           Map.entry("security", Set.of("host.disk")),
           Map.entry("http", Set.of("host.epoll")),
           Map.entry("host.linux", Set.of("host.disk")),
@@ -139,6 +132,25 @@ class PackageArrowsTest {
         .should()
         .dependOnClassesThat()
         .haveFullyQualifiedName(ROOT + ".raft.ReplicatedLog")
+        .check(CLASSES);
+  }
+
+  /** Every manager must reach the same state from the same log. */
+  @Test
+  void stateUsesNoClockRandomnessOrIo() {
+    noClasses()
+        .that()
+        .resideInAPackage(ROOT + ".state")
+        .should()
+        .dependOnClassesThat(
+            resideInAnyPackage("java.nio.file..", "java.nio.channels..", "java.net.http..")
+                .or(assignableTo(InstantSource.class))
+                .or(assignableTo(RandomGenerator.class))
+                .or(belongToAnyOf(File.class, Socket.class, Thread.class)))
+        .orShould()
+        .callMethodWhere(
+            target(nameMatching("now|nanoTime|currentTimeMillis|random|randomUUID|getenv"))
+                .and(target(owner(resideInAPackage("java..")))))
         .check(CLASSES);
   }
 

@@ -13,19 +13,19 @@ public final class AgentMessages {
   private AgentMessages() {}
 
   static final String AGENT = Paths.MESH + "/agent";
-  static final String JOIN = AGENT + "/join";
-  static final String WATCH = AGENT + "/watch";
-  static final String REPORT = AGENT + "/report";
-  static final String LEAVE = AGENT + "/leave";
-  static final String RENEW = AGENT + "/renew";
-  static final String DESCRIBE = AGENT + "/describe";
-  static final String PAUSE = AGENT + "/pause";
+  public static final String JOIN = AGENT + "/join";
+  public static final String WATCH = AGENT + "/watch";
+  public static final String REPORT = AGENT + "/report";
+  public static final String LEAVE = AGENT + "/leave";
+  public static final String RENEW = AGENT + "/renew";
+  public static final String DESCRIBE = AGENT + "/describe";
+  public static final String PAUSE = AGENT + "/pause";
 
   /** Parameter of {@link #PAUSE}: true when another daemon takes over at once. */
-  static final String FOLLOWED = "followed";
+  public static final String FOLLOWED = "followed";
 
-  static final String MEMBERS = AGENT + "/members";
-  static final String LEADER = AGENT + "/leader";
+  public static final String MEMBERS = AGENT + "/members";
+  public static final String LEADER = AGENT + "/leader";
 
   /**
    * {@code POST /mesh/v1/agent/join}.

@@ -18,7 +18,7 @@ public final class Authorities {
   private Authorities() {}
 
   /** The CA of a new cluster, as its first command carries it. */
-  static Authority of(ClusterCa ca) {
+  public static Authority of(ClusterCa ca) {
     return new Authority(ca.rootPem(), ca.keyPem(), null);
   }
 
@@ -44,7 +44,7 @@ public final class Authorities {
   }
 
   /** The root that join tokens name, PEM. */
-  static String rootPem(ClusterState state) {
+  public static String rootPem(ClusterState state) {
     return authority(state).root();
   }
 
@@ -57,7 +57,7 @@ public final class Authorities {
     return authority;
   }
 
-  static TrustedRoots roots(Authority authority) throws IOException {
+  public static TrustedRoots roots(Authority authority) throws IOException {
     Authority.Next next = authority.next();
     return TrustedRoots.of(
         authority.root(),
@@ -73,7 +73,7 @@ public final class Authorities {
   }
 
   /** {@code trusted} and {@code issuer}: PEM. */
-  static Nodes.TlsInfo info(String trusted, String issuer) {
+  public static Nodes.TlsInfo info(String trusted, String issuer) {
     try {
       return info(trusted, Pem.certificate(issuer));
     } catch (IOException e) {

@@ -3,20 +3,20 @@ package io.meshd.daemon.control;
 import java.time.Duration;
 
 /** The pauses between retries: 0.1 s, doubling up to 2 s. */
-final class Backoff {
+public final class Backoff {
   private static final Duration SHORTEST = Duration.ofMillis(100);
   private static final Duration LONGEST = Duration.ofSeconds(2);
 
   private Duration next = SHORTEST;
 
-  Duration next() {
+  public Duration next() {
     Duration pause = next;
     Duration doubled = pause.multipliedBy(2);
     next = doubled.compareTo(LONGEST) > 0 ? LONGEST : doubled;
     return pause;
   }
 
-  void reset() {
+  public void reset() {
     next = SHORTEST;
   }
 }

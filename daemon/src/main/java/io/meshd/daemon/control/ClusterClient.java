@@ -164,7 +164,7 @@ public final class ClusterClient implements AutoCloseable {
    * The answer to {@link #stream}. Closing it ends a read on another thread: it closes the TCP
    * connection, because {@link SSLSocket#close} would wait for that read.
    */
-  record Stream(HttpAnswer answer, Socket tcp) implements AutoCloseable {
+  public record Stream(HttpAnswer answer, Socket tcp) implements AutoCloseable {
     @Override
     public void close() throws IOException {
       tcp.close();
@@ -178,7 +178,7 @@ public final class ClusterClient implements AutoCloseable {
    *
    * @param silence reading fails after this time without data
    */
-  Stream stream(String address, String target, Duration silence) throws IOException {
+  public Stream stream(String address, String target, Duration silence) throws IOException {
     Socket tcp = new Socket();
     try {
       SSLSocket tls = dialer.open(tcp, address, TlsDialer.HTTP);

@@ -15,14 +15,14 @@ public final class ErrorText {
   private ErrorText() {}
 
   /** The message of an error response; reads its body. */
-  static String of(HttpResponse<InputStream> answer) throws IOException {
+  public static String of(HttpResponse<InputStream> answer) throws IOException {
     try (InputStream body = answer.body()) {
       return of(answer.statusCode(), body);
     }
   }
 
   /** The message of an error response. */
-  static String of(int status, InputStream body) throws IOException {
+  public static String of(int status, InputStream body) throws IOException {
     JsonNode message = Json.MAPPER.readTree(body).path("message");
     return message.isTextual() ? message.asText() : "status " + status;
   }

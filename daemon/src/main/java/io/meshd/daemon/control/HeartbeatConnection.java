@@ -9,9 +9,9 @@ import javax.net.ssl.SSLSocket;
  * the same byte back. This costs both sides a small part of what a request costs. The leader closes
  * the connection when it stops to lead.
  */
-final class HeartbeatConnection implements AutoCloseable {
+public final class HeartbeatConnection implements AutoCloseable {
   /** The protocol's name in ALPN. */
-  static final String PROTOCOL = "meshd-beat/1";
+  public static final String PROTOCOL = "meshd-beat/1";
 
   static final byte BEAT = 1;
 

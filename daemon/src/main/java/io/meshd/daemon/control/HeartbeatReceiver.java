@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * The leader's side of a {@link HeartbeatConnection}: answers each beat with the same byte. Closes the
  * connection instead when this manager does not lead, or a request of the node would be refused.
  */
-final class HeartbeatReceiver extends SimpleChannelInboundHandler<ByteBuf> {
+public final class HeartbeatReceiver extends SimpleChannelInboundHandler<ByteBuf> {
   private static final Logger LOG = LoggerFactory.getLogger(HeartbeatReceiver.class);
 
   /** Most beats that wait in a connection: more than a node sends before it expects an answer. */
@@ -52,7 +52,7 @@ final class HeartbeatReceiver extends SimpleChannelInboundHandler<ByteBuf> {
    * @param accepted by node ID, whether this manager leads and the node is in the cluster
    * @param heard receives the node's ID at each beat, on the event loop
    */
-  static void open(Channel channel, Predicate<String> accepted, Consumer<String> heard) {
+  public static void open(Channel channel, Predicate<String> accepted, Consumer<String> heard) {
     SSLSession session = channel.pipeline().get(SslHandler.class).engine().getSession();
     String node = TlsContexts.peerId(session);
     Instant expires = TlsContexts.peerExpiry(session);

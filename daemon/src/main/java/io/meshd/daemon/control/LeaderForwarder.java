@@ -51,7 +51,7 @@ public final class LeaderForwarder {
   public static final int NOT_LEADER = 421;
 
   /** The header with the address of a caller without a certificate. */
-  static final String SEEN = "X-Meshd-Seen";
+  public static final String SEEN = "X-Meshd-Seen";
 
   /** How long to wait for a new leader; longer than an election takes. */
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(5);

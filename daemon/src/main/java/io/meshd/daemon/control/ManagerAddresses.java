@@ -33,7 +33,7 @@ public final class ManagerAddresses {
   }
 
   /** Puts a manager that has answered first. */
-  synchronized void prefer(String address) {
+  public synchronized void prefer(String address) {
     if (!known.isEmpty() && !known.getFirst().equals(address) && known.contains(address)) {
       List<String> next = new ArrayList<>(known);
       next.remove(address);

@@ -87,13 +87,13 @@ public final class NodeLiveness implements AutoCloseable {
   }
 
   /** Records that a node has joined. It is READY, and has time to start. */
-  void joined(String nodeId) {
+  public void joined(String nodeId) {
     rule.joined(nodeId, System.nanoTime());
     wake();
   }
 
   /** Records a call of a node. */
-  void heard(String nodeId) {
+  public void heard(String nodeId) {
     rule.heard(nodeId, System.nanoTime());
     wakeUnlessReady(nodeId);
   }
@@ -101,13 +101,13 @@ public final class NodeLiveness implements AutoCloseable {
   /**
    * Records a node's watch or heartbeat, which a daemon that has announced its stop never sends.
    */
-  void returned(String nodeId) {
+  public void returned(String nodeId) {
     rule.returned(nodeId, System.nanoTime());
     wakeUnlessReady(nodeId);
   }
 
   /** Records that a node leaves: it is DOWN at once and for good, whatever reports arrive later. */
-  void left(String nodeId) {
+  public void left(String nodeId) {
     rule.left(nodeId);
     wake();
   }
@@ -118,13 +118,13 @@ public final class NodeLiveness implements AutoCloseable {
    *
    * @param followed another daemon takes its place at once, and connections wait for it
    */
-  void paused(String nodeId, boolean followed) {
+  public void paused(String nodeId, boolean followed) {
     rule.paused(nodeId, followed, System.nanoTime());
     wake();
   }
 
   /** Keeps a worker's heartbeat for the leader: the worker may reach only this follower. */
-  void relay(String nodeId) {
+  public void relay(String nodeId) {
     toRelay.add(nodeId);
   }
 

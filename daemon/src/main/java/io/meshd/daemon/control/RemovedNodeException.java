@@ -15,7 +15,7 @@ public final class RemovedNodeException extends IOException {
   }
 
   /** Whether an error response says that the caller was removed. */
-  static boolean isSaidBy(int status, String answer) {
+  public static boolean isSaidBy(int status, String answer) {
     return status == FORBIDDEN && answer.endsWith(REMOVED);
   }
 }

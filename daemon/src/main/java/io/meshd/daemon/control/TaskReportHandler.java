@@ -4,7 +4,7 @@ import io.meshd.api.Json;
 import io.meshd.daemon.command.Proposer;
 import io.meshd.daemon.command.RaftProposer;
 import io.meshd.daemon.http.ApiException;
-import io.meshd.daemon.state.ChangePace;
+import io.meshd.daemon.state.view.ChangePace;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.Outcome;
@@ -118,7 +118,7 @@ public final class TaskReportHandler {
    *
    * @throws ApiException 503 when this manager has no leader
    */
-  Proposer writer() {
+  public Proposer writer() {
     Proposer leading = proposer.get();
     if (leading == null) {
       throw new ApiException(503, RaftProposer.NO_LEADER);

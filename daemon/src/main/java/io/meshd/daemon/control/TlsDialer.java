@@ -19,11 +19,11 @@ import javax.net.ssl.SSLSocket;
  * @param connectLimit time for TCP's part
  * @param handshakeLimit the longest silence of the other node during the TLS handshake
  */
-record TlsDialer(Supplier<SSLContext> contexts, Duration connectLimit, Duration handshakeLimit) {
+public record TlsDialer(Supplier<SSLContext> contexts, Duration connectLimit, Duration handshakeLimit) {
   /** HTTP/1.1 in ALPN. */
-  static final String HTTP = "http/1.1";
+  public static final String HTTP = "http/1.1";
 
-  static final Duration HANDSHAKE_LIMIT = Duration.ofSeconds(4);
+  public static final Duration HANDSHAKE_LIMIT = Duration.ofSeconds(4);
 
   /**
    * Connects {@code tcp} and begins TLS on it.
@@ -35,7 +35,7 @@ record TlsDialer(Supplier<SSLContext> contexts, Duration connectLimit, Duration 
    * @throws BusyNodeException when the handshake is not answered, or broken off
    * @throws IOException after it has closed {@code tcp}
    */
-  SSLSocket open(Socket tcp, String address, String... protocols) throws IOException {
+  public SSLSocket open(Socket tcp, String address, String... protocols) throws IOException {
     try {
       URI uri = uri(address, "");
       connect(tcp, new InetSocketAddress(uri.getHost(), uri.getPort()));

@@ -2,8 +2,8 @@ package io.meshd.daemon.dns;
 
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.KeptNetworks;
-import io.meshd.daemon.state.NetworkParts;
-import io.meshd.daemon.state.OwnTasks;
+import io.meshd.daemon.state.view.NetworkParts;
+import io.meshd.daemon.state.view.OwnTasks;
 import io.meshd.daemon.state.TaskRecord;
 import java.util.HashMap;
 import java.util.List;

@@ -6,7 +6,7 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.Ipv4Subnet;
 import io.meshd.daemon.state.Ipv6Subnet;
-import io.meshd.daemon.state.NamedBackends;
+import io.meshd.daemon.state.view.NamedBackends;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.NodeRecord.NodeState;

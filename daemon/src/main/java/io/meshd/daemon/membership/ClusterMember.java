@@ -1,7 +1,6 @@
 package io.meshd.daemon.membership;
 
 import io.meshd.daemon.command.Proposer;
-import io.meshd.daemon.control.ControlRoutes;
 import io.meshd.daemon.control.LeaderForwarder;
 import io.meshd.daemon.control.Managers;
 import io.meshd.daemon.observe.metrics.MetricsSnapshot;

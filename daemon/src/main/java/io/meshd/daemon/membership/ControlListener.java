@@ -3,7 +3,6 @@ package io.meshd.daemon.membership;
 import io.meshd.daemon.config.StartupChecks;
 import io.meshd.daemon.config.StartupException;
 import io.meshd.daemon.control.AgentMessages;
-import io.meshd.daemon.control.ControlRoutes;
 import io.meshd.daemon.control.NodeAuthorizer;
 import io.meshd.daemon.control.RemoteReports;
 import io.meshd.daemon.http.ApiServer;

@@ -1,8 +1,8 @@
 package io.meshd.daemon.membership;
 
 import io.meshd.daemon.control.SelfDescription;
-import io.meshd.daemon.control.StateCache;
-import io.meshd.daemon.control.StateFiles;
+import io.meshd.daemon.control.watch.StateCache;
+import io.meshd.daemon.control.watch.StateFiles;
 import io.meshd.daemon.security.IdentityStore;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.NodeIdentity;

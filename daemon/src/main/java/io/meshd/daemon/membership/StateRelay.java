@@ -1,6 +1,6 @@
 package io.meshd.daemon.membership;
 
-import io.meshd.daemon.control.StateCache;
+import io.meshd.daemon.control.watch.StateCache;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.dataplane.sys.Failures;

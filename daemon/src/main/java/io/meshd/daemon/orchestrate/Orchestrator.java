@@ -2,7 +2,7 @@ package io.meshd.daemon.orchestrate;
 
 import io.meshd.daemon.command.Ids;
 import io.meshd.daemon.command.Proposer;
-import io.meshd.daemon.state.ChangePace;
+import io.meshd.daemon.state.view.ChangePace;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.Outcome;

@@ -1,6 +1,6 @@
 package io.meshd.daemon.peers;
 
-import io.meshd.daemon.state.ChangePace;
+import io.meshd.daemon.state.view.ChangePace;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.RecordMap;
 import io.meshd.daemon.state.ServiceRecord;

@@ -4,7 +4,7 @@ import com.google.common.collect.Sets;
 import io.meshd.daemon.peers.PeerFacts.Announcer;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
-import io.meshd.daemon.state.NodePart;
+import io.meshd.daemon.state.view.NodePart;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.RecordGroups;
 import io.meshd.daemon.state.RecordMap;

@@ -2,7 +2,7 @@ package io.meshd.daemon.peers;
 
 import io.meshd.api.Mesh;
 import io.meshd.daemon.peers.PeerFacts.Life;
-import io.meshd.daemon.state.ChangePace;
+import io.meshd.daemon.state.view.ChangePace;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;

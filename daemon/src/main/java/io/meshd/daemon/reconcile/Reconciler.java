@@ -10,7 +10,7 @@ import io.meshd.daemon.peers.Presence.Answers;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
-import io.meshd.daemon.state.StateHolder;
+import io.meshd.daemon.state.view.StateHolder;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.tasks.TaskRuntime;
 import io.meshd.dataplane.Dataplane;

@@ -5,7 +5,7 @@ import io.meshd.daemon.peers.Presence;
 import io.meshd.daemon.peers.Presence.Answers;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.OwnTasks;
+import io.meshd.daemon.state.view.OwnTasks;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;

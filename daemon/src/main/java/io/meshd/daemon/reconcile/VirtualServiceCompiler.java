@@ -4,7 +4,7 @@ import io.meshd.api.Services;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
-import io.meshd.daemon.state.NamedBackends;
+import io.meshd.daemon.state.view.NamedBackends;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;

@@ -9,7 +9,7 @@ import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.tasks.LocalTasks.LocalTask;
+import io.meshd.daemon.tasks.process.LocalTasks.LocalTask;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Clock;

@@ -10,7 +10,7 @@ import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.tasks.HostPort;
-import io.meshd.daemon.tasks.LocalTasks.LocalTask;
+import io.meshd.daemon.tasks.process.LocalTasks.LocalTask;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;

@@ -6,7 +6,7 @@ import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
-import io.meshd.daemon.tasks.LocalTasks.LocalTask;
+import io.meshd.daemon.tasks.process.LocalTasks.LocalTask;
 import java.io.IOException;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;

@@ -2,8 +2,8 @@ package io.meshd.daemon.rest;
 
 import io.meshd.api.Mesh;
 import io.meshd.daemon.http.Exchange;
-import io.meshd.daemon.tasks.ExecProcess;
-import io.meshd.daemon.tasks.LocalTasks;
+import io.meshd.daemon.tasks.process.ExecProcess;
+import io.meshd.daemon.tasks.process.LocalTasks;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -17,7 +17,7 @@ import io.meshd.daemon.reconcile.NamespaceEndpoints;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.PayloadKind;
 import io.meshd.daemon.state.StateCodec;
-import io.meshd.daemon.tasks.LocalTasks;
+import io.meshd.daemon.tasks.process.LocalTasks;
 import io.meshd.daemon.tasks.TaskLogs;
 import java.security.SecureRandom;
 import java.time.Clock;

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Json;
 import io.meshd.api.Services;
 import io.meshd.api.Swarm;
-import io.meshd.daemon.control.AuthorityRotation;
+import io.meshd.daemon.control.certs.AuthorityRotation;
 import io.meshd.daemon.control.ClusterAccess;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;

@@ -14,7 +14,7 @@ import java.util.Map;
 public record Allocation(Map<String, Long> nextHost, int nextVni, Map<String, Integer> nextPort) {
 
   /** Before the first network: every search starts at its beginning. */
-  static final Allocation EMPTY = new Allocation(Map.of(), 0, Map.of());
+  public static final Allocation EMPTY = new Allocation(Map.of(), 0, Map.of());
 
   public Allocation {
     nextHost = RecordMap.of(nextHost);

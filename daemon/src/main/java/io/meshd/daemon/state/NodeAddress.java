@@ -4,7 +4,7 @@ package io.meshd.daemon.state;
 public record NodeAddress(String nodeId, Attachment attachment) {
 
   /** This address' key in {@link ClusterState#nodeAddresses}. */
-  String key() {
+  public String key() {
     return key(attachment.networkId(), nodeId);
   }
 

@@ -87,7 +87,7 @@ public record DesiredTask(
   }
 
   /** Whether the task needs the gateway bridge: true unless all its networks are internal. */
-  boolean hasWayOut() {
+  public boolean hasWayOut() {
     if (onHostNetwork()) {
       return false;
     }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param target the task's own port
  */
 public record HostPort(String protocol, @Nullable String hostIp, int published, int target) {
-  HostPort at(int number) {
+  public HostPort at(int number) {
     return new HostPort(protocol, hostIp, number, target);
   }
 }

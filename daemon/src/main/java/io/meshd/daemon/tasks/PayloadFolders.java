@@ -87,7 +87,7 @@ public final class PayloadFolders {
    * Writes the files of a process task. It shares the node's file system, so /run/secrets comes as
    * one mount: the node needs no file there for each secret.
    */
-  List<Binding> writeShared(String taskId) throws IOException {
+  public List<Binding> writeShared(String taskId) throws IOException {
     List<Binding> all = write(taskId);
     List<Binding> bindings = new ArrayList<>();
     if (all.stream().anyMatch(binding -> inSecrets(binding.target()))) {

@@ -54,11 +54,11 @@ public record ProcessIdentity(int pid, String startTicks, String bootId) {
   }
 
   /** Whether the machine was started again since, which ended the process. */
-  boolean precedesBoot() {
+  public boolean precedesBoot() {
     return !bootId.equals(BOOT_ID);
   }
 
-  boolean alive() {
+  public boolean alive() {
     try {
       String[] fields = stat(pid);
       return fields[19].equals(startTicks) && !precedesBoot() && !fields[0].equals("Z");
@@ -70,7 +70,7 @@ public record ProcessIdentity(int pid, String startTicks, String bootId) {
   /**
    * @param name with or without SIG, in upper or lower case
    */
-  void signal(String name) throws IOException {
+  public void signal(String name) throws IOException {
     String upper = name.toUpperCase(Locale.ROOT);
     String bare = upper.startsWith("SIG") ? upper.substring(3) : upper;
     Integer number = SIGNALS.get(bare);

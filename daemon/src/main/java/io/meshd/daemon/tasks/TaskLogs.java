@@ -61,7 +61,7 @@ public interface TaskLogs {
           : "&%s=%d.%09d".formatted(name, time.getEpochSecond(), time.getNano());
     }
 
-    boolean includes(Instant time) {
+    public boolean includes(Instant time) {
       return (since == null || !time.isBefore(since)) && (until == null || !time.isAfter(until));
     }
   }

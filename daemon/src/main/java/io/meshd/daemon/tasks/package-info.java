@@ -1,6 +1,6 @@
 /**
- * Runs tasks on this node as processes in their own namespaces, and finds them again after a
- * restart. Must not know the cluster's state or frames.
+ * The interface of a task runtime, and what its implementations, {@code tasks.process} and {@code
+ * docker.containers}, have in common. Must not know the cluster's state or frames.
  *
  * <p>RUNNING means ready: a task with published TCP ports is reported as running when it listens on
  * them, or after ten seconds at the latest.
@@ -13,10 +13,6 @@
  * sends the stop signal, and the grace period starts again. Tasks of a removed service and tasks
  * that listen nowhere are not drained, and a grace period of 0 s turns draining off. A restarted
  * daemon continues an unfinished drain.
- *
- * <p>Processes run in their own sessions and control groups and are found again by pid and start
- * time, so they outlive the daemon. A task's mount namespace is a slave of the node's: the node's
- * mounts reach the task, the task's mounts never reach the node.
  */
 @NullMarked
 package io.meshd.daemon.tasks;

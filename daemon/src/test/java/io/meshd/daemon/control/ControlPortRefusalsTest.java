@@ -1,5 +1,6 @@
 package io.meshd.daemon.control;
 
+import io.meshd.daemon.control.join.JoinClient;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;

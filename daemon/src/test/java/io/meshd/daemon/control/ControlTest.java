@@ -1,5 +1,9 @@
 package io.meshd.daemon.control;
 
+import io.meshd.daemon.control.certs.KeyRotator;
+import io.meshd.daemon.control.watch.StateWatch;
+import io.meshd.daemon.control.watch.WatchLine;
+import io.meshd.daemon.control.watch.StateCache;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

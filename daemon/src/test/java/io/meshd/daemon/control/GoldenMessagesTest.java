@@ -1,5 +1,7 @@
 package io.meshd.daemon.control;
 
+import io.meshd.daemon.control.watch.SimulatedWatch;
+import io.meshd.daemon.control.watch.WatchLine;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

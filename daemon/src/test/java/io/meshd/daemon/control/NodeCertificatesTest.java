@@ -1,5 +1,9 @@
 package io.meshd.daemon.control;
 
+import io.meshd.daemon.control.watch.StateWatch;
+import io.meshd.daemon.control.certs.CertificateRenewal;
+import io.meshd.daemon.control.join.JoinClient;
+import io.meshd.daemon.control.watch.StateCache;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

@@ -1,5 +1,6 @@
 package io.meshd.daemon.control;
 
+import io.meshd.daemon.control.watch.StateWatch;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

@@ -1,5 +1,6 @@
 package io.meshd.daemon.control;
 
+import io.meshd.daemon.control.join.JoinClient;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.TlsContexts;
 import java.time.Duration;

@@ -1,5 +1,9 @@
 package io.meshd.daemon.control;
 
+import io.meshd.daemon.control.watch.StateFeed;
+import io.meshd.daemon.membership.ControlRoutes;
+import io.meshd.daemon.control.join.JoinClient;
+import io.meshd.daemon.control.join.ClusterBootstrap;
 import io.meshd.api.Nodes;
 import io.meshd.daemon.command.Ids;
 import io.meshd.daemon.command.Proposer;
@@ -38,7 +42,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /** A manager made of the real parts: log on disk, state machine and :2377 on a port of loopback. */
-final class TestManager implements AutoCloseable {
+public final class TestManager implements AutoCloseable {
   static final Duration GRACE = Duration.ofMillis(1500);
 
   /**
@@ -206,7 +210,7 @@ final class TestManager implements AutoCloseable {
         new JoinClient.Applicant("active", description(hostname), advertised, 2377, null));
   }
 
-  static Nodes.NodeDescription description(String hostname) {
+  public static Nodes.NodeDescription description(String hostname) {
     return new Nodes.NodeDescription(
         hostname,
         new Nodes.Platform("x86_64", "linux"),

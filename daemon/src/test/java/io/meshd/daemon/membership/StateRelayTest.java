@@ -2,8 +2,8 @@ package io.meshd.daemon.membership;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.meshd.daemon.control.StateCache;
-import io.meshd.daemon.control.StateFiles;
+import io.meshd.daemon.control.watch.StateCache;
+import io.meshd.daemon.control.watch.StateFiles;
 import io.meshd.daemon.host.disk.DataKeys;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;

@@ -8,7 +8,7 @@ import io.meshd.daemon.peers.PeerFacts.Life;
 import io.meshd.daemon.peers.Presence.Answers;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.NodePart;
+import io.meshd.daemon.state.view.NodePart;
 import io.meshd.daemon.state.RandomCommands;
 import io.meshd.daemon.state.RecordMap;
 import io.meshd.daemon.state.StateMachine;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.daemon.dns.SimulatedNames;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.NodePart;
+import io.meshd.daemon.state.view.NodePart;
 import io.meshd.daemon.state.RandomCommands;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.StateMachine;

@@ -7,7 +7,7 @@ import io.meshd.daemon.host.linux.ScratchNamespaces;
 import io.meshd.daemon.host.linux.SocketKeeper;
 import io.meshd.daemon.ingress.Ingress;
 import io.meshd.daemon.tasks.PayloadFolders;
-import io.meshd.daemon.tasks.TaskSupervisor;
+import io.meshd.daemon.tasks.process.TaskSupervisor;
 import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.DataplaneConfig;
 import io.meshd.dataplane.Ipv4Address;

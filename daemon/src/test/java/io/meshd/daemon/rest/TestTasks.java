@@ -1,7 +1,7 @@
 package io.meshd.daemon.rest;
 
-import io.meshd.daemon.tasks.ExecProcess;
-import io.meshd.daemon.tasks.LocalTasks;
+import io.meshd.daemon.tasks.process.ExecProcess;
+import io.meshd.daemon.tasks.process.LocalTasks;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;

@@ -1,7 +1,7 @@
 package io.meshd.daemon.sim;
 
 import io.meshd.api.Nodes;
-import io.meshd.daemon.control.SimulatedWatch;
+import io.meshd.daemon.control.watch.SimulatedWatch;
 import io.meshd.daemon.orchestrate.SimulatedLeader;
 import io.meshd.daemon.peers.Presence;
 import io.meshd.daemon.reconcile.SimulatedNode;

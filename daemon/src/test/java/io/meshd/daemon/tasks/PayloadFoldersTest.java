@@ -1,5 +1,6 @@
 package io.meshd.daemon.tasks;
 
+import io.meshd.daemon.tasks.process.TaskNode;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 

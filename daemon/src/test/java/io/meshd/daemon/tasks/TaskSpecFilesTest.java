@@ -1,5 +1,7 @@
 package io.meshd.daemon.tasks;
 
+import io.meshd.daemon.tasks.process.TaskFolder;
+import io.meshd.daemon.tasks.process.TaskNode;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

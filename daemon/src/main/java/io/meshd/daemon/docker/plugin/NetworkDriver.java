@@ -5,7 +5,7 @@ import io.meshd.daemon.host.linux.NodeNamespace;
 import io.meshd.daemon.reconcile.ContainerTaps;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
-import io.meshd.daemon.state.StateHolder;
+import io.meshd.daemon.state.view.StateHolder;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.ipam.Cidr;
 import io.meshd.ipam.Ipv4;

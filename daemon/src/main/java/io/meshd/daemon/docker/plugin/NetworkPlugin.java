@@ -10,7 +10,7 @@ import io.meshd.daemon.docker.plugin.PluginMessages.Reference;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.LinuxException;
 import io.meshd.daemon.reconcile.ContainerTaps;
-import io.meshd.daemon.state.StateHolder;
+import io.meshd.daemon.state.view.StateHolder;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
-import io.meshd.daemon.state.StateHolder;
+import io.meshd.daemon.state.view.StateHolder;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -13,7 +13,7 @@ import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.NetworkRecord;
-import io.meshd.daemon.state.StateHolder;
+import io.meshd.daemon.state.view.StateHolder;
 import io.meshd.daemon.state.TestCluster;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.state.Command;
-import io.meshd.daemon.state.StateHolder;
+import io.meshd.daemon.state.view.StateHolder;
 import io.meshd.daemon.state.TestCluster;
 import java.io.IOException;
 import java.nio.file.Path;
