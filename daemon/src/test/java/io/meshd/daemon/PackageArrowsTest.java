@@ -1,17 +1,13 @@
 package io.meshd.daemon;
 
-import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner;
-import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.assignableTo;
-import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
-import java.util.random.RandomGenerator;
-import java.time.InstantSource;
-import java.net.Socket;
-import java.io.File;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.assignableTo;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
+import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -27,9 +23,13 @@ import io.meshd.ipam.DualStackSubnet;
 import io.meshd.ipam.Ipv4;
 import io.meshd.ipam.Ipv6;
 import io.meshd.ipam.Mac;
+import java.io.File;
+import java.net.Socket;
+import java.time.InstantSource;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
@@ -40,8 +40,29 @@ class PackageArrowsTest {
   /** Each package with those that it may use. The root package may use all, and none may use it. */
   private static final Map<String, Set<String>> ARROWS =
       Map.ofEntries(
-          Map.entry("rest", Set.of("command", "control", "control.certs", "docker.engine", "http", "reconcile", "state", "tasks", "tasks.process")),
-          Map.entry("observe.doctor", Set.of("command", "control", "control.certs", "host.linux", "http", "ingress", "reconcile", "state")),
+          Map.entry(
+              "rest",
+              Set.of(
+                  "command",
+                  "control",
+                  "control.certs",
+                  "docker.engine",
+                  "http",
+                  "reconcile",
+                  "state",
+                  "tasks",
+                  "tasks.process")),
+          Map.entry(
+              "observe.doctor",
+              Set.of(
+                  "command",
+                  "control",
+                  "control.certs",
+                  "host.linux",
+                  "http",
+                  "ingress",
+                  "reconcile",
+                  "state")),
           Map.entry(
               "observe.metrics",
               Set.of("command", "http", "ingress", "raft", "reconcile", "state")),
@@ -57,18 +78,51 @@ class PackageArrowsTest {
           Map.entry(
               "docker.containers",
               Set.of("docker.engine", "docker.plugin", "host.disk", "host.linux", "http", "tasks")),
-          Map.entry("docker.plugin", Set.of("docker.engine", "host.disk", "host.linux", "http", "reconcile", "state", "state.view")),
+          Map.entry(
+              "docker.plugin",
+              Set.of(
+                  "docker.engine",
+                  "host.disk",
+                  "host.linux",
+                  "http",
+                  "reconcile",
+                  "state",
+                  "state.view")),
           Map.entry("docker.engine", Set.of("http")),
-          Map.entry("membership", Set.of("backup", "command", "config", "control", "control.certs", "control.join", "control.watch", "http", "observe.metrics", "orchestrate", "raft", "raft.transport", "reconcile", "security", "state")),
+          Map.entry(
+              "membership",
+              Set.of(
+                  "backup",
+                  "command",
+                  "config",
+                  "control",
+                  "control.certs",
+                  "control.join",
+                  "control.watch",
+                  "http",
+                  "observe.metrics",
+                  "orchestrate",
+                  "raft",
+                  "raft.transport",
+                  "reconcile",
+                  "security",
+                  "state")),
           Map.entry("config", Set.of("host.linux", "host.systemd", "http", "peers")),
-          Map.entry("control.join", Set.of("command", "control", "control.certs", "http", "security", "state")),
+          Map.entry(
+              "control.join",
+              Set.of("command", "control", "control.certs", "http", "security", "state")),
           Map.entry("control.certs", Set.of("command", "control", "http", "security", "state")),
-          Map.entry("control.watch", Set.of("command", "control", "host.disk", "http", "state", "state.view")),
+          Map.entry(
+              "control.watch",
+              Set.of("command", "control", "host.disk", "http", "state", "state.view")),
           Map.entry("control", Set.of("command", "http", "security", "state", "state.view")),
           Map.entry("orchestrate", Set.of("command", "state", "state.view")),
           Map.entry("backup", Set.of("host.disk", "security", "state")),
           Map.entry("command", Set.of("http", "raft", "state")),
-          Map.entry("reconcile", Set.of("host.disk", "host.linux", "ingress", "peers", "state", "state.view", "tasks")),
+          Map.entry(
+              "reconcile",
+              Set.of(
+                  "host.disk", "host.linux", "ingress", "peers", "state", "state.view", "tasks")),
           Map.entry("peers", Set.of("state", "state.view")),
           Map.entry("state.view", Set.of("state")),
           Map.entry("state", Set.of("raft")),

@@ -152,12 +152,7 @@ class ReleasedSurfaceTest {
         Class<?> type = Class.forName("io.meshd.api." + name.replace(".class", ""));
         RecordComponent[] components = type.getRecordComponents();
         for (RecordComponent field : components == null ? new RecordComponent[0] : components) {
-          lines.add(
-              "%s %s %s"
-                  .formatted(
-                      listedName(type),
-                      jsonName(field),
-                      kind(field.getType())));
+          lines.add("%s %s %s".formatted(listedName(type), jsonName(field), kind(field.getType())));
         }
       }
     }

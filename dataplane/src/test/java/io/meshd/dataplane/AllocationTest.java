@@ -7,11 +7,13 @@ import io.meshd.dataplane.ForwardingSpec.Balancing;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.Arrays;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Forwarding creates no garbage: counts what the loops' threads allocate meanwhile. */
 @Timeout(600)
+@Tag("root")
 class AllocationTest {
   private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 

@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.Timeout;
  * backend on node B.
  */
 @Timeout(300)
+@Tag("root")
 class BalancingTest {
   private static final String VIP = "10.0.1.2";
   private static final String CLIENT = "10.0.1.3";

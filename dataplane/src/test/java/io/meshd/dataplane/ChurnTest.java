@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.dataplane.ForwardingSpec.Address;
-import io.meshd.dataplane.ForwardingSpec.VipBackend;
 import io.meshd.dataplane.ForwardingSpec.Balancing;
 import io.meshd.dataplane.ForwardingSpec.Choice;
 import io.meshd.dataplane.ForwardingSpec.LocalPort;
 import io.meshd.dataplane.ForwardingSpec.Network;
 import io.meshd.dataplane.ForwardingSpec.RemoteEndpoint;
+import io.meshd.dataplane.ForwardingSpec.VipBackend;
 import io.meshd.dataplane.ForwardingSpec.VirtualService;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,6 +23,7 @@ import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.slf4j.Logger;
@@ -35,6 +36,7 @@ import org.slf4j.LoggerFactory;
  * {@code -Dmeshd.long=true}; {@code -Dmeshd.seed=S} changes the order.
  */
 @Timeout(1200)
+@Tag("root")
 class ChurnTest {
   private static final Logger LOG = LoggerFactory.getLogger(ChurnTest.class);
   private static final Duration LENGTH =

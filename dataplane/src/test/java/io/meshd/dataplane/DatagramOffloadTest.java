@@ -15,6 +15,7 @@ import java.util.Arrays;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Timeout;
  * offloads and must get each datagram as it was sent.
  */
 @Timeout(300)
+@Tag("root")
 class DatagramOffloadTest {
   private static final int SIZE = 1380;
   private static final int LAST = 77;

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** A task on node A sends to node B before B has the tables that know this task. */
 @Timeout(300)
+@Tag("root")
 class FirstFramesTest {
   private static final String SERVER = "10.0.1.4";
   private static final String NEW_TASK = "10.0.1.3";

@@ -36,6 +36,7 @@ import jdk.net.ExtendedSocketOptions;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -45,6 +46,7 @@ import org.junit.jupiter.api.Timeout;
  * -Dmeshd.flowCache=true} all other tests of this package use such nodes.
  */
 @Timeout(300)
+@Tag("root")
 class FlowCacheTest {
   /** A busy machine may need long for what a test does without a data plane. */
   private static final Duration LEASE = Duration.ofMinutes(5);

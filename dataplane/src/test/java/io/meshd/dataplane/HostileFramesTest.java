@@ -19,11 +19,13 @@ import java.util.Arrays;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Malformed and forged datagrams from the underlay, sent to a running node. */
 @Timeout(300)
+@Tag("root")
 class HostileFramesTest {
   private static final long TASK = 0x02420a000103L;
   private static final long PEER = 0x02420a000104L;

@@ -11,10 +11,12 @@ import io.meshd.dataplane.wire.TestFrames.Tcp;
 import java.util.Arrays;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 
 /** Malformed and forged frames from a task that may use packet sockets, as in Docker's default. */
 @Timeout(300)
+@Tag("root")
 class HostileTaskTest {
   private static final long TASK = 0x02420a000103L;
   private static final long PEER = 0x02420a000104L;

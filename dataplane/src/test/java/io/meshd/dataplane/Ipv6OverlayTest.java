@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.Timeout;
  * Two nodes with tasks that have IPv4 and IPv6 addresses, as the tasks' kernels see the overlay.
  */
 @Timeout(300)
+@Tag("root")
 class Ipv6OverlayTest {
   private static final String A = "fd00:1::3";
   private static final String B = "fd00:1::4";

@@ -8,11 +8,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Nodes with an IPv6-only underlay; their overlay carries IPv4 and IPv6 as always. */
 @Timeout(300)
+@Tag("root")
 class Ipv6UnderlayTest {
   private static final String VTEP_A = "fd00:99::1";
   private static final String VTEP_B = "fd00:99::2";

@@ -11,11 +11,13 @@ import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Long flows that the kernel carries between two tasks of a node. */
 @Timeout(300)
+@Tag("root")
 class KernelFlowsTest {
   private static final String NEIGHBOUR = "10.0.1.5";
 

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>By default a few combinations are drawn, by {@code -Dmeshd.seed=S}; with {@code
  * -Dmeshd.long=true} all 2,304, which takes some minutes.
  */
+@Tag("root")
 class KernelVxlanMatrixTest {
   private static final boolean LONG = Boolean.getBoolean("meshd.long");
   private static final long SEED = Long.getLong("meshd.seed", System.nanoTime());

@@ -24,11 +24,13 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** The processors that the data loops may run on, as the kernel shows them (proc_pid_status(5)). */
 @Timeout(300)
+@Tag("root")
 class LoopAffinityTest {
   private final TestNamespaces namespaces = new TestNamespaces();
   private TestNode node;

@@ -20,11 +20,13 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Two nodes with tasks, as the tasks' kernels see the overlay. */
 @Timeout(300)
+@Tag("root")
 class OverlayTest {
   private final TestNamespaces namespaces = new TestNamespaces();
   private TestNode a;

@@ -6,11 +6,13 @@ import io.meshd.dataplane.sys.Netns;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetSocketAddress;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Datagrams that come faster than a node takes them. */
 @Timeout(300)
+@Tag("root")
 class OverrunTest {
   private static final int BURST = 1000;
 

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.Timeout;
  * <pre>  nA 10.99.1.1 -- 10.99.1.2 r1 10.99.2.1 -- 10.99.2.2 r2 10.99.3.2 -- 10.99.3.1 nB</pre>
  */
 @Timeout(300)
+@Tag("root")
 class PathMtuTest {
   private static final String VTEP_A = "10.99.1.1";
   private static final String VTEP_B = "10.99.3.1";

@@ -1,8 +1,8 @@
 package io.meshd.dataplane;
 
 import io.meshd.dataplane.ForwardingSpec.Address;
-import io.meshd.dataplane.ForwardingSpec.VipBackend;
 import io.meshd.dataplane.ForwardingSpec.Balancing;
+import io.meshd.dataplane.ForwardingSpec.VipBackend;
 import io.meshd.dataplane.loop.LoopDataplane;
 import io.meshd.dataplane.sys.DescriptorKeeper;
 import io.meshd.dataplane.sys.Netns;

@@ -120,8 +120,8 @@ public final class Paths {
   public static final String STATE_VERSION_HEADER = "Meshd-State-Version";
 
   /**
-   * {@code POST} of {@link DryRuns.Request}: a list of {@link DryRuns.Answer}, what becomes
-   * of calls that make something, without making it. On a manager, or on a node in no cluster.
+   * {@code POST} of {@link DryRuns.Request}: a list of {@link DryRuns.Answer}, what becomes of
+   * calls that make something, without making it. On a manager, or on a node in no cluster.
    */
   public static final String DRY_RUN = MESH + "/rehearsal";
 

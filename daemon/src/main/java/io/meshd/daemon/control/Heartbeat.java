@@ -13,8 +13,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tells the leader each second that this node is alive. An empty report finds the leader; then a
- * {@link HeartbeatConnection} to it carries the beats for as long as it works. Managers of older versions have
- * none and get a report each second.
+ * {@link HeartbeatConnection} to it carries the beats for as long as it works. Managers of older
+ * versions have none and get a report each second.
  */
 public final class Heartbeat implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Heartbeat.class);

@@ -27,7 +27,8 @@ public final class HeartbeatConnection implements AutoCloseable {
    * @param answered runs at each answer: the manager leads
    * @param answerLimit how long to wait for an answer
    */
-  HeartbeatConnection(SSLSocket socket, Runnable answered, Duration answerLimit) throws IOException {
+  HeartbeatConnection(SSLSocket socket, Runnable answered, Duration answerLimit)
+      throws IOException {
     this.socket = socket;
     this.answered = answered;
     socket.setSoTimeout((int) answerLimit.toMillis());

@@ -21,8 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The leader's side of a {@link HeartbeatConnection}: answers each beat with the same byte. Closes the
- * connection instead when this manager does not lead, or a request of the node would be refused.
+ * The leader's side of a {@link HeartbeatConnection}: answers each beat with the same byte. Closes
+ * the connection instead when this manager does not lead, or a request of the node would be
+ * refused.
  */
 public final class HeartbeatReceiver extends SimpleChannelInboundHandler<ByteBuf> {
   private static final Logger LOG = LoggerFactory.getLogger(HeartbeatReceiver.class);

@@ -19,7 +19,8 @@ import javax.net.ssl.SSLSocket;
  * @param connectLimit time for TCP's part
  * @param handshakeLimit the longest silence of the other node during the TLS handshake
  */
-public record TlsDialer(Supplier<SSLContext> contexts, Duration connectLimit, Duration handshakeLimit) {
+public record TlsDialer(
+    Supplier<SSLContext> contexts, Duration connectLimit, Duration handshakeLimit) {
   /** HTTP/1.1 in ALPN. */
   public static final String HTTP = "http/1.1";
 

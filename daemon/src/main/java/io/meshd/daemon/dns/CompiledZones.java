@@ -2,9 +2,9 @@ package io.meshd.daemon.dns;
 
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.KeptNetworks;
+import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.view.NetworkParts;
 import io.meshd.daemon.state.view.OwnTasks;
-import io.meshd.daemon.state.TaskRecord;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

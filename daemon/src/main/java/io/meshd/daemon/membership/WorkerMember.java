@@ -1,13 +1,13 @@
 package io.meshd.daemon.membership;
 
-import io.meshd.daemon.control.certs.AuthorityFollower;
-import io.meshd.daemon.control.certs.CertificateRenewal;
 import io.meshd.daemon.control.ClusterClient;
 import io.meshd.daemon.control.Heartbeat;
 import io.meshd.daemon.control.LeaderForwarder;
 import io.meshd.daemon.control.ManagerAddresses;
 import io.meshd.daemon.control.RemoteReports;
 import io.meshd.daemon.control.SelfDescription;
+import io.meshd.daemon.control.certs.AuthorityFollower;
+import io.meshd.daemon.control.certs.CertificateRenewal;
 import io.meshd.daemon.control.watch.StateWatch;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.state.ClusterState;

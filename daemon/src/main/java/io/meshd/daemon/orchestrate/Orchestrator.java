@@ -2,13 +2,13 @@ package io.meshd.daemon.orchestrate;
 
 import io.meshd.daemon.command.Ids;
 import io.meshd.daemon.command.Proposer;
-import io.meshd.daemon.state.view.ChangePace;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.state.Times;
+import io.meshd.daemon.state.view.ChangePace;
 import io.meshd.dataplane.sys.Supervisor;
 import java.time.Duration;
 import java.time.Instant;

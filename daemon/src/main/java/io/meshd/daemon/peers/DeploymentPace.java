@@ -1,12 +1,12 @@
 package io.meshd.daemon.peers;
 
-import io.meshd.daemon.state.view.ChangePace;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.RecordMap;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.Times;
+import io.meshd.daemon.state.view.ChangePace;
 import io.meshd.gossip.protocol.TokenBucket;
 import java.time.Duration;
 import java.time.Instant;

@@ -2,11 +2,11 @@ package io.meshd.daemon.peers;
 
 import io.meshd.api.Mesh;
 import io.meshd.daemon.peers.PeerFacts.Life;
-import io.meshd.daemon.state.view.ChangePace;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.StateListener;
+import io.meshd.daemon.state.view.ChangePace;
 import io.meshd.dataplane.loop.EventLoopGuard;
 import io.meshd.dataplane.sys.Failures;
 import io.meshd.dataplane.sys.Supervisor;

@@ -1,9 +1,9 @@
 package io.meshd.daemon.rest;
 
+import io.meshd.api.DryRuns;
 import io.meshd.api.Json;
 import io.meshd.api.Nodes;
 import io.meshd.api.Paths;
-import io.meshd.api.DryRuns;
 import io.meshd.api.Services;
 import io.meshd.daemon.command.Ids;
 import io.meshd.daemon.command.Proposer;

@@ -2,8 +2,8 @@ package io.meshd.daemon.rest;
 
 import io.meshd.api.Paths;
 import io.meshd.daemon.command.Proposer;
-import io.meshd.daemon.control.StreamedResponse;
 import io.meshd.daemon.control.NodeReader;
+import io.meshd.daemon.control.StreamedResponse;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;

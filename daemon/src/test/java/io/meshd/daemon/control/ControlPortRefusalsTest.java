@@ -1,12 +1,12 @@
 package io.meshd.daemon.control;
 
-import io.meshd.daemon.control.join.JoinClient;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.daemon.control.join.JoinClient;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.ConnectionLimits;
 import io.meshd.daemon.http.PatientLimits;

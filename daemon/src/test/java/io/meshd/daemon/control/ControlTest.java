@@ -1,9 +1,5 @@
 package io.meshd.daemon.control;
 
-import io.meshd.daemon.control.certs.KeyRotator;
-import io.meshd.daemon.control.watch.StateWatch;
-import io.meshd.daemon.control.watch.WatchLine;
-import io.meshd.daemon.control.watch.StateCache;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -13,6 +9,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.daemon.control.NodeLiveness.GossipStatus;
+import io.meshd.daemon.control.certs.KeyRotator;
+import io.meshd.daemon.control.watch.StateCache;
+import io.meshd.daemon.control.watch.StateWatch;
+import io.meshd.daemon.control.watch.WatchLine;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.NodeIdentity;

@@ -1,7 +1,5 @@
 package io.meshd.daemon.control;
 
-import io.meshd.daemon.control.watch.SimulatedWatch;
-import io.meshd.daemon.control.watch.WatchLine;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -10,6 +8,8 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.meshd.api.Json;
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
+import io.meshd.daemon.control.watch.SimulatedWatch;
+import io.meshd.daemon.control.watch.WatchLine;
 import io.meshd.daemon.http.JsonBody;
 import io.meshd.daemon.state.Allocation;
 import io.meshd.daemon.state.Attachment;

@@ -1,9 +1,9 @@
 package io.meshd.daemon.control;
 
-import io.meshd.daemon.control.watch.StateWatch;
-import io.meshd.daemon.control.watch.StateFiles;
-import io.meshd.daemon.control.watch.StateCache;
 import io.meshd.api.Networks;
+import io.meshd.daemon.control.watch.StateCache;
+import io.meshd.daemon.control.watch.StateFiles;
+import io.meshd.daemon.control.watch.StateWatch;
 import io.meshd.daemon.host.disk.DataKeys;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.NodeIdentity;

@@ -1,9 +1,5 @@
 package io.meshd.daemon.control;
 
-import io.meshd.daemon.control.watch.StateWatch;
-import io.meshd.daemon.control.certs.CertificateRenewal;
-import io.meshd.daemon.control.join.JoinClient;
-import io.meshd.daemon.control.watch.StateCache;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -12,6 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.daemon.control.certs.CertificateRenewal;
+import io.meshd.daemon.control.join.JoinClient;
+import io.meshd.daemon.control.watch.StateCache;
+import io.meshd.daemon.control.watch.StateWatch;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.security.ClusterCa;

@@ -1,11 +1,11 @@
 package io.meshd.daemon.control;
 
-import io.meshd.daemon.control.watch.StateWatch;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.api.Json;
 import io.meshd.api.Services;
+import io.meshd.daemon.control.watch.StateWatch;
 import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.PayloadKind;

@@ -1,6 +1,5 @@
 package io.meshd.daemon.control;
 
-import io.meshd.daemon.control.watch.StateWatch;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -8,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.meshd.api.Json;
 import io.meshd.api.Services;
+import io.meshd.daemon.control.watch.StateWatch;
 import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;

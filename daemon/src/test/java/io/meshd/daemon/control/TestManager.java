@@ -1,16 +1,16 @@
 package io.meshd.daemon.control;
 
-import io.meshd.daemon.control.watch.StateFeed;
-import io.meshd.daemon.membership.ControlRoutes;
-import io.meshd.daemon.control.join.JoinClient;
-import io.meshd.daemon.control.join.ClusterBootstrap;
 import io.meshd.api.Nodes;
 import io.meshd.daemon.command.Ids;
 import io.meshd.daemon.command.Proposer;
 import io.meshd.daemon.command.RaftProposer;
+import io.meshd.daemon.control.join.ClusterBootstrap;
+import io.meshd.daemon.control.join.JoinClient;
+import io.meshd.daemon.control.watch.StateFeed;
 import io.meshd.daemon.http.ApiServer;
 import io.meshd.daemon.http.ConnectionLimits;
 import io.meshd.daemon.http.PatientLimits;
+import io.meshd.daemon.membership.ControlRoutes;
 import io.meshd.daemon.raft.AtomixLog;
 import io.meshd.daemon.raft.InProcessTransport;
 import io.meshd.daemon.security.ClusterCa;

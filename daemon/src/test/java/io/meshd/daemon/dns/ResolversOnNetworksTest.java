@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Timeout;
  * and one that only the host namespace reaches.
  */
 @Timeout(300)
+@Tag("root")
 class ResolversOnNetworksTest {
   private static final int PORT = 53;
   private static final String GATEWAY = "10.213.0.1";

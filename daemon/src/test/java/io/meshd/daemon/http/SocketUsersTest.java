@@ -15,12 +15,14 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Connects as other users and groups. The group is one that every Debian has. */
 @Timeout(300)
+@Tag("root")
 class SocketUsersTest {
   private static final String GROUP = "audio";
   private static final String GROUP_ID = "29";

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Timeout;
  * client still gets its answers.
  */
 @Timeout(300)
+@Tag("root")
 class GreedyClientTest {
   private static final int PORT = 8080;
   private static final int CONNECTIONS = 160;

@@ -28,11 +28,13 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** How proxied connections carry bytes, FINs and resets. */
 @Timeout(300)
+@Tag("root")
 class IngressStreamTest {
   private static final int PORT = 8080;
   private static final long BULK_BYTES = 100L << 20;

@@ -38,12 +38,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Published ports as seen by clients and other processes of the host. */
 @Timeout(300)
+@Tag("root")
 class IngressTest {
   private static final int PORT = 8080;
 

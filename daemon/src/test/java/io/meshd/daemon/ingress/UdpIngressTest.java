@@ -26,11 +26,13 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Datagrams through published UDP ports, as clients of the host see them. */
 @Timeout(300)
+@Tag("root")
 class UdpIngressTest extends PublishedUdpPort {
   private static final int LARGEST = 65_507;
 

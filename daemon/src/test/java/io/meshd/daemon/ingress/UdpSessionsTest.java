@@ -15,11 +15,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** The limits of UDP sessions: which ones end, and that clients and ports share them. */
 @Timeout(300)
+@Tag("root")
 class UdpSessionsTest extends PublishedUdpPort {
   @Test
   void fullPortEvictsOldestShortSessionFirst() throws Exception {

@@ -18,12 +18,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The sockets of published UDP ports: where they are bound, and how the next daemon gets them. */
 @Timeout(300)
+@Tag("root")
 class UdpSocketsTest extends PublishedUdpPort {
   @TempDir Path folder;
 

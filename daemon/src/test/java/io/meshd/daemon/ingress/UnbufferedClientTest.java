@@ -1,6 +1,9 @@
 package io.meshd.daemon.ingress;
 
+import org.junit.jupiter.api.Tag;
+
 /** Runs the same tests while other clients hold all buffers. */
+@Tag("root")
 class UnbufferedClientTest extends IngressClientTest {
   @Override
   Ingress openIngress(TwoNamespaces in) throws Exception {

@@ -21,12 +21,14 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Managers whose disks fill up. Each has a small file system of its own, which needs root. */
 @Timeout(300)
+@Tag("root")
 final class FullDiskTest {
   private static final int SEGMENT = 1 << 18;
   private static final int DISK_MIB = 24;

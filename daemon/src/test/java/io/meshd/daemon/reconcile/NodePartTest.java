@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.daemon.dns.SimulatedNames;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.view.NodePart;
 import io.meshd.daemon.state.RandomCommands;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.StateMachine;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TestCluster;
+import io.meshd.daemon.state.view.NodePart;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;

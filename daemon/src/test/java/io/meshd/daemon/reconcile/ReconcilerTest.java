@@ -28,11 +28,13 @@ import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Two nodes with real parts; only the leader is simulated. */
 @Timeout(300)
+@Tag("root")
 class ReconcilerTest {
   private final LeaderState cluster = new LeaderState();
   private ScratchNamespaces scratch;

@@ -25,12 +25,14 @@ import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Two nodes with a connection between them by a virtual IP; only the leader is simulated. */
 @Timeout(300)
+@Tag("root")
 class RemovedServicesTest {
   /** Echoes two lines, ignores signals, and closes. */
   private static final String SERVER =

@@ -7,8 +7,10 @@ import io.meshd.daemon.host.linux.ScratchNamespaces;
 import io.meshd.daemon.state.Attachment;
 import java.nio.file.Path;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("root")
 class ReplyPathsTest {
   /** Docker may give the name eth0 to the interface on another network of the task. */
   @Test

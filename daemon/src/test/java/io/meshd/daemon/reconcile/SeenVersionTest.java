@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.view.OwnTasks;
 import io.meshd.daemon.state.TestCluster;
+import io.meshd.daemon.state.view.OwnTasks;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

@@ -21,11 +21,13 @@ import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** How a replaced task treats its open connections; only the leader is simulated. */
 @Timeout(300)
+@Tag("root")
 class TaskDrainTest {
   private static final Duration GRACE = Duration.ofHours(1);
 

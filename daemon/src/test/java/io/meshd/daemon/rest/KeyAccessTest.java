@@ -16,9 +16,11 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Clock;
 import java.util.OptionalInt;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Who gets the routes that give out more keys and secrets than Docker's API does. */
+@Tag("root")
 final class KeyAccessTest extends ApiOnSocket {
   @Test
   void tasksGetNeitherBackupsNorGossipKeys() throws IOException {

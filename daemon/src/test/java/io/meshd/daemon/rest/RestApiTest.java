@@ -14,8 +14,10 @@ import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
 import java.io.IOException;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("root")
 final class RestApiTest extends ApiOnSocket {
   @Test
   void servesPingVersionAndInfo() throws IOException {

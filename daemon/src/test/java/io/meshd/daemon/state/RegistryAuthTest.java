@@ -1,6 +1,5 @@
 package io.meshd.daemon.state;
 
-import io.meshd.daemon.state.NodeSecrets;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;

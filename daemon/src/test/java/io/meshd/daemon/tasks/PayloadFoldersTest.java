@@ -1,20 +1,22 @@
 package io.meshd.daemon.tasks;
 
-import io.meshd.daemon.tasks.process.TaskNode;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.meshd.daemon.tasks.PayloadFolders.PayloadFile;
 import io.meshd.daemon.tasks.TaskStatus.Phase;
+import io.meshd.daemon.tasks.process.TaskNode;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Reads secrets and configs from inside a process task. */
+@Tag("root")
 class PayloadFoldersTest {
   private static PayloadFile file(Path target, int mode, String text) {
     return new PayloadFile(target, 33, 0, mode, () -> text.getBytes(StandardCharsets.UTF_8));

@@ -1,7 +1,5 @@
 package io.meshd.daemon.tasks;
 
-import io.meshd.daemon.tasks.process.TaskFolder;
-import io.meshd.daemon.tasks.process.TaskNode;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -9,13 +7,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Json;
 import io.meshd.daemon.host.disk.DurableFiles;
+import io.meshd.daemon.tasks.process.TaskFolder;
+import io.meshd.daemon.tasks.process.TaskNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("root")
 final class TaskSpecFilesTest {
   private static final StoredTask ACCEPTED =
       StoredTask.accepted(

@@ -7,12 +7,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A flow table on a full file system: a tmpfs of 4 MiB in a mount namespace of its own. */
 @Timeout(300)
+@Tag("root")
 class FullFileSystemTest {
   private static final int CAPACITY = 1 << 14;
 

@@ -8,9 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.dataplane.ForwardingSpec.Address;
-import io.meshd.dataplane.ForwardingSpec.VipBackend;
 import io.meshd.dataplane.ForwardingSpec.Balancing;
 import io.meshd.dataplane.ForwardingSpec.Choice;
+import io.meshd.dataplane.ForwardingSpec.VipBackend;
 import io.meshd.dataplane.ForwardingSpec.VirtualService;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.MacAddress;
@@ -236,7 +236,8 @@ class ServiceTableTest {
     assertTrue(chosen.size() > 14_000, "only " + chosen.size());
   }
 
-  private void assertShares(Map<Integer, Double> expected, double tolerance, VipBackend... backends) {
+  private void assertShares(
+      Map<Integer, Double> expected, double tolerance, VipBackend... backends) {
     Map<Integer, Integer> shares = open(service(Balancing.DEFAULT, backends), FLOWS);
     expected.forEach((ip, share) -> assertEquals(share, share(shares, ip), tolerance));
   }

@@ -6,8 +6,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("root")
 class CpuAffinityTest {
   private static final int ANY = -1;
   private static final long LITTLE = Duration.ofNanos(10_000).toNanos();

@@ -8,11 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 
 import io.meshd.dataplane.ForwardingSpec;
 import io.meshd.dataplane.ForwardingSpec.Address;
-import io.meshd.dataplane.ForwardingSpec.VipBackend;
 import io.meshd.dataplane.ForwardingSpec.Balancing;
 import io.meshd.dataplane.ForwardingSpec.LocalPort;
 import io.meshd.dataplane.ForwardingSpec.Network;
 import io.meshd.dataplane.ForwardingSpec.RemoteEndpoint;
+import io.meshd.dataplane.ForwardingSpec.VipBackend;
 import io.meshd.dataplane.ForwardingSpec.VirtualService;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.MacAddress;

@@ -9,8 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.dataplane.ForwardingSpec;
 import io.meshd.dataplane.ForwardingSpec.Address;
-import io.meshd.dataplane.ForwardingSpec.VipBackend;
 import io.meshd.dataplane.ForwardingSpec.Balancing;
+import io.meshd.dataplane.ForwardingSpec.VipBackend;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.Iterations;
 import io.meshd.dataplane.MacAddress;

@@ -9,9 +9,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Simulates a machine without OpenSSL: a mount namespace where its library is an empty file. */
+@Tag("root")
 class MissingLibcryptoTest {
   /** Prints what is missing, and a result of the C library, which must still work. */
   static final class Program {

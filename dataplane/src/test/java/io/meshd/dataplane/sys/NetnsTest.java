@@ -21,9 +21,11 @@ import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("root")
 class NetnsTest {
   private static final Path HERE = Path.of("/proc/thread-self/ns/net");
   private static final Path MISSING = Path.of("/run/netns/no-such-namespace");

@@ -12,8 +12,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.atomic.LongAdder;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("root")
 class RealtimePriorityTest {
   private static final int MOST_WAKES = 250;
   private static final Duration WAKES_PERIOD = Duration.ofMillis(10);

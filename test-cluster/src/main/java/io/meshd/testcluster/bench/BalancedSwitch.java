@@ -2,8 +2,8 @@ package io.meshd.testcluster.bench;
 
 import io.meshd.dataplane.ForwardingSpec;
 import io.meshd.dataplane.ForwardingSpec.Address;
-import io.meshd.dataplane.ForwardingSpec.VipBackend;
 import io.meshd.dataplane.ForwardingSpec.Balancing;
+import io.meshd.dataplane.ForwardingSpec.VipBackend;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.MacAddress;
 import io.meshd.dataplane.lb.LoadBalancer;

@@ -2,8 +2,8 @@ package io.meshd.cli.swarm.migration;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.meshd.api.Paths;
 import io.meshd.api.DryRuns;
+import io.meshd.api.Paths;
 import io.meshd.cli.command.Session;
 import java.util.ArrayList;
 import java.util.Arrays;

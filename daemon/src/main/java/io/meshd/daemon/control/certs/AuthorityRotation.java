@@ -1,9 +1,9 @@
 package io.meshd.daemon.control.certs;
 
-import io.meshd.daemon.control.SelfDescription;
-import io.meshd.daemon.control.Authorities;
 import io.meshd.api.Nodes;
 import io.meshd.daemon.command.Proposer;
+import io.meshd.daemon.control.Authorities;
+import io.meshd.daemon.control.SelfDescription;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.security.ClusterCa;
 import io.meshd.daemon.security.JoinToken;

@@ -1,9 +1,9 @@
 package io.meshd.daemon.control.join;
 
-import io.meshd.daemon.control.Authorities;
-import io.meshd.daemon.control.certs.KeyRotator;
 import io.meshd.api.Nodes;
 import io.meshd.daemon.command.Ids;
+import io.meshd.daemon.control.Authorities;
+import io.meshd.daemon.control.certs.KeyRotator;
 import io.meshd.daemon.security.ClusterCa;
 import io.meshd.daemon.security.JoinToken;
 import io.meshd.daemon.security.NodeIdentity;

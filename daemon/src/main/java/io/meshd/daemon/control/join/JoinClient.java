@@ -1,13 +1,13 @@
 package io.meshd.daemon.control.join;
 
-import io.meshd.daemon.control.AgentMessages;
-import io.meshd.daemon.control.TlsDialer;
-import io.meshd.daemon.control.BusyNodeException;
-import io.meshd.daemon.control.ErrorText;
-import io.meshd.daemon.control.Backoff;
 import io.meshd.api.Json;
 import io.meshd.api.Nodes;
 import io.meshd.api.http.HttpAnswer;
+import io.meshd.daemon.control.AgentMessages;
+import io.meshd.daemon.control.Backoff;
+import io.meshd.daemon.control.BusyNodeException;
+import io.meshd.daemon.control.ErrorText;
+import io.meshd.daemon.control.TlsDialer;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.security.JoinToken;
 import io.meshd.daemon.security.NodeIdentity;

@@ -1,10 +1,10 @@
 package io.meshd.daemon.control.watch;
 
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.view.ConcernedNodes;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.StateDelta;
 import io.meshd.daemon.state.StateListener;
+import io.meshd.daemon.state.view.ConcernedNodes;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;

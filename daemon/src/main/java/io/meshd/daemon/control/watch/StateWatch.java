@@ -1,13 +1,13 @@
 package io.meshd.daemon.control.watch;
 
+import io.meshd.api.http.HttpAnswer;
+import io.meshd.daemon.control.AgentMessages;
+import io.meshd.daemon.control.Backoff;
 import io.meshd.daemon.control.ClusterClient;
+import io.meshd.daemon.control.ErrorText;
+import io.meshd.daemon.control.ManagerAddresses;
 import io.meshd.daemon.control.OpenProblems;
 import io.meshd.daemon.control.RemovedNodeException;
-import io.meshd.daemon.control.ManagerAddresses;
-import io.meshd.daemon.control.AgentMessages;
-import io.meshd.daemon.control.ErrorText;
-import io.meshd.daemon.control.Backoff;
-import io.meshd.api.http.HttpAnswer;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Heap;
 import io.meshd.daemon.state.StateListener;
@@ -79,7 +79,8 @@ public final class StateWatch implements AutoCloseable {
     this(managers, client, cache, REMOVAL);
   }
 
-  public StateWatch(ManagerAddresses managers, ClusterClient client, StateCache cache, Duration removal) {
+  public StateWatch(
+      ManagerAddresses managers, ClusterClient client, StateCache cache, Duration removal) {
     this.removal = removal;
     this.managers = managers;
     this.client = client;

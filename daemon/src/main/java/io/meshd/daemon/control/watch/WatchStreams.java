@@ -1,11 +1,11 @@
 package io.meshd.daemon.control.watch;
 
-import io.meshd.daemon.control.NodeLiveness;
 import io.meshd.daemon.command.RaftProposer;
+import io.meshd.daemon.control.NodeLiveness;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
-import io.meshd.daemon.state.view.ChangePace;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.view.ChangePace;
 import io.meshd.daemon.state.view.ConcernedNodes;
 import io.meshd.dataplane.sys.AlignedSleep;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.meshd.daemon.observe.overview;
 
-import io.meshd.api.Overviews.BackendSummary;
 import io.meshd.api.Overviews.BackendReading;
+import io.meshd.api.Overviews.BackendSummary;
 import io.meshd.api.Overviews.Event;
 import io.meshd.api.Overviews.Load;
 import io.meshd.api.Overviews.Network;

@@ -1,11 +1,11 @@
 package io.meshd.daemon.state.view;
 
-import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
-import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.StateDelta;
+import io.meshd.daemon.state.TaskRecord;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Consumer;

@@ -1,13 +1,13 @@
 package io.meshd.daemon.state.view;
 
-import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.PayloadStore;
+import io.meshd.daemon.state.Allocation;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
-import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.NodeAddress;
+import io.meshd.daemon.state.PayloadStore;
 import io.meshd.daemon.state.RecordMap;
-import io.meshd.daemon.state.Allocation;
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.TaskRecord;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;

@@ -1,12 +1,12 @@
 package io.meshd.daemon.state.view;
 
-import io.meshd.daemon.state.RecordGroups;
-import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.EndpointRecord;
-import io.meshd.daemon.state.ServiceSpecs;
-import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.NodeAddress;
+import io.meshd.daemon.state.RecordGroups;
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.TaskRecord;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,13 +1,13 @@
 package io.meshd.daemon.state.view;
 
-import io.meshd.daemon.state.TaskRecord;
+import com.google.common.collect.Sets;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
-import io.meshd.daemon.state.ServiceSpecs;
-import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.NodeAddress;
 import io.meshd.daemon.state.RecordMap;
-import com.google.common.collect.Sets;
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.TaskRecord;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

@@ -1,11 +1,11 @@
 package io.meshd.daemon.tasks.process;
 
-import io.meshd.daemon.tasks.HostPort;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.HostPortRules;
 import io.meshd.daemon.host.linux.HostTables;
 import io.meshd.daemon.host.linux.NodeBridges;
 import io.meshd.daemon.host.linux.PortReservation;
+import io.meshd.daemon.tasks.HostPort;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

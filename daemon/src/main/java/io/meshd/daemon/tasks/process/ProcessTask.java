@@ -1,12 +1,12 @@
 package io.meshd.daemon.tasks.process;
 
-import io.meshd.daemon.tasks.TaskStatus;
-import io.meshd.daemon.tasks.StoredTask;
-import io.meshd.daemon.tasks.ProcessIdentity;
-import io.meshd.daemon.tasks.TaskSockets;
-import io.meshd.daemon.tasks.Readiness;
-import io.meshd.daemon.tasks.ManagedTask;
 import io.meshd.daemon.host.linux.ErrorList;
+import io.meshd.daemon.tasks.ManagedTask;
+import io.meshd.daemon.tasks.ProcessIdentity;
+import io.meshd.daemon.tasks.Readiness;
+import io.meshd.daemon.tasks.StoredTask;
+import io.meshd.daemon.tasks.TaskSockets;
+import io.meshd.daemon.tasks.TaskStatus;
 import io.meshd.daemon.tasks.TaskStatus.Phase;
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Failures;

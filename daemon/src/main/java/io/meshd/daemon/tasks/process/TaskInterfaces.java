@@ -1,7 +1,5 @@
 package io.meshd.daemon.tasks.process;
 
-import io.meshd.daemon.tasks.StoredTask;
-import io.meshd.daemon.tasks.DesiredTask;
 import io.meshd.daemon.host.linux.AddressOption;
 import io.meshd.daemon.host.linux.BridgePort;
 import io.meshd.daemon.host.linux.ErrorList;
@@ -13,6 +11,8 @@ import io.meshd.daemon.host.linux.NodeBridges;
 import io.meshd.daemon.host.linux.NodeNamespace;
 import io.meshd.daemon.host.linux.Sysctls;
 import io.meshd.daemon.host.linux.UserNamespace;
+import io.meshd.daemon.tasks.DesiredTask;
+import io.meshd.daemon.tasks.StoredTask;
 import io.meshd.dataplane.vxlan.VxlanOverhead;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package io.meshd.daemon.tasks.process;
 
-import io.meshd.daemon.tasks.TaskLogs;
 import io.meshd.daemon.host.disk.DurableFiles;
 import io.meshd.daemon.host.linux.ToolRun;
+import io.meshd.daemon.tasks.TaskLogs;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.RandomAccessFile;

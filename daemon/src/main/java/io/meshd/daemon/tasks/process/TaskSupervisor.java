@@ -1,14 +1,14 @@
 package io.meshd.daemon.tasks.process;
 
-import io.meshd.daemon.tasks.DesiredTask;
-import io.meshd.daemon.tasks.StoredTask;
-import io.meshd.daemon.tasks.AbstractTaskRuntime;
-import io.meshd.daemon.tasks.PayloadFolders;
-import io.meshd.daemon.tasks.TaskSpecFiles;
-import io.meshd.daemon.tasks.TaskStatus;
 import io.meshd.daemon.host.linux.HostTables;
 import io.meshd.daemon.host.linux.NetworkNamespaces;
 import io.meshd.daemon.host.linux.NodeBridges;
+import io.meshd.daemon.tasks.AbstractTaskRuntime;
+import io.meshd.daemon.tasks.DesiredTask;
+import io.meshd.daemon.tasks.PayloadFolders;
+import io.meshd.daemon.tasks.StoredTask;
+import io.meshd.daemon.tasks.TaskSpecFiles;
+import io.meshd.daemon.tasks.TaskStatus;
 import io.meshd.daemon.tasks.TaskStatus.Phase;
 import io.meshd.dataplane.sys.Failures;
 import io.meshd.dataplane.sys.PeriodicCheck;

@@ -1,6 +1,5 @@
 package io.meshd.daemon.control.certs;
 
-import io.meshd.daemon.control.TestManager;
 import static java.util.Objects.requireNonNull;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -9,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.meshd.api.Nodes;
 import io.meshd.daemon.command.Proposer;
+import io.meshd.daemon.control.TestManager;
 import io.meshd.daemon.control.certs.KeyRotator.NodeRings;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.state.Command;
-import io.meshd.daemon.state.view.StateHolder;
 import io.meshd.daemon.state.TestCluster;
+import io.meshd.daemon.state.view.StateHolder;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;

@@ -13,11 +13,13 @@ import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Sends datagrams from one port while the published port moves from one task to another. */
 @Timeout(300)
+@Tag("root")
 class ConntrackTableTest {
   private static final int PUBLISHED = 5000;
   private static final InetAddress LOOPBACK = InetAddress.ofLiteral("127.0.0.1");

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Ports 8080 and 5432 of the host are ingress ports; port 22 is another program's. */
 @ParameterizedClass
 @ValueSource(strings = {"iptables-nft", "iptables-legacy"})
+@Tag("root")
 class DockerUserChainTest {
   private static final String[] WEB = {IPV4 + ":8080", IPV6 + ":8080"};
   private static final String[] DATABASE = {IPV4 + ":5432", IPV6 + ":5432"};

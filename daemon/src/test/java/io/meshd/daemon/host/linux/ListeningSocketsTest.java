@@ -12,9 +12,11 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Finds real servers in a namespace with the addresses 10.1.0.5 and 10.2.0.5. */
+@Tag("root")
 class ListeningSocketsTest {
   private static final InetAddress FIRST = InetAddress.ofLiteral("10.1.0.5");
   private static final InetAddress SECOND = InetAddress.ofLiteral("10.2.0.5");

@@ -10,9 +10,11 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Asks the kernel for its routing decisions, in a namespace like a task's. */
+@Tag("root")
 class ReplyRoutesTest {
   private static final String SERVER = " from 10.0.1.3 ipproto tcp sport 80";
 

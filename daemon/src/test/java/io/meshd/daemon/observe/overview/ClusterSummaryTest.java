@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.meshd.api.Overviews.BackendSummary;
 import io.meshd.api.Overviews.BackendReading;
+import io.meshd.api.Overviews.BackendSummary;
 import io.meshd.api.Overviews.Edge;
 import io.meshd.api.Overviews.Event;
 import io.meshd.api.Overviews.Load;

@@ -1,6 +1,5 @@
 package io.meshd.daemon.tasks.process;
 
-import io.meshd.daemon.tasks.TaskStatus;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -10,9 +9,11 @@ import io.meshd.daemon.tasks.TaskStatus.Phase;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A task that ended because its machine lost power. */
+@Tag("root")
 class EarlierBootTest {
   @Test
   void processWithNumberOfLostTaskKeepsItsFiles() throws Exception {

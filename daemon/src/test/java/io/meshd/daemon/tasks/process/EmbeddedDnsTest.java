@@ -1,16 +1,18 @@
 package io.meshd.daemon.tasks.process;
 
-import io.meshd.daemon.tasks.StoredTask;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.daemon.host.linux.ScratchNamespaces;
+import io.meshd.daemon.tasks.StoredTask;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Asks a server in a neighbouring namespace, which answers with the address that it saw. */
+@Tag("root")
 class EmbeddedDnsTest {
   private static final String SERVER = "172.18.0.1";
   private static final String TASK = "172.18.0.3";

@@ -1,17 +1,17 @@
 package io.meshd.daemon.tasks.process;
 
-import io.meshd.daemon.tasks.DesiredContainer;
-import io.meshd.daemon.tasks.TaskNames;
-import io.meshd.daemon.tasks.TaskStatus;
-import io.meshd.daemon.tasks.StoredTask;
-import io.meshd.daemon.tasks.TaskSpecFiles;
-import io.meshd.daemon.tasks.HostPort;
-import io.meshd.daemon.tasks.DesiredTask;
-import io.meshd.daemon.tasks.TaskRun;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.api.Services;
 import io.meshd.daemon.state.TestCluster;
+import io.meshd.daemon.tasks.DesiredContainer;
+import io.meshd.daemon.tasks.DesiredTask;
+import io.meshd.daemon.tasks.HostPort;
+import io.meshd.daemon.tasks.StoredTask;
+import io.meshd.daemon.tasks.TaskNames;
+import io.meshd.daemon.tasks.TaskRun;
+import io.meshd.daemon.tasks.TaskSpecFiles;
+import io.meshd.daemon.tasks.TaskStatus;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

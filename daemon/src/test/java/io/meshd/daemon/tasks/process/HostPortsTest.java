@@ -1,8 +1,5 @@
 package io.meshd.daemon.tasks.process;
 
-import io.meshd.daemon.tasks.TaskStatus;
-import io.meshd.daemon.tasks.HostPort;
-import io.meshd.daemon.tasks.DesiredTask;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -11,6 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.daemon.host.linux.NodeBridges;
 import io.meshd.daemon.host.linux.ScratchNamespaces;
+import io.meshd.daemon.tasks.DesiredTask;
+import io.meshd.daemon.tasks.HostPort;
+import io.meshd.daemon.tasks.TaskStatus;
 import io.meshd.daemon.tasks.TaskStatus.Phase;
 import io.meshd.dataplane.sys.Netns;
 import java.io.IOException;
@@ -28,11 +28,13 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Connects from the node to ports that it publishes for a task. */
 @Timeout(300)
+@Tag("root")
 class HostPortsTest {
   private static final String BRIDGE = "172.17.0.1";
   private TaskNode node;

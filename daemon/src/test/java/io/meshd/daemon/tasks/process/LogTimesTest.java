@@ -1,7 +1,5 @@
 package io.meshd.daemon.tasks.process;
 
-import io.meshd.daemon.tasks.TaskStatus;
-import io.meshd.daemon.tasks.TaskLogs;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -20,10 +18,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The times of log lines. In most tests the log's n-th write is n seconds after {@link #START}. */
+@Tag("root")
 class LogTimesTest {
   private static final Instant START = Instant.parse("2026-01-02T03:04:05.123456789Z");
   private static final int MOST = 8;

@@ -7,9 +7,11 @@ import java.io.BufferedReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("root")
 class TaskFilesTest {
   /** /etc/resolv.conf is often such a link, to a file of systemd-resolved. */
   @Test

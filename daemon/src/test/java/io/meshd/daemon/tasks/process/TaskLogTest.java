@@ -1,11 +1,10 @@
 package io.meshd.daemon.tasks.process;
 
-import io.meshd.daemon.tasks.TaskStatus;
-import io.meshd.daemon.tasks.TaskLogs;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.daemon.host.linux.ToolRun;
+import io.meshd.daemon.tasks.TaskLogs;
 import io.meshd.daemon.tasks.TaskStatus.Phase;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -16,9 +15,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("root")
 class TaskLogTest {
   private @TempDir Path folder;
 

@@ -1,15 +1,15 @@
 package io.meshd.daemon.tasks.process;
 
-import io.meshd.daemon.tasks.TaskNames;
-import io.meshd.daemon.tasks.TaskStatus;
-import io.meshd.daemon.tasks.TaskLogs;
-import io.meshd.daemon.tasks.PayloadFolders;
-import io.meshd.daemon.tasks.HostPort;
-import io.meshd.daemon.tasks.DesiredTask;
 import static org.awaitility.Awaitility.await;
 
 import io.meshd.daemon.host.linux.NodeBridges;
 import io.meshd.daemon.host.linux.ScratchNamespaces;
+import io.meshd.daemon.tasks.DesiredTask;
+import io.meshd.daemon.tasks.HostPort;
+import io.meshd.daemon.tasks.PayloadFolders;
+import io.meshd.daemon.tasks.TaskLogs;
+import io.meshd.daemon.tasks.TaskNames;
+import io.meshd.daemon.tasks.TaskStatus;
 import io.meshd.daemon.tasks.TaskStatus.Phase;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

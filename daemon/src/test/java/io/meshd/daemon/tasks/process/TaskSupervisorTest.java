@@ -1,7 +1,5 @@
 package io.meshd.daemon.tasks.process;
 
-import io.meshd.daemon.tasks.TaskStatus;
-import io.meshd.daemon.tasks.DesiredTask;
 import static java.util.Objects.requireNonNull;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -13,6 +11,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.meshd.api.Json;
 import io.meshd.daemon.host.linux.NodeBridges;
 import io.meshd.daemon.host.linux.ScratchNamespaces;
+import io.meshd.daemon.tasks.DesiredTask;
+import io.meshd.daemon.tasks.TaskStatus;
 import io.meshd.daemon.tasks.TaskStatus.Phase;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,9 +20,11 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("root")
 class TaskSupervisorTest {
   private TaskNode node;
 
