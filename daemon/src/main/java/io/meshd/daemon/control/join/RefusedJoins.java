@@ -50,11 +50,11 @@ public final class RefusedJoins {
   }
 
   /** Joins with an invalid or replaced token. */
-  synchronized long tokens() {
+  public synchronized long tokens() {
     return tokens;
   }
 
-  synchronized long others() {
+  public synchronized long others() {
     return others;
   }
 }

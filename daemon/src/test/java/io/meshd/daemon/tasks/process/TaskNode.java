@@ -33,7 +33,7 @@ public final class TaskNode implements AutoCloseable {
   private final NodeBridges.Subnets subnets = bridges.ensure();
 
   /** Secrets and configs by task. */
-  final Map<String, List<PayloadFolders.PayloadFile>> payloads = new ConcurrentHashMap<>();
+  public final Map<String, List<PayloadFolders.PayloadFile>> payloads = new ConcurrentHashMap<>();
 
   public TaskSupervisor tasks = supervisor();
 
