@@ -31,7 +31,6 @@
     <slf4j.version>2.0.17</slf4j.version>
     <logback.version>1.5.32</logback.version>
     <picocli.version>4.7.7</picocli.version>
-    <gson.version>2.15.0</gson.version>
     <pcollections.version>5.0.0</pcollections.version>
     <prometheus.version>1.8.0</prometheus.version>
     <bouncycastle.version>1.83</bouncycastle.version>
@@ -87,14 +86,6 @@
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version></dependency>
       <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>${logback.version}</version></dependency>
       <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>
-      <dependency>
-        <groupId>com.google.code.gson</groupId>
-        <artifactId>gson</artifactId>
-        <version>${gson.version}</version>
-        <exclusions>
-          <exclusion><groupId>com.google.errorprone</groupId><artifactId>*</artifactId></exclusion>
-        </exclusions>
-      </dependency>
       <dependency><groupId>org.pcollections</groupId><artifactId>pcollections</artifactId><version>${pcollections.version}</version></dependency>
       <dependency>
         <groupId>io.prometheus</groupId>

@@ -14,7 +14,6 @@
   <dependencies>
     <dependency><groupId>io.meshd</groupId><artifactId>meshd-api</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
-    <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId></dependency>
   </dependencies>
   <build>
     <plugins>

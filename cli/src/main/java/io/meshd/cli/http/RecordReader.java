@@ -1,22 +1,20 @@
 package io.meshd.cli.http;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.google.gson.Strictness;
-import com.google.gson.stream.JsonReader;
-import com.google.gson.stream.JsonToken;
 import io.meshd.api.Json;
 import java.io.IOException;
-import java.io.StringReader;
 import java.lang.reflect.Array;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -25,16 +23,19 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads records of the API, and trees, from JSON for commands that run for a moment: {@link
- * Json#MAPPER} takes long to set up, and to examine the types of an answer. This reader looks only
- * at the components of the records that the answer contains. It knows the common types, and leaves
- * everything else, errors too, to the mapper.
+ * Binds JSON to the API's records and to trees with Jackson's streaming parser, without {@link
+ * Json#MAPPER}. It handles the common types; for everything else, including errors, the caller
+ * falls back to the mapper.
  *
- * <p>The tokens come from Gson's reader. Jackson's parser initializes BigDecimal, which first
- * computes large powers of five and takes a sixth of the time of {@code service ls}.
+ * <p>Initializing the mapper and introspecting the API's types more than doubles the CPU time of a
+ * read-only command: {@code meshctl service ls} with 260 services and an AOT cache took 489 ms with
+ * the mapper and 210 ms without. {@code StartupCostTest} fails if that command loads the mapper,
+ * and {@code RecordReaderTest} compares the results of both.
  */
 final class RecordReader {
-  private final JsonReader in;
+  private static final JsonFactory FACTORY = new JsonFactory();
+
+  private final JsonParser in;
   private final Map<Class<?>, Shape> shapes = new HashMap<>();
 
   /**
@@ -49,10 +50,7 @@ final class RecordReader {
 
     private final RecordComponent[] components;
     final Constructor<?> constructor;
-    final Type[] types;
-
-    /** The values of components that the JSON lacks: null, or zero for a primitive type. */
-    final @Nullable Object[] absent;
+    final List<Type> types = new ArrayList<>();
 
     /** Caches the position of each JSON name, because a list repeats the names in every record. */
     private final Map<String, Integer> positions = new HashMap<>();
@@ -60,14 +58,9 @@ final class RecordReader {
     Shape(Class<?> type) throws ReflectiveOperationException {
       components = type.getRecordComponents();
       Class<?>[] parameters = new Class<?>[components.length];
-      types = new Type[components.length];
-      absent = new Object[components.length];
       for (int i = 0; i < components.length; i++) {
         parameters[i] = components[i].getType();
-        types[i] = components[i].getGenericType();
-        if (parameters[i].isPrimitive()) {
-          absent[i] = Array.get(Array.newInstance(parameters[i], 1), 0);
-        }
+        types.add(components[i].getGenericType());
       }
       constructor = type.getDeclaredConstructor(parameters);
       constructor.setAccessible(true);
@@ -104,76 +97,79 @@ final class RecordReader {
     private static final long serialVersionUID = 1L;
   }
 
-  private RecordReader(JsonReader in) {
+  private RecordReader(JsonParser in) {
     this.in = in;
   }
 
   /** Returns what {@link Json#MAPPER} would read, or null if the mapper has to do it. */
   static <T> @Nullable T read(byte[] json, Class<T> type) {
-    JsonReader in = new JsonReader(new StringReader(new String(json, StandardCharsets.UTF_8)));
-    in.setStrictness(Strictness.STRICT);
-    try {
+    try (JsonParser in = FACTORY.createParser(json)) {
+      in.nextToken();
       Object value = new RecordReader(in).value(type);
-      return in.peek() == JsonToken.END_DOCUMENT ? type.cast(value) : null;
-    } catch (IOException | ReflectiveOperationException | NumberFormatException e) {
+      return in.nextToken() == null ? type.cast(value) : null;
+    } catch (IOException | ReflectiveOperationException e) {
       return null;
     }
   }
 
-  /** Reads the next value. */
+  /** Reads the value at the current token, and stops at its last one. */
   private @Nullable Object value(Type type) throws IOException, ReflectiveOperationException {
-    JsonToken token = in.peek();
-    if (type instanceof Class<?> plain) {
-      return plain == JsonNode.class ? tree() : plain(plain, token);
-    }
+    JsonToken token = in.currentToken();
     if (type instanceof ParameterizedType generic) {
       Type[] arguments = generic.getActualTypeArguments();
-      if (token == JsonToken.NULL) {
-        in.nextNull();
+      if (token == JsonToken.VALUE_NULL) {
         return null;
-      } else if (generic.getRawType() == List.class && token == JsonToken.BEGIN_ARRAY) {
+      } else if (generic.getRawType() == List.class && token == JsonToken.START_ARRAY) {
         return list(arguments[0]);
       } else if (generic.getRawType() == Map.class
           && arguments[0] == String.class
-          && token == JsonToken.BEGIN_OBJECT) {
+          && token == JsonToken.START_OBJECT) {
         return map(arguments[1]);
       }
+    } else if (type instanceof Class<?> plain && token != null) {
+      return plain(plain, token);
     }
     throw new UnknownValueException();
   }
 
   private @Nullable Object plain(Class<?> type, JsonToken token)
       throws IOException, ReflectiveOperationException {
+    if (type == JsonNode.class) {
+      return tree(token);
+    }
     switch (token) {
-      case NULL -> {
+      case VALUE_NULL -> {
         if (!type.isPrimitive()) {
-          in.nextNull();
           return null;
         }
       }
-      case STRING -> {
+      case VALUE_STRING -> {
         if (type == String.class || type == Object.class) {
-          return in.nextString();
+          return in.getText();
         }
       }
-      case BOOLEAN -> {
+      case VALUE_TRUE, VALUE_FALSE -> {
         if (type == boolean.class || type == Boolean.class || type == Object.class) {
-          return in.nextBoolean();
+          return token == JsonToken.VALUE_TRUE;
         }
       }
-      case NUMBER -> {
-        // The text is parsed here: Gson would read 1.0 as a long, which the mapper refuses.
+      case VALUE_NUMBER_INT -> {
         if (type == long.class || type == Long.class) {
-          return Long.valueOf(in.nextString());
+          return in.getLongValue();
         } else if (type == int.class || type == Integer.class) {
-          return Integer.valueOf(in.nextString());
+          return in.getIntValue();
         } else if (type == double.class || type == Double.class) {
-          return Double.valueOf(in.nextString());
+          return in.getDoubleValue();
         } else if (type == Object.class) {
-          return number();
+          return in.getNumberValue();
         }
       }
-      case BEGIN_ARRAY -> {
+      case VALUE_NUMBER_FLOAT -> {
+        if (type == double.class || type == Double.class || type == Object.class) {
+          return in.getDoubleValue();
+        }
+      }
+      case START_ARRAY -> {
         if (type == Object.class) {
           return list(Object.class);
         } else if (type.isArray() && !type.componentType().isPrimitive()) {
@@ -181,7 +177,7 @@ final class RecordReader {
           return items.toArray((Object[]) Array.newInstance(type.componentType(), 0));
         }
       }
-      case BEGIN_OBJECT -> {
+      case START_OBJECT -> {
         if (type == Object.class) {
           return map(Object.class);
         } else if (type.isRecord()) {
@@ -193,57 +189,31 @@ final class RecordReader {
     throw new UnknownValueException();
   }
 
-  /**
-   * Reads a number as the mapper does: as an Integer if it fits, otherwise as a Long or a Double.
-   *
-   * @throws NumberFormatException for a whole number that is too large for a long
-   */
-  private Number number() throws IOException {
-    String text = in.nextString();
-    if (text.indexOf('.') >= 0 || text.indexOf('e') >= 0 || text.indexOf('E') >= 0) {
-      return Double.valueOf(text);
-    }
-    long whole = Long.parseLong(text);
-    if (whole == (int) whole) {
-      return (int) whole;
-    }
-    return whole;
-  }
-
-  private JsonNode tree() throws IOException {
+  /** Reads the tree at the current token. A number that is no long is an error. */
+  private JsonNode tree(JsonToken token) throws IOException {
     JsonNodeFactory nodes = JsonNodeFactory.instance;
-    return switch (in.peek()) {
-      case NULL -> {
-        in.nextNull();
-        yield nodes.nullNode();
-      }
-      case STRING -> nodes.textNode(in.nextString());
-      case BOOLEAN -> nodes.booleanNode(in.nextBoolean());
-      case NUMBER -> {
-        Number number = number();
-        if (number instanceof Double fraction) {
-          yield nodes.numberNode(fraction);
-        }
-        yield number instanceof Integer small
-            ? nodes.numberNode(small)
-            : nodes.numberNode(number.longValue());
-      }
-      case BEGIN_ARRAY -> {
+    return switch (token) {
+      case VALUE_NULL -> nodes.nullNode();
+      case VALUE_STRING -> nodes.textNode(in.getText());
+      case VALUE_TRUE, VALUE_FALSE -> nodes.booleanNode(token == JsonToken.VALUE_TRUE);
+      case VALUE_NUMBER_FLOAT -> nodes.numberNode(in.getDoubleValue());
+      case VALUE_NUMBER_INT ->
+          in.getNumberType() == JsonParser.NumberType.INT
+              ? nodes.numberNode(in.getIntValue())
+              : nodes.numberNode(in.getLongValue());
+      case START_ARRAY -> {
         ArrayNode items = nodes.arrayNode();
-        in.beginArray();
-        while (in.hasNext()) {
-          items.add(tree());
+        for (JsonToken item = in.nextToken(); item != JsonToken.END_ARRAY; item = in.nextToken()) {
+          items.add(tree(item));
         }
-        in.endArray();
         yield items;
       }
-      case BEGIN_OBJECT -> {
+      case START_OBJECT -> {
         ObjectNode entries = nodes.objectNode();
-        in.beginObject();
-        while (in.hasNext()) {
-          entries.set(in.nextName(), tree());
+        while (in.nextToken() != JsonToken.END_OBJECT) {
+          String key = in.currentName();
+          entries.set(key, tree(in.nextToken()));
         }
-        in.endObject();
         yield entries;
       }
       default -> throw new UnknownValueException();
@@ -252,22 +222,20 @@ final class RecordReader {
 
   private List<@Nullable Object> list(Type item) throws IOException, ReflectiveOperationException {
     List<@Nullable Object> items = new ArrayList<>();
-    in.beginArray();
-    while (in.hasNext()) {
+    while (in.nextToken() != JsonToken.END_ARRAY) {
       items.add(value(item));
     }
-    in.endArray();
     return items;
   }
 
   private Map<String, @Nullable Object> map(Type type)
       throws IOException, ReflectiveOperationException {
     Map<String, @Nullable Object> entries = new LinkedHashMap<>();
-    in.beginObject();
-    while (in.hasNext()) {
-      entries.put(in.nextName(), value(type));
+    while (in.nextToken() != JsonToken.END_OBJECT) {
+      String key = in.currentName();
+      in.nextToken();
+      entries.put(key, value(type));
     }
-    in.endObject();
     return entries;
   }
 
@@ -277,17 +245,23 @@ final class RecordReader {
       shape = new Shape(type);
       shapes.put(type, shape);
     }
-    @Nullable Object[] values = shape.absent.clone();
-    in.beginObject();
-    while (in.hasNext()) {
-      int position = shape.position(in.nextName());
+    @Nullable Object[] values = new Object[shape.types.size()];
+    while (in.nextToken() != JsonToken.END_OBJECT) {
+      int position = shape.position(in.currentName());
+      in.nextToken();
       if (position == Shape.NO_COMPONENT) {
-        in.skipValue();
+        in.skipChildren();
       } else {
-        values[position] = value(shape.types[position]);
+        values[position] = value(shape.types.get(position));
       }
     }
-    in.endObject();
+    for (int i = 0; i < values.length; i++) {
+      if (values[i] == null
+          && shape.types.get(i) instanceof Class<?> plain
+          && plain.isPrimitive()) {
+        values[i] = Array.get(Array.newInstance(plain, 1), 0);
+      }
+    }
     return shape.constructor.newInstance(values);
   }
 }
