@@ -156,7 +156,9 @@ public final class Meshctl {
     Arguments rule = command.rule();
     String usage = (path + " " + rule.usage()).strip();
     if (args.stream().noneMatch(arg -> arg.startsWith("-"))) {
-      command.useArguments(args); // picocli's model of the flags takes longer than most commands
+      // Building picocli's model from the annotations would add half to the CPU time of `service
+      // ls` (about 320 instead of 210 ms). StartupCostTest checks that it is skipped.
+      command.useArguments(args);
     } else {
       CommandLine line = line(command);
       boolean asksHelp = args.size() == 1 && (args.contains("--help") || args.contains("-h"));
