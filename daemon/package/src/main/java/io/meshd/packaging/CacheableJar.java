@@ -31,6 +31,10 @@ import org.jspecify.annotations.Nullable;
  *   <li>with stack maps in classes that were compiled for Java 5 or earlier. The JVM parses and
  *       verifies such classes at every start, by a slow method.
  * </ul>
+ *
+ * <p>With the original JARs and a cache trained on them, {@code meshctl service ls -q} took 423
+ * instead of 300 ms of CPU time, and the start of a meshd outside a swarm 730 instead of 510 ms and
+ * 10 MiB more memory. {@code PackageTest} fails if these classes are missing from the caches.
  */
 public final class CacheableJar {
   /** Java 6's class file version, the first with stack maps. The JVM caches no older classes. */
