@@ -3,6 +3,7 @@ package io.meshd.daemon.config;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.PatternLayout;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.LogbackServiceProvider;
 import ch.qos.logback.core.ConsoleAppender;
@@ -15,6 +16,8 @@ import io.meshd.daemon.host.systemd.Journal;
  */
 public final class Logging extends LogbackServiceProvider {
   private static final String FILE = "logback.configurationFile";
+  private static final String PATTERN =
+      "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level %logger{0}: %msg%n";
 
   /** Registers this class with SLF4J; call it before the first logger is created. */
   public static void prepare() {
@@ -31,15 +34,12 @@ public final class Logging extends LogbackServiceProvider {
     LoggerContext context = (LoggerContext) getLoggerFactory();
     context.setName("default");
     context.setMDCAdapter(getMDCAdapter());
-    LineLayout layout = new LineLayout();
-    layout.setContext(context);
-    layout.start();
     LayoutWrappingEncoder<ILoggingEvent> encoder =
         Journal.isStandardError(System.getenv())
             ? new JournalEncoder()
             : new LayoutWrappingEncoder<>();
     encoder.setContext(context);
-    encoder.setLayout(layout);
+    encoder.setLayout(layout(context));
     encoder.start();
     // Standard error, where systemd's journal and test scripts look.
     ConsoleAppender<ILoggingEvent> lines = new ConsoleAppender<>();
@@ -57,5 +57,14 @@ public final class Logging extends LogbackServiceProvider {
     // The audit log (docs/OPERATING.md) is written at every log-level.
     context.getLogger("meshd.audit").setLevel(Level.INFO);
     context.start();
+  }
+
+  /** One line per event, with an exception's stack trace below it. */
+  static PatternLayout layout(LoggerContext context) {
+    PatternLayout layout = new PatternLayout();
+    layout.setContext(context);
+    layout.setPattern(PATTERN);
+    layout.start();
+    return layout;
   }
 }

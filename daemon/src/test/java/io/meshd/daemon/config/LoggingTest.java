@@ -1,0 +1,58 @@
+package io.meshd.daemon.config;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.spi.LoggingEvent;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.TimeZone;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class LoggingTest {
+  private final TimeZone before = TimeZone.getDefault();
+
+  @AfterEach
+  void restoreTimeZone() {
+    TimeZone.setDefault(before);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "UTC, 2026-01-31T07:15:00.023Z",
+    "Europe/Berlin, 2026-01-31T08:15:00.023+01:00",
+    "America/St_Johns, 2026-01-31T03:45:00.023-03:30"
+  })
+  void lineHasLocalTimeLevelClassAndMessage(String zone, String time) {
+    TimeZone.setDefault(TimeZone.getTimeZone(zone));
+    assertEquals(time + " INFO  Meshd: ready in 512 ms\n", format(null));
+  }
+
+  @Test
+  void stackTraceFollowsTheLine() {
+    List<String> lines = format(new IOException("disk full")).lines().toList();
+    assertEquals("java.io.IOException: disk full", lines.get(1));
+    assertTrue(lines.get(2).startsWith("\tat "), lines.get(2));
+  }
+
+  private static String format(@Nullable Throwable error) {
+    LoggerContext context = new LoggerContext();
+    LoggingEvent event =
+        new LoggingEvent(
+            "",
+            context.getLogger("io.meshd.daemon.Meshd"),
+            Level.INFO,
+            "ready in {} ms",
+            error,
+            new Object[] {512});
+    event.setInstant(Instant.parse("2026-01-31T07:15:00.023Z"));
+    return Logging.layout(context).doLayout(event);
+  }
+}
