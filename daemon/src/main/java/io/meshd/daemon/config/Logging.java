@@ -5,35 +5,26 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.PatternLayout;
 import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.classic.spi.LogbackServiceProvider;
 import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
 import io.meshd.daemon.host.systemd.Journal;
+import org.slf4j.LoggerFactory;
 
-/**
- * Configures Logback in code: looking for a configuration in every library takes a fifth of the
- * daemon's start. A file that {@code -Dlogback.configurationFile} names is still read.
- */
-public final class Logging extends LogbackServiceProvider {
+/** Sends the daemon's log to standard error, with priorities if that is systemd's journal. */
+public final class Logging {
   private static final String FILE = "logback.configurationFile";
   private static final String PATTERN =
       "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level %logger{0}: %msg%n";
 
-  /** Registers this class with SLF4J; call it before the first logger is created. */
-  public static void prepare() {
-    System.setProperty("slf4j.provider", Logging.class.getName());
-    System.setProperty("slf4j.internal.verbosity", "WARN"); // else SLF4J logs the line above
-  }
+  private Logging() {}
 
-  @Override
-  public void initialize() {
+  /** Configures Logback, unless {@code -Dlogback.configurationFile} names a file that does. */
+  public static void prepare() {
     if (System.getProperty(FILE) != null) {
-      super.initialize();
       return;
     }
-    LoggerContext context = (LoggerContext) getLoggerFactory();
-    context.setName("default");
-    context.setMDCAdapter(getMDCAdapter());
+    LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
+    context.reset();
     LayoutWrappingEncoder<ILoggingEvent> encoder =
         Journal.isStandardError(System.getenv())
             ? new JournalEncoder()
@@ -56,7 +47,6 @@ public final class Logging extends LogbackServiceProvider {
     context.getLogger("io.netty").setLevel(Level.WARN);
     // The audit log (docs/OPERATING.md) is written at every log-level.
     context.getLogger("meshd.audit").setLevel(Level.INFO);
-    context.start();
   }
 
   /** One line per event, with an exception's stack trace below it. */
