@@ -93,7 +93,7 @@ public final class NettyTransport implements GossipTransport, AutoCloseable {
         new StreamServer(group, parsers, () -> codecs, counters, receiver).bind(bind);
     try {
       packets =
-          PacketSocket.open(bind, group.next(), (from, bytes) -> received(receiver, from, bytes));
+          PacketSocket.open(bind, group, (from, bytes) -> received(receiver, from, bytes));
     } catch (IOException e) {
       listening.close().awaitUninterruptibly(1, TimeUnit.SECONDS);
       throw new IOException("cannot receive on " + bind + ": " + StreamServer.reason(e));
@@ -158,7 +158,7 @@ public final class NettyTransport implements GossipTransport, AutoCloseable {
     PacketSocket socket = packets;
     if (socket != null) {
       // The descriptor is free when the thread has ended, as its selector has it until then.
-      group.submit(socket::close).awaitUninterruptibly(1, TimeUnit.SECONDS);
+      socket.close();
     }
     if (streams != null) {
       streams.close().awaitUninterruptibly(1, TimeUnit.SECONDS);

@@ -1,107 +1,105 @@
 package io.meshd.gossip.transport;
 
 import io.meshd.gossip.wire.Address;
-import io.netty.channel.IoEvent;
-import io.netty.channel.IoEventLoop;
-import io.netty.channel.IoRegistration;
-import io.netty.channel.nio.NioIoHandle;
-import io.netty.channel.nio.NioIoOps;
+import io.netty.bootstrap.Bootstrap;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.PooledByteBufAllocator;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.FixedRecvByteBufAllocator;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.socket.DatagramPacket;
+import io.netty.channel.socket.nio.NioDatagramChannel;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
-import java.net.StandardSocketOptions;
-import java.nio.ByteBuffer;
-import java.nio.channels.DatagramChannel;
-import java.nio.channels.SelectableChannel;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
-/**
- * The UDP socket, read on an event loop. Its owner closes it before it ends the loop. It does
- * without Netty's channel for datagrams, whose pipeline, buffers and promises take more processor
- * time on an idle node than the protocol.
- */
-final class PacketSocket implements NioIoHandle {
+/** Gossip's UDP socket. */
+final class PacketSocket {
   private static final int MAX_DATAGRAM_BYTES = 1 << 16;
   private static final int SOCKET_BUFFER_BYTES = 1 << 20;
 
-  private final DatagramChannel channel;
-  private final BiConsumer<Address, byte[]> receiver;
+  // One pooled chunk of 512 KiB holds eight datagrams of any size. Netty's default allocator would
+  // allocate native memory for each datagram.
+  private static final int PAGE_BYTES = 1 << 13;
+  private static final int CHUNK_ORDER = 6;
+  private static final PooledByteBufAllocator BUFFERS =
+      new PooledByteBufAllocator(true, 0, 1, PAGE_BYTES, CHUNK_ORDER, 0, 0, false);
 
-  /** Holds the datagram that is being received or sent, on the event loop. */
-  private final ByteBuffer buffer = ByteBuffer.allocateDirect(MAX_DATAGRAM_BYTES);
+  private final Channel channel;
 
-  private PacketSocket(DatagramChannel channel, BiConsumer<Address, byte[]> receiver) {
+  private PacketSocket(Channel channel) {
     this.channel = channel;
-    this.receiver = receiver;
   }
 
   /**
-   * Binds the socket. Not to be called on the event loop.
+   * Binds the socket. Must not be called on the event loop.
    *
-   * @param receiver takes the sender and the content of each datagram, on the event loop
+   * @param receiver gets the sender and the content of each datagram, on the event loop
    * @throws IOException with the kernel's reason
    */
   static PacketSocket open(
-      InetSocketAddress bind, IoEventLoop loop, BiConsumer<Address, byte[]> receiver)
+      InetSocketAddress bind, EventLoopGroup group, BiConsumer<Address, byte[]> receiver)
       throws IOException {
-    DatagramChannel channel = DatagramChannel.open();
-    try {
-      channel.configureBlocking(false);
-      channel.setOption(StandardSocketOptions.SO_RCVBUF, SOCKET_BUFFER_BYTES);
-      channel.bind(bind);
-      PacketSocket socket = new PacketSocket(channel, receiver);
-      loop.submit(() -> socket.startReading(loop)).syncUninterruptibly();
-      return socket;
-    } catch (IOException | RuntimeException e) {
-      channel.close();
-      throw e;
+    ChannelFuture bound =
+        new Bootstrap()
+            .group(group)
+            .channel(NioDatagramChannel.class)
+            .option(ChannelOption.SO_RCVBUF, SOCKET_BUFFER_BYTES)
+            .option(ChannelOption.ALLOCATOR, BUFFERS)
+            .option(
+                ChannelOption.RECVBUF_ALLOCATOR, new FixedRecvByteBufAllocator(MAX_DATAGRAM_BYTES))
+            .handler(new Handler(receiver))
+            .bind(bind)
+            .awaitUninterruptibly();
+    if (!bound.isSuccess()) {
+      throw bound.cause() instanceof IOException e ? e : new IOException(bound.cause());
     }
+    return new PacketSocket(bound.channel());
   }
 
-  private void startReading(IoEventLoop loop) {
-    IoRegistration made = loop.register(this).syncUninterruptibly().getNow();
-    made.submit(NioIoOps.READ);
-  }
-
-  /** Sends a datagram; false if the socket's buffer is full or the kernel refuses it. */
+  /**
+   * Sends a datagram, on the event loop. Returns false if the send queue is full or the kernel
+   * rejects the datagram, for example because there is no route.
+   */
   boolean send(Address to, byte[] datagram) {
-    try {
-      return channel.send(buffer.clear().put(datagram).flip(), to.toSocketAddress()) > 0;
-    } catch (IOException | IllegalArgumentException e) {
-      return false; // no route, or an IPv6 address where there is only IPv4
+    if (!channel.isWritable()) {
+      return false;
     }
+    ChannelFuture sent =
+        channel.writeAndFlush(
+            new DatagramPacket(Unpooled.wrappedBuffer(datagram), to.toSocketAddress()));
+    return sent.cause() == null;
   }
 
-  /** Receives one datagram; while more wait, the selector reports the socket again. */
-  @Override
-  public void handle(IoRegistration registration, IoEvent event) {
-    LoopTimers.guarded(this::receive);
+  void close() {
+    channel.close().awaitUninterruptibly(1, TimeUnit.SECONDS);
   }
 
-  private void receive() {
-    try {
-      if (channel.receive(buffer.clear()) instanceof InetSocketAddress from) {
-        byte[] datagram = new byte[buffer.flip().remaining()];
-        buffer.get(datagram);
-        receiver.accept(Address.of(from), datagram);
+  private static final class Handler extends SimpleChannelInboundHandler<DatagramPacket> {
+    private final BiConsumer<Address, byte[]> receiver;
+
+    Handler(BiConsumer<Address, byte[]> receiver) {
+      this.receiver = receiver;
+    }
+
+    @Override
+    protected void channelRead0(ChannelHandlerContext context, DatagramPacket packet) {
+      byte[] datagram = ByteBufUtil.getBytes(packet.content());
+      LoopTimers.guarded(() -> receiver.accept(Address.of(packet.sender()), datagram));
+    }
+
+    /** Ignores ICMP errors such as port unreachable: probes detect an unresponsive member. */
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+      if (!(cause instanceof IOException)) {
+        context.fireExceptionCaught(cause);
       }
-    } catch (IOException e) {
-      // An ICMP error, such as a closed port: probes notice a member that does not answer.
-    }
-  }
-
-  @Override
-  public SelectableChannel selectableChannel() {
-    return channel;
-  }
-
-  /** To be called on the event loop. */
-  @Override
-  public void close() {
-    try {
-      channel.close();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
     }
   }
 }
