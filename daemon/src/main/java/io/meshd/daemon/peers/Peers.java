@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * This node's part in gossip. Passes its part of each version of the state, corrected by what other
  * nodes announce ({@link LocalStateView}), to one listener, and again after each announcement, at a
- * {@link ChangePace} and a {@link DeploymentPace}, but at once when a node fails or returns.
+ * {@link ChangePace}, but immediately when a node fails or returns.
  * Announces what this node has.
  *
  * <p>Sends nothing before the first {@link #announce}, because the first announcement replaces what
@@ -65,7 +65,6 @@ public final class Peers implements StateListener, AutoCloseable {
 
   // Used on the thread only.
   private final LocalStateView own;
-  private final DeploymentPace deployments = new DeploymentPace(System.nanoTime());
 
   private final Gossip gossip;
   private final RoundSignal rounds;
@@ -246,9 +245,8 @@ public final class Peers implements StateListener, AutoCloseable {
       for (; ; ) {
         rounds.await();
         ClusterState state = wholeState();
-        Duration held = state == null ? Duration.ZERO : passOn(state);
-        if (!held.isZero()) {
-          rounds.changeWithin(held);
+        if (state != null) {
+          passOn(state);
         }
       }
     } catch (InterruptedException e) {
@@ -256,18 +254,11 @@ public final class Peers implements StateListener, AutoCloseable {
     }
   }
 
-  /** Returns zero, or how long the state is held back. */
-  private Duration passOn(ClusterState state) {
+  private void passOn(ClusterState state) {
     try {
-      ClusterState live = own.of(state, table.facts());
-      Duration held = deployments.offer(live, System.nanoTime());
-      if (held.isZero()) {
-        listener.onState(live);
-      }
-      return held;
+      listener.onState(own.of(state, table.facts()));
     } catch (RuntimeException e) {
       Failures.record("thread peers", e);
-      return Duration.ZERO;
     }
   }
 

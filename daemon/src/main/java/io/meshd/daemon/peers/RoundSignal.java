@@ -33,17 +33,6 @@ final class RoundSignal {
     notifyAll();
   }
 
-  /** Waits for a change. If none comes in this time, a round is due all the same, and at once. */
-  synchronized void changeWithin(Duration time) throws InterruptedException {
-    long end = System.nanoTime() + time.toNanos();
-    while (!changed && end - System.nanoTime() > 0) {
-      TimeUnit.NANOSECONDS.timedWait(this, end - System.nanoTime());
-    }
-    if (!changed) {
-      urgentChange();
-    }
-  }
-
   /** Waits until a round is due. That round must take all changes up to now. */
   synchronized void await() throws InterruptedException {
     while (!changed) {

@@ -51,21 +51,6 @@ class RoundSignalTest {
     awaitLoop(1, Thread.State.TIMED_WAITING);
   }
 
-  @Test
-  void aRoundIsDueAtOnceWhenNoChangeCameInTime() throws InterruptedException {
-    pause.set(Duration.ofDays(1));
-    signal.changeWithin(Duration.ofMillis(1));
-    awaitLoop(1, Thread.State.WAITING);
-  }
-
-  @Test
-  void aChangeThatComesInTimeKeepsItsPause() throws InterruptedException {
-    pause.set(Duration.ofDays(1));
-    signal.change();
-    signal.changeWithin(Duration.ofDays(1));
-    awaitLoop(0, Thread.State.TIMED_WAITING);
-  }
-
   private void awaitLoop(int done, Thread.State state) {
     await().atMost(HANG).until(() -> rounds.get() >= done && loop.getState() == state);
     assertEquals(done, rounds.get());
