@@ -1,5 +1,7 @@
 package io.meshd.daemon.peers;
 
+import java.util.function.LongFunction;
+import java.util.concurrent.Semaphore;
 import io.meshd.api.Mesh;
 import io.meshd.daemon.peers.PeerFacts.Life;
 import io.meshd.daemon.state.ClusterRecord;
@@ -67,8 +69,13 @@ public final class Peers implements StateListener, AutoCloseable {
   private final LocalStateView own;
 
   private final Gossip gossip;
-  private final RoundSignal rounds;
   private final Thread thread;
+
+  /** Has permits while changes wait for the next round. */
+  private final Semaphore changes = new Semaphore(0);
+
+  /** Has permits while one of these changes is urgent, which ends the pause before the round. */
+  private final Semaphore urgent = new Semaphore(0);
 
   /**
    * The last announcement, by network and endpoint ID; used by the thread that calls {@link
@@ -102,14 +109,24 @@ public final class Peers implements StateListener, AutoCloseable {
    */
   public Peers(String self, String address, int port, String vtep, StateListener listener)
       throws IOException {
+    this(self, address, port, vtep, listener, new ChangePace(System.nanoTime())::next);
+  }
+
+  /** {@code pace} returns the pause before a round, given {@link System#nanoTime}. */
+  Peers(
+      String self,
+      String address,
+      int port,
+      String vtep,
+      StateListener listener,
+      LongFunction<Duration> pace)
+      throws IOException {
     this.self = self;
     this.port = port;
     this.vtep = vtep;
     this.listener = listener;
     this.own = new LocalStateView(self);
-    ChangePace pace = new ChangePace(System.nanoTime());
-    this.rounds = new RoundSignal(() -> pace.next(System.nanoTime()));
-    this.table = new PeerTable(self, rounds::change, rounds::urgentChange);
+    this.table = new PeerTable(self, changes::release, this::urgentChange);
     gossip =
         Gossip.open(
             new GossipConfig(
@@ -124,7 +141,7 @@ public final class Peers implements StateListener, AutoCloseable {
                 Timing.lan()),
             table);
     EventLoopGuard.exitOnDeath("gossip", gossip.thread());
-    thread = Thread.ofPlatform().daemon().name("peers").start(Supervisor.restarting(this::run));
+    thread = Thread.ofPlatform().daemon().name("peers").start(Supervisor.restarting(() -> run(pace)));
   }
 
   private Address addressOf(String ip) {
@@ -151,9 +168,9 @@ public final class Peers implements StateListener, AutoCloseable {
       useKeys(state.cluster());
     }
     if (otherNodes && before != null && hasOtherStatus(before, state)) {
-      rounds.urgentChange();
+      urgentChange();
     } else {
-      rounds.change();
+      changes.release();
     }
   }
 
@@ -240,10 +257,19 @@ public final class Peers implements StateListener, AutoCloseable {
     }
   }
 
-  private void run() {
+  private void urgentChange() {
+    urgent.release();
+    changes.release();
+  }
+
+  private void run(LongFunction<Duration> pace) {
     try {
       for (; ; ) {
-        rounds.await();
+        changes.acquire();
+        var _ = urgent.tryAcquire(pace.apply(System.nanoTime()).toNanos(), TimeUnit.NANOSECONDS);
+        // Drained before the state is read, so a later change causes another round.
+        urgent.drainPermits();
+        changes.drainPermits();
         ClusterState state = wholeState();
         if (state != null) {
           passOn(state);
