@@ -81,7 +81,7 @@ public final class Meshctl {
         new Meshctl(in, out, err, Terminals.isTerminal(1), System.getenv("MESHD_HOST"));
     int code = meshctl.run(args);
     if (code == 0 && out.checkError()) {
-      err.println("the output could not be written, or not all of it");
+      err.println("error writing to standard output: the output may be incomplete");
       code = 1;
     }
     return code;

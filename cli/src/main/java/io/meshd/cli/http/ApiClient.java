@@ -103,24 +103,24 @@ public final class ApiClient {
     return read(exchange("POST", path, headers, bytes(body)), type);
   }
 
-  /** Returns the body of the answer unparsed. */
+  /** Returns the raw response body. */
   public byte[] getBytes(String path) {
     return exchange("GET", path, Map.of(), null);
   }
 
-  /** Sends bytes unchanged and reads JSON from the answer. */
+  /** Sends bytes unchanged and reads JSON from the response. */
   public <T> T postBytes(String path, Map<String, String> headers, byte[] body, Class<T> type) {
     return read(exchange("POST", path, headers, body), type);
   }
 
-  /** Sends a request and ignores the body of the answer. */
+  /** Sends a request and ignores the response body. */
   public void call(String method, String path, @Nullable Object body) {
     exchange(method, path, Map.of(), bytes(body));
   }
 
   /**
-   * Opens an answer to read piece by piece, or with {@code upgrade} a raw connection. An error
-   * status is thrown at once.
+   * Opens a streaming response, or with {@code upgrade} a raw connection. An error
+   * status is thrown immediately.
    */
   public UnixHttp.Answer open(String method, String path, @Nullable Object body, boolean upgrade) {
     return checked(send(method, path, Map.of(), bytes(body), upgrade));
@@ -216,21 +216,21 @@ public final class ApiClient {
         if (type == JsonNode.class) {
           return type.cast(NullNode.getInstance());
         }
-        throw new Failure("the meshd daemon at %s sent an empty answer".formatted(host));
+        throw new Failure("the meshd daemon at %s sent an empty response".formatted(host));
       }
       return value;
     } catch (IOException e) {
       throw new Failure(
-          "the meshd daemon at %s sent an answer that is not understood".formatted(host));
+          "the meshd daemon at %s sent an invalid response".formatted(host));
     }
   }
 
-  /** Converts an answer that was read as a tree. */
+  /** Converts a response that was read as a tree. */
   public static <T> T convert(JsonNode answer, Class<T> type) {
     try {
       return Json.MAPPER.treeToValue(answer, type);
     } catch (JsonProcessingException e) {
-      throw new Failure("the daemon's answer cannot be read: " + e.getOriginalMessage());
+      throw new Failure("error reading response from daemon: " + e.getOriginalMessage());
     }
   }
 

@@ -39,7 +39,7 @@ public final class FrameReader {
       return null;
     }
     if (header.length < HEADER_LENGTH) {
-      throw new EOFException("the stream ended inside a frame");
+      throw new EOFException("unexpected end of stream in the middle of a frame");
     }
     int length = ByteBuffer.wrap(header).getInt(4);
     if (header[0] < 0 || header[0] > 3 || length < 0 || length > MAX_PAYLOAD) {
@@ -47,7 +47,7 @@ public final class FrameReader {
     }
     byte[] payload = in.readNBytes(length);
     if (payload.length < length) {
-      throw new EOFException("the stream ended inside a frame");
+      throw new EOFException("unexpected end of stream in the middle of a frame");
     }
     return new Frame(header[0], payload);
   }

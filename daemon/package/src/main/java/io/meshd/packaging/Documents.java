@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** Writes the manuals and the completion of three shells below a folder such as /usr/share. */
+/** Writes the man pages and shell completions under a directory such as /usr/share. */
 public final class Documents {
   private final Path share;
   private final LocalDate date;
@@ -57,36 +57,36 @@ public final class Documents {
   }
 
   private ManPage daemon() {
-    return new ManPage("meshd", 8, "the daemon of a node", date)
+    return new ManPage("meshd", 8, "overlay networking and service orchestration daemon", date)
         .section("SYNOPSIS")
         .synopsis("meshd [OPTIONS]")
         .section("DESCRIPTION")
         .paragraph(
-            "Overlay networks between containers and processes on different nodes, addresses and"
-                + " virtual IPs for services, and a routing mesh that answers a published port on"
-                + " every node. One meshd runs on each node, as root, usually as the service"
-                + " meshd.service; meshctl(1) is its command line.")
+            "meshd provides overlay networks between containers and processes on different nodes,"
+                + " DNS names and virtual IPs for services, and a routing mesh that serves published"
+                + " ports on every node. One meshd runs on each node, as root, usually as the systemd"
+                + " unit meshd.service. Use meshctl(1) to manage it.")
         .paragraph(
-            "SIGTERM ends it and leaves tasks, their interfaces and their flows as they are; the"
-                + " next start takes them up.")
+            "On SIGTERM meshd exits and leaves tasks, their interfaces and their flows in place. It"
+                + " adopts them when it starts again.")
         .section("OPTIONS")
         .options(new ConfigReader().spec())
         .section("FILES")
-        .term("/etc/meshd/meshd.yaml", "the configuration, see meshd.yaml(5)")
-        .term("/var/lib/meshd", "what outlives a restart")
-        .term("/run/meshd", "what a reboot ends; meshd.sock, the API")
+        .term("/etc/meshd/meshd.yaml", "Configuration file; see meshd.yaml(5).")
+        .term("/var/lib/meshd", "Persistent state.")
+        .term("/run/meshd", "Runtime state, cleared on reboot, and the API socket meshd.sock.")
         .section("EXIT STATUS")
-        .paragraph("1, with one sentence on standard error, where it cannot start.")
+        .paragraph("1 if meshd cannot start. The reason is printed to standard error.")
         .seeAlso("meshctl(1)", "meshd.yaml(5)");
   }
 
   private ManPage file(String configuration) {
-    return new ManPage("meshd.yaml", 5, "the configuration of meshd", date)
+    return new ManPage("meshd.yaml", 5, "meshd configuration file", date)
         .section("DESCRIPTION")
         .paragraph(
-            "Lines of the form KEY: VALUE (YAML). Each key is a flag of meshd(8) too, and a flag"
-                + " wins. A key or a value that is not known keeps meshd from starting, and is named"
-                + " with its line. The file as it is installed:")
+            "A YAML file of KEY: VALUE lines. Each key is also a flag of meshd(8), and the flag takes"
+                + " precedence. If a key is unknown or a value is invalid, meshd reports it with its"
+                + " line number and does not start. The default file follows:")
         .verbatim(configuration)
         .seeAlso("meshd(8)");
   }
@@ -120,7 +120,7 @@ public final class Documents {
     }
     if (above.isEmpty()) {
       page.section("ENVIRONMENT")
-          .term("MESHD_HOST", "the daemon's socket, as --host; unix:///run/meshd/meshd.sock")
+          .term("MESHD_HOST", "Daemon socket, as for --host. Default: unix:///run/meshd/meshd.sock")
           .seeAlso("meshd(8)");
     } else {
       page.seeAlso(String.join("-", above) + "(1)");

@@ -84,7 +84,7 @@ final class PresenceCodec {
     try {
       return Inet4Address.getByAddress(address).getHostAddress();
     } catch (java.net.UnknownHostException e) {
-      throw new IllegalStateException("an address has four bytes", e);
+      throw new IllegalStateException("invalid IP address length", e);
     }
   }
 
