@@ -37,7 +37,6 @@ public final class Json {
 
   public static final JsonMapper MAPPER =
       JsonMapper.builder()
-          .addModule(new LazyRecords())
           .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
           .disable(SerializationFeature.FAIL_ON_EMPTY_BEANS)
           .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
