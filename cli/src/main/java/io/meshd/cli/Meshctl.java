@@ -61,15 +61,11 @@ public final class Meshctl {
   }
 
   public static void main(String[] args) {
-    int code = runOnStandardOutput(new FileInputStream(FileDescriptor.in), List.of(args));
-    // Not exit: it would first set up the JDK's logging, which has nothing to say here. Commands
-    // that have something to do at the end have done it.
-    Runtime.getRuntime().halt(code);
+    System.exit(runOnStandardOutput(new FileInputStream(FileDescriptor.in), List.of(args)));
   }
 
   /** Runs one command line, whose output is that of this process, and returns its exit code. */
   static int runOnStandardOutput(InputStream in, List<String> args) {
-    ApiClient.prepare();
     PrintStream out =
         new PrintStream(
             new BufferedOutputStream(new StandardStream(FileDescriptor.out, 1), 8192),

@@ -1,5 +1,6 @@
 package io.meshd.cli.format;
 
+import java.math.BigInteger;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.math.RoundingMode;
@@ -195,7 +196,9 @@ public final class HumanText {
       if (Character.isDigit(left.charAt(i)) && Character.isDigit(right.charAt(j))) {
         int leftEnd = digits(left, i);
         int rightEnd = digits(right, j);
-        int order = compareNumbers(left.substring(i, leftEnd), right.substring(j, rightEnd));
+        int order =
+            new BigInteger(left.substring(i, leftEnd))
+                .compareTo(new BigInteger(right.substring(j, rightEnd)));
         if (order != 0) {
           return order;
         }
@@ -209,14 +212,6 @@ public final class HumanText {
       }
     }
     return Integer.compare(left.length() - i, right.length() - j);
-  }
-
-  /** Compares two runs of digits by value, however long they are. */
-  private static int compareNumbers(String left, String right) {
-    int longer = left.length() - right.length();
-    return longer > 0
-        ? left.compareTo("0".repeat(longer) + right)
-        : ("0".repeat(-longer) + left).compareTo(right);
   }
 
   private static int digits(String text, int from) {

@@ -48,11 +48,6 @@ public final class ApiClient {
     this.http = new UnixHttp(socketPath(host), "meshctl");
   }
 
-  /** Sets up the JDK's unix sockets on another thread, while the command line is read. */
-  public static void prepare() {
-    Thread.ofPlatform().daemon().start(UnixHttp::prepare);
-  }
-
   private static Path socketPath(String host) {
     if (!host.startsWith("unix://") || host.length() == "unix://".length()) {
       throw new Failure("unable to parse meshd host \"%s\": expected unix:///path".formatted(host));

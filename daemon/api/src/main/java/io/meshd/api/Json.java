@@ -10,10 +10,8 @@ import com.fasterxml.jackson.databind.cfg.CoercionInputShape;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.type.LogicalType;
 import java.io.UncheckedIOException;
-import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
-import java.util.Objects;
 
 /**
  * The JSON mapper of the API. It ignores unknown fields in requests and converts no types: "80" is
@@ -21,19 +19,6 @@ import java.util.Objects;
  */
 public final class Json {
   private Json() {}
-
-  static {
-    // Jackson's parser needs BigDecimal, which first computes large powers of five. Another thread
-    // does that while the mapper is built.
-    Thread.ofPlatform().daemon().start(BigDecimalLoader::load);
-  }
-
-  /** Initializes BigDecimal. A method of Json itself would wait until Json is initialized. */
-  private static final class BigDecimalLoader {
-    static void load() {
-      Objects.requireNonNull(BigDecimal.ONE);
-    }
-  }
 
   public static final JsonMapper MAPPER =
       JsonMapper.builder()

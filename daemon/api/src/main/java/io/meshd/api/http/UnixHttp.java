@@ -26,18 +26,6 @@ public final class UnixHttp {
     this.agent = agent;
   }
 
-  /**
-   * Has the JDK set up its unix sockets, which takes a tenth of a short program's time. Such a
-   * program calls this on another thread while it reads its command line.
-   */
-  public static void prepare() {
-    try {
-      SocketChannel.open(StandardProtocolFamily.UNIX).close();
-    } catch (IOException _) {
-      // the first request fails too, and says why
-    }
-  }
-
   /** An answer whose body is read from the connection; the caller closes it. */
   public record Answer(
       int status, Map<String, String> headers, InputStream body, UnixConnection wire)
