@@ -114,8 +114,8 @@ public final class ApiClient {
   }
 
   /**
-   * Opens a streaming response, or with {@code upgrade} a raw connection. An error
-   * status is thrown immediately.
+   * Opens a streaming response, or with {@code upgrade} a raw connection. An error status is thrown
+   * immediately.
    */
   public UnixHttp.Answer open(String method, String path, @Nullable Object body, boolean upgrade) {
     return checked(send(method, path, Map.of(), bytes(body), upgrade));
@@ -215,8 +215,7 @@ public final class ApiClient {
       }
       return value;
     } catch (IOException e) {
-      throw new Failure(
-          "the meshd daemon at %s sent an invalid response".formatted(host));
+      throw new Failure("the meshd daemon at %s sent an invalid response".formatted(host));
     }
   }
 

@@ -1,7 +1,5 @@
 package io.meshd.daemon.peers;
 
-import java.util.function.LongFunction;
-import java.util.concurrent.Semaphore;
 import io.meshd.api.Mesh;
 import io.meshd.daemon.peers.PeerFacts.Life;
 import io.meshd.daemon.state.ClusterRecord;
@@ -32,16 +30,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.LongFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * This node's part in gossip. Passes its part of each version of the state, corrected by what other
  * nodes announce ({@link LocalStateView}), to one listener, and again after each announcement, at a
- * {@link ChangePace}, but immediately when a node fails or returns.
- * Announces what this node has.
+ * {@link ChangePace}, but immediately when a node fails or returns. Announces what this node has.
  *
  * <p>Sends nothing before the first {@link #announce}, because the first announcement replaces what
  * the others know from the last run. Also sends nothing until the state has keys: gossip is never
@@ -141,7 +140,8 @@ public final class Peers implements StateListener, AutoCloseable {
                 Timing.lan()),
             table);
     EventLoopGuard.exitOnDeath("gossip", gossip.thread());
-    thread = Thread.ofPlatform().daemon().name("peers").start(Supervisor.restarting(() -> run(pace)));
+    thread =
+        Thread.ofPlatform().daemon().name("peers").start(Supervisor.restarting(() -> run(pace)));
   }
 
   private Address addressOf(String ip) {

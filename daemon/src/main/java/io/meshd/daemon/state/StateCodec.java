@@ -126,7 +126,7 @@ public final class StateCodec {
       throw e;
     }
     if (read == null) {
-      throw new JsonParseException("null where a state belongs");
+      throw new JsonParseException("expected a cluster state, got null");
     }
     return state(read);
   }
@@ -282,7 +282,7 @@ public final class StateCodec {
     try {
       T value = MAPPER.readValue(json, type);
       if (value == null) {
-        throw new IOException("null where a " + type.getSimpleName() + " belongs");
+        throw new IOException("expected " + type.getSimpleName() + ", got null");
       }
       return value;
     } catch (IOException e) {

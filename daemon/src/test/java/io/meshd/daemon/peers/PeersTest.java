@@ -26,7 +26,8 @@ class PeersTest {
   @Test
   void nodeFailureAndReturnEndThePauseOfOtherChanges() throws Exception {
     TestCluster cluster = twoNodes();
-    try (Peers peers = new Peers("n1", LOOPBACK, 0, LOOPBACK, delivered::add, _ -> endlessPause())) {
+    try (Peers peers =
+        new Peers("n1", LOOPBACK, 0, LOOPBACK, delivered::add, _ -> endlessPause())) {
       for (var status : List.of(NodeRecord.NodeState.DOWN, NodeRecord.NodeState.READY)) {
         cluster.done(TestCluster.createNetwork(status + "-id", "net-" + status));
         peers.onState(cluster.state());

@@ -92,8 +92,7 @@ public final class NettyTransport implements GossipTransport, AutoCloseable {
     Channel listening =
         new StreamServer(group, parsers, () -> codecs, counters, receiver).bind(bind);
     try {
-      packets =
-          PacketSocket.open(bind, group, (from, bytes) -> received(receiver, from, bytes));
+      packets = PacketSocket.open(bind, group, (from, bytes) -> received(receiver, from, bytes));
     } catch (IOException e) {
       listening.close().awaitUninterruptibly(1, TimeUnit.SECONDS);
       throw new IOException("cannot receive on " + bind + ": " + StreamServer.reason(e));
