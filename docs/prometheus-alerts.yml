@@ -1,4 +1,4 @@
-# Example alerts on meshd for Prometheus. They need rule_files: [prometheus-alerts.yml], and a job named
+# Example Prometheus alerts for meshd. They need rule_files: [prometheus-alerts.yml], and a job named
 # meshd that scrapes every node (docs/OBSERVING.md).
 groups:
   - name: meshd
@@ -8,104 +8,104 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "meshd on {{ $labels.instance }} does not answer"
-          description: "Its tasks continue, but their networks, names and published ports do not work. See `systemctl status meshd` there."
+          summary: "meshd on {{ $labels.instance }} is not responding"
+          description: "The node's tasks keep running, but their overlay networks, DNS and published ports do not work. Run `systemctl status meshd` on the node."
       - alert: MeshdNoLeader
         expr: max(meshd_raft_has_leader) < 1 or absent(meshd_raft_has_leader)
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "The managers have no leader"
-          description: "Tasks continue; changes are refused until more than half of the managers run, are unlocked (`meshctl swarm unlock`) and have free disk space."
+          summary: "The swarm has no Raft leader"
+          description: "Tasks keep running. Changes are refused until a quorum (more than half) of the managers is running, unlocked (`meshctl swarm unlock`) and has free disk space."
       - alert: MeshdManagerBehind
         expr: scalar(max(meshd_raft_commit_index)) - meshd_raft_applied_index > 1000
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "Manager {{ $labels.instance }} is {{ $value }} entries behind the log"
+          summary: "Manager {{ $labels.instance }} is {{ $value }} entries behind the Raft log"
       - alert: MeshdCommitsSlow
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(meshd_raft_commit_seconds_bucket[5m]))) > 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Changes take {{ $value }} s at {{ $labels.instance }}"
-          description: "Each change waits for an fsync on more than half of the managers: look at their disks first."
+          summary: "Raft commits take {{ $value }} s (p99) on {{ $labels.instance }}"
+          description: "Each commit waits for an fsync on a quorum of managers. Check their disk latency first."
       - alert: MeshdNodeBehind
         expr: scalar(max(meshd_state_version offset 2m)) - meshd_served_state_version > 0
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} does not serve the newest state"
+          summary: "{{ $labels.instance }} has not applied the latest cluster state"
       - alert: MeshdReconcileFails
         expr: increase(meshd_reconcile_failures_total[5m]) > 3
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} cannot apply the cluster's state"
-          description: "Its log says why."
+          summary: "{{ $labels.instance }} cannot apply the cluster state"
+          description: "See `journalctl -u meshd` on the node for the cause."
       - alert: MeshdNodesDown
         expr: meshd_cluster_nodes{state="down"} > 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} nodes of the cluster are down"
+          summary: "{{ $value }} swarm nodes are down"
       - alert: MeshdTasksPending
         expr: meshd_cluster_tasks{state="pending"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} tasks wait for a node that can take them"
+          summary: "{{ $value }} tasks are pending because no node can run them"
       - alert: MeshdPortHeldByAnother
         expr: meshd_port_bound == 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} does not answer port {{ $labels.port }} of {{ $labels.service }}"
+          summary: "{{ $labels.instance }} cannot bind published port {{ $labels.port }} of service {{ $labels.service }}: another process uses it"
       - alert: MeshdPortWithoutBackend
         expr: meshd_port_backends == 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "No task is ready behind port {{ $labels.port }} of {{ $labels.service }}"
+          summary: "No task is ready for published port {{ $labels.port }} of service {{ $labels.service }}"
       - alert: MeshdConnectionsFail
         expr: >-
           sum by (instance, reason) (rate(meshd_ingress_failed_connections_total{reason=~"no_backend|all_backends|limit|share|memory|internal"}[5m])) > 0.1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} resets clients: {{ $labels.reason }}"
+          summary: "{{ $labels.instance }} is resetting connections to published ports: {{ $labels.reason }}"
       - alert: MeshdForeignFrames
         expr: >-
           sum by (instance, reason) (increase(meshd_dropped_frames_total{reason=~"spoofed_.+|unknown_vtep|not_sealed|bad_tag|replayed"}[10m])) > 100
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} drops frames with a false sender or a wrong key: {{ $labels.reason }}"
+          summary: "{{ $labels.instance }} is dropping spoofed, replayed or unauthenticated overlay frames: {{ $labels.reason }}"
       - alert: MeshdUnderlayDrops
         expr: >-
           sum by (instance, reason) (rate(meshd_dropped_frames_total{reason=~"underlay_.+|frame_too_big"}[5m])) > 10
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} drops frames to or from other nodes: {{ $labels.reason }}"
+          summary: "{{ $labels.instance }} is dropping overlay frames to or from other nodes: {{ $labels.reason }}"
       - alert: MeshdFlowTableFull
         expr: increase(meshd_dropped_frames_total{reason="flow_table_full"}[5m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has no room for more flows to virtual IPs"
+          summary: "The flow table on {{ $labels.instance }} is full: new connections to virtual IPs are dropped"
       - alert: MeshdGossipDegraded
         expr: meshd_gossip_health_score > 2
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} gets few answers from the other nodes"
-          description: "Check UDP and TCP on port 7946 between the nodes, and the load of that node."
+          summary: "{{ $labels.instance }} is missing gossip responses from other nodes"
+          description: "Check UDP and TCP on port 7946 between the nodes, and the load on this node."
       - alert: MeshdOutsideNamesFail
         expr: rate(meshd_dns_forward_events_total{event="failed"}[5m]) > 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} cannot answer queries for outside names"
-          description: "Its resolvers do not answer, or tasks that are only on internal networks ask for such names."
+          summary: "{{ $labels.instance }} is failing external DNS queries"
+          description: "The node's DNS resolvers are not responding, or tasks that are only on internal networks are querying external names."
       - alert: MeshdDescriptors
         expr: process_open_fds{job="meshd"} / process_max_fds{job="meshd"} > 0.8
         for: 5m
@@ -117,15 +117,15 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The cluster's state is at {{ $value | humanizePercentage }} of its limit"
-          description: "At the limit, new services, replicas, configs and secrets are refused. `meshctl doctor` says what takes the space and how to raise the limit."
+          summary: "The cluster state is at {{ $value | humanizePercentage }} of its size limit"
+          description: "At the limit, new services, replicas, configs and secrets are refused. `meshctl doctor` shows what uses the space and how to raise the limit."
       - alert: MeshdCertificateNotRenewed
         expr: time() - meshd_certificate_renewal_timestamp_seconds > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has not renewed its certificate"
-          description: "Renewal is due before half of a certificate's life has passed. A node whose certificate expires must join again. Its log says why the renewal fails."
+          summary: "{{ $labels.instance }} has not renewed its TLS certificate"
+          description: "Renewal is due before half of a certificate's lifetime has passed. A node whose certificate expires must rejoin the swarm. See `journalctl -u meshd` on the node for the cause."
       - alert: MeshdHeapFull
         expr: jvm_memory_used_bytes{job="meshd",area="heap"} / jvm_memory_max_bytes{job="meshd",area="heap"} > 0.95
         for: 10m

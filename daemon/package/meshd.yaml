@@ -1,65 +1,68 @@
-# The configuration of meshd, the daemon of this node; see meshd.yaml(5). Every key is shown with its
-# default, and is a flag of meshd(8) too, which wins. A key or a value that meshd does not know keeps it
-# from starting, and it says which line is meant. It is read once: systemctl restart meshd.
+# Configuration of the meshd daemon on this node; see meshd.yaml(5). Each key is shown with its default,
+# or with an example where the comment names another default. Each key is also a flag of meshd(8), and the
+# flag takes precedence. On an unknown key or invalid value meshd reports the line and does not start.
+#
+# meshd reads this file at startup. To apply a change, run `systemctl reload meshd`: it validates the file,
+# and restarts meshd only if the file is valid.
 
-# Where the state is that outlives a restart: membership, keys, tasks, the managers' log.
+# Directory for persistent state: cluster membership, keys, tasks and the Raft log. All paths in this file
+# must be absolute.
 #data-dir: /var/lib/meshd
 
-# Where the state is that a reboot ends. Absolute, as all paths here.
+# Directory for runtime state, which is cleared on reboot.
 #run-dir: /run/meshd
 
-# The unix socket of the API, for meshctl and Docker's clients; by default meshd.sock in the run-dir.
-# It is for root and the group meshd.
+# Unix socket of the API, used by meshctl and Docker clients. Only root and members of the meshd group can
+# use it. Default: meshd.sock in run-dir.
 #socket: /run/meshd/meshd.sock
 
-# Where other nodes reach this one's control channel, once it is in a cluster: a literal address and a
-# port, such as 10.0.0.5:2377 or "[::]:2377".
+# Listen address for cluster management traffic from other nodes, opened once this node is in a cluster.
+# An IP address (not a hostname) and a port, such as 10.0.0.5:2377 or "[::]:2377".
 #listen-addr: 0.0.0.0:2377
 
-# UDP and TCP port of what the nodes tell each other, from 1 to 65535; the same on every node.
+# UDP and TCP port for gossip between the nodes, from 1 to 65535. It must be the same on every node.
 #gossip-port: 7946
 
-# Threads that forward frames, from 1 to 64. By default one per processor and at most 4.
+# Number of threads that forward overlay traffic, from 1 to 64. Default: one per CPU, at most 4.
 #data-loops: 4
 
-# Threads that carry connections to published ports, from 1 to 64. By default as data-loops.
+# Number of threads that proxy connections to published ports, from 1 to 64. Default: same as data-loops.
 #ingress-loops: 4
 
-# The least severe message that is logged: error, warn, info, debug or trace.
+# Log level: error, warn, info, debug or trace.
 #log-level: info
 
-# This node's name in the cluster. By default the machine's.
+# This node's name in the cluster. Default: the machine's hostname.
 #hostname: node1
 
-# Where load balancers ask over HTTP whether this node can serve, a literal address and a port; by
-# default nowhere.
+# IP address and port for HTTP health checks by external load balancers. Default: disabled.
 #health-addr: 10.0.0.5:30001
 
-# Where Prometheus finds this node's metrics over HTTP, a literal address and a port; by default
-# nowhere. Nobody is asked who he is there: an address that others do not reach is the safe one.
+# IP address and port for Prometheus metrics over HTTP. Default: disabled.
+# There is no authentication and no encryption: bind to loopback or a private address.
 #metrics-addr: 127.0.0.1:9323
 
-# Where a browser finds a page that shows the cluster, read only, a literal address and a port; by
-# default nowhere. On loopback whoever has an account on this machine may look; on any other address the
-# page asks for a token, which `meshctl page` shows. There is no encryption: see SECURITY.md in
-# /usr/share/doc/meshd/docs.
+# IP address and port for the read-only web dashboard. Default: disabled.
+# On loopback, every user of this machine can open it. On any other address it requires a token, which
+# `meshctl page` prints. There is no encryption; see /usr/share/doc/meshd/docs/SECURITY.md.
 #page-addr: 127.0.0.1:7980
 
-# The unix socket of this node's Docker Engine, which need not be there.
+# Unix socket of this node's Docker Engine. meshd also runs without Docker.
 #docker-socket: /var/run/docker.sock
 
-# Where the Docker Engine finds the network plugin, under the name of its driver.
+# Unix socket of meshd's Docker network plugin. The Engine uses the file's name as the driver name.
 #plugin-socket: /run/docker/plugins/meshd.sock
 
-# What a task that is a container finds where it mounts the Docker Engine's socket, as proxies, panels and
-# updaters do: swarm, this node's API with the Engine's behind it; or engine, the Engine's own socket.
+# The API that a container task gets when it mounts the Docker socket, as reverse proxies, management UIs
+# and updaters do. "swarm" is this node's meshd API, which passes other requests on to the Engine; "engine"
+# is the Engine's own socket.
 #task-socket: swarm
 
-# Who carries the frames of open flows between endpoints: off, meshd alone; or kernel, the kernel itself
-# where it can, which is faster and goes on while meshd restarts. New tasks get it; see NETWORKING.md in
-# /usr/share/doc/meshd/docs.
+# The eBPF fast path. With "off", meshd forwards all overlay traffic in userspace. With "kernel", the kernel
+# forwards established flows between endpoints where it can, which is faster and continues while meshd
+# restarts. A change applies to new tasks only; see /usr/share/doc/meshd/docs/NETWORKING.md.
 #flow-cache: off
 
-# If meshd has to turn IP forwarding on, it sets the policy of iptables' FORWARD chain to DROP, as Docker
-# does, so that the host does not become a router. true leaves the policy alone.
+# If meshd has to enable IP forwarding, it sets the policy of the iptables FORWARD chain to DROP, as Docker
+# does, so that the host does not become a router. Set this to true to leave the policy unchanged.
 #ip-forward-no-drop: false

@@ -14,7 +14,7 @@ public final class DataKey {
    */
   public DataKey(byte[] secret) {
     if (secret.length != LENGTH) {
-      throw new IllegalArgumentException("a data key has 32 bytes, not " + secret.length);
+      throw new IllegalArgumentException("a data key must be 32 bytes, not " + secret.length);
     }
     this.secret = secret.clone();
   }

@@ -1,15 +1,21 @@
 package io.meshd.dataplane;
 
-/** Tells whether the kernel or meshd carries an open flow ({@link DataplaneConfig#flowCache}). */
+/** Tells whether the kernel or meshd forwards an open flow ({@link DataplaneConfig#flowCache}). */
 public enum FlowCarrier {
-  KERNEL("by the kernel"),
-  KERNEL_SOON("by the kernel once a task has answered, as the flow goes through a virtual IP"),
-  UNAVAILABLE("by meshd, as the kernel or missing rights prevent the flow cache; the log says why"),
-  WATCHED("by meshd, as trace --live watches the node"),
-  ENCRYPTED("by meshd, as the network is encrypted"),
-  PUBLISHED("by meshd, as one end is this node"),
-  OLD_INTERFACE("by meshd, as an interface on the node is older than the setting flow-cache"),
-  OTHER_ROUTE("by meshd, as another interface than that of the node's own address leads there");
+  KERNEL("by the eBPF fast path"),
+  KERNEL_SOON(
+      "by the eBPF fast path after the task's first reply, because the flow uses a virtual IP"),
+  UNAVAILABLE(
+      "by meshd, because the kernel or missing privileges prevent the eBPF fast path (see"
+          + " the log)"),
+  WATCHED("by meshd, because trace --live is running on the node"),
+  ENCRYPTED("by meshd, because the network is encrypted"),
+  PUBLISHED("by meshd, because one end of the flow is the node itself"),
+  OLD_INTERFACE(
+      "by meshd, because an interface on the node was created before flow-cache was enabled"),
+  OTHER_ROUTE(
+      "by meshd, because the route to the other node does not use the interface with this"
+          + " node's address");
 
   private final String meaning;
 

@@ -8,7 +8,8 @@ public record MacAddress(long bits) {
 
   public MacAddress {
     if (bits >>> 48 != 0) {
-      throw new IllegalArgumentException("a MAC address has 48 bits: " + Long.toHexString(bits));
+      throw new IllegalArgumentException(
+          "a MAC address must be 48 bits: " + Long.toHexString(bits));
     }
   }
 
@@ -16,7 +17,7 @@ public record MacAddress(long bits) {
   public static MacAddress parse(String text) {
     byte[] bytes = COLONS.parseHex(text);
     if (bytes.length != 6) {
-      throw new IllegalArgumentException("a MAC address has 6 bytes: " + text);
+      throw new IllegalArgumentException("a MAC address must be 6 bytes: " + text);
     }
     long bits = 0;
     for (byte b : bytes) {

@@ -18,7 +18,7 @@ public record PortSlice(int number) {
 
   public PortSlice {
     if (!exists(number)) {
-      throw new IllegalArgumentException("no port slice has the number " + number);
+      throw new IllegalArgumentException("invalid port slice number " + number);
     }
   }
 

@@ -226,7 +226,7 @@ class OverlayTest {
     assertTrue(
         Set.of(
                 device + " is in use by another process",
-                device + " exists already and is not a TAP of meshd") // but a veth's end
+                device + " already exists and is not a TAP device of meshd") // but a veth's end
             .contains(e.getMessage()),
         e.getMessage());
     IOException missing =

@@ -100,7 +100,7 @@ public record AdvertiseAddress(String ip, int port) {
     if (!isHere(ip)) {
       throw new ApiException(
           400,
-          "%s must be an address of this node: %s is none (it has %s)"
+          "%s must be an address of this node, not %s (it has %s)"
               .formatted(flag, asked.host(), describeOwn()));
     }
     return new InetSocketAddress(InetAddress.ofLiteral(ip), port);
@@ -168,7 +168,7 @@ public record AdvertiseAddress(String ip, int port) {
     } catch (NumberFormatException e) {
       // thrown below
     }
-    throw new ApiException(400, "invalid port " + text + " in " + flag + ": it is 1 to 65535");
+    throw new ApiException(400, "invalid port " + text + " in " + flag + ": must be 1 to 65535");
   }
 
   private static boolean isIpv4(String host) {
@@ -185,14 +185,15 @@ public record AdvertiseAddress(String ip, int port) {
   public static @Nullable String explainLost(String ip) throws SocketException {
     return NetworkInterface.getByInetAddress(InetAddress.ofLiteral(ip)) != null
         ? null
-        : ("the cluster knows this node by %1$s, which this machine no longer has (it has %2$s)."
-                + " Give it back to its interface and start meshd. If this machine is a copy of"
-                + " that node, such as a cloned virtual machine, delete meshd's data-dir here and"
-                + " join: a copy that leaves takes the original out of the swarm. To change a"
-                + " node's address, give it the old one for the moment (ip addr add %1$s/%3$d dev"
-                + " lo), start meshd, leave (meshctl swarm leave) and join with the new one. The"
-                + " only manager takes the swarm along: meshctl swarm backup FILE, swarm leave"
-                + " --force, swarm restore --advertise-addr NEW FILE")
+        : ("this node's address in the cluster is %1$s, which this machine no longer has"
+                + " (it has %2$s). Restore the address on its interface and start meshd. If this"
+                + " machine is a copy of that node, such as a cloned virtual machine, delete"
+                + " meshd's data-dir here and join again; do not leave from the copy, which would"
+                + " remove the original from the swarm. To change a node's address, add the old"
+                + " one temporarily (ip addr add %1$s/%3$d dev lo), start meshd, leave (meshctl"
+                + " swarm leave) and rejoin with the new address. If this is the only manager,"
+                + " move the swarm with: meshctl swarm backup FILE, swarm leave --force, swarm"
+                + " restore --advertise-addr NEW FILE")
             .formatted(ip, describeOwn(), ip.indexOf(':') < 0 ? 32 : 128);
   }
 
@@ -245,9 +246,9 @@ public record AdvertiseAddress(String ip, int port) {
     String own = isHere(translated) ? translated : towards(InetAddress.ofLiteral(translated));
     if (own == null) {
       throw new IOException(
-          ("the other nodes reach this one at %s, by address translation (NAT), but no route leads"
-                  + " there that would tell which of its own addresses (%s) is meant: add a default"
-                  + " route")
+          ("other nodes reach this node at %s through NAT, but there is no route to that"
+                  + " address, so meshd cannot tell which local address (%s) to use: add a"
+                  + " default route")
               .formatted(translated, describeOwn()));
     }
     return own;
@@ -273,12 +274,12 @@ public record AdvertiseAddress(String ip, int port) {
     return found.getFirst().ip();
   }
 
-  /** The way out is not in the messages: Docker's client adds the flag to them, as meshctl does. */
+  /** The errors do not name --advertise-addr: Docker's client and meshctl add that hint. */
   private static String onlyAddress() {
     return onlyAddress(candidates(false), Path.of("/sys/class/net"));
   }
 
-  /** {@code interfaces}: has a folder for each interface, with a {@code device} for hardware. */
+  /** {@code interfaces}: has a directory for each interface, with a {@code device} for hardware. */
   static String onlyAddress(List<Candidate> candidates, Path interfaces) {
     List<Candidate> routable =
         candidates.stream()

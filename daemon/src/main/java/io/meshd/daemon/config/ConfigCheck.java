@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Tests for {@code --check} what no single value shows: folders and addresses exist here, no two
- * keys use the same port, and no other program serves there. A meshd may run beside the check.
+ * Tests for {@code --check} what no single value shows: directories and addresses exist here, no
+ * two keys use the same port, and no other program serves there. A meshd may run beside the check.
  */
 final class ConfigCheck {
   private ConfigCheck() {}
@@ -26,8 +26,8 @@ final class ConfigCheck {
    * @throws StartupException naming the key whose value meshd could not use
    */
   static void check(MeshdConfig config) throws StartupException {
-    checkFolder(ConfigKey.DATA_DIR, config.dataDir());
-    checkFolder(ConfigKey.RUN_DIR, config.runDir());
+    checkDirectory(ConfigKey.DATA_DIR, config.dataDir());
+    checkDirectory(ConfigKey.RUN_DIR, config.runDir());
     Map<ConfigKey, InetSocketAddress> listeners = new EnumMap<>(ConfigKey.class);
     listeners.put(ConfigKey.GOSSIP_PORT, new InetSocketAddress(config.gossipPort()));
     listeners.put(ConfigKey.LISTEN_ADDR, config.listenAddr());
@@ -64,14 +64,14 @@ final class ConfigCheck {
             "tcp", ip.isAnyLocalAddress() ? null : ip.getHostAddress(), address.getPort());
     if (holder.isPresent() && !holder.get().name().equals("meshd")) {
       throw new StartupException(
-          "%s needs another port: %s serves on %d"
+          "%s needs another port: %s is listening on %d"
               .formatted(key.key(), holder.get(), address.getPort()));
     }
   }
 
-  private static void checkFolder(ConfigKey key, Path folder) throws StartupException {
-    if (Files.exists(folder) && !Files.isDirectory(folder)) {
-      throw new StartupException(key.key() + " must be a folder, and " + folder + " is none");
+  private static void checkDirectory(ConfigKey key, Path directory) throws StartupException {
+    if (Files.exists(directory) && !Files.isDirectory(directory)) {
+      throw new StartupException(key.key() + " must be a directory, but " + directory + " is not");
     }
   }
 
@@ -85,7 +85,7 @@ final class ConfigCheck {
       channel.bind(new InetSocketAddress(address, 0));
     } catch (IOException | UnsupportedOperationException e) {
       throw new StartupException(
-          "%s must be an address of this machine, and %s is none (%s)"
+          "%s must be an address of this machine, not %s (%s)"
               .formatted(key.key(), address.getHostAddress(), e.getMessage()));
     }
   }

@@ -85,7 +85,7 @@ final class ConfigFile {
         continue;
       }
       if (marker > 0) {
-        throw error(marker, "a second document begins, and only one is allowed: delete this line");
+        throw error(marker, "only one YAML document is allowed: delete this separator");
       }
       take(line, number);
     }
@@ -136,14 +136,14 @@ final class ConfigFile {
         put(key(name, line), line, value(parser, name, line));
       }
       if (parser.nextToken() != null) {
-        throw error(begin, "something follows the closing brace");
+        throw error(begin, "unexpected text after the closing brace");
       }
     } catch (JsonProcessingException e) {
       throw error(
           begin,
-          "is not valid YAML ("
+          "invalid YAML ("
               + problem(e)
-              + "); values with special characters belong in quotation marks, one at each end");
+              + "); enclose values with special characters in matching quotation marks");
     } catch (IOException e) {
       throw error(begin, String.valueOf(e.getMessage()));
     }
@@ -161,10 +161,10 @@ final class ConfigFile {
       throws IOException, StartupException {
     JsonToken token = parser.nextToken();
     if (token == JsonToken.VALUE_NULL || (token.isScalarValue() && parser.getText().isEmpty())) {
-      throw error(line, name + " has no value; for the default delete this line");
+      throw error(line, name + " has no value; delete this line to use the default");
     }
     if (!token.isScalarValue() || parser.isCurrentAlias()) {
-      throw error(line, name + " must be one plain value");
+      throw error(line, name + " must be a single value, not a list, map or alias");
     }
     return parser.getText();
   }
@@ -172,7 +172,7 @@ final class ConfigFile {
   private void put(ConfigKey key, int line, String text) throws StartupException {
     Integer before = lines.put(key, line);
     if (before != null) {
-      throw error(line, key.key() + " is set twice, in line " + before + " too");
+      throw error(line, key.key() + " is already set in line " + before);
     }
     values.put(key, new Value(text, file + " line " + line + ": " + key.key()));
   }

@@ -69,9 +69,7 @@ public final class ConfigReader {
   private String check(String... arguments) throws StartupException {
     ConfigCheck.check(read(arguments));
     Path file = Path.of(flags(arguments).getOrDefault(CONFIG, defaultFile.toString()));
-    return "the configuration is sound: "
-        + (Files.exists(file) ? file : "there is no " + file + ", the defaults hold")
-        + "\n";
+    return "the configuration is valid: " + (Files.exists(file) ? file : file + " does not exist, using the defaults") + "\n";
   }
 
   /**
@@ -135,20 +133,18 @@ public final class ConfigReader {
     } catch (CommandLine.UnmatchedArgumentException e) {
       String first = e.getUnmatched().getFirst();
       throw new StartupException(
-          (first.startsWith("-") ? "unknown flag " : "unexpected argument ")
-              + first
-              + "; meshd --help lists what there is");
+          (first.startsWith("-") ? "unknown flag " : "unexpected argument ") + first + "; see meshd --help");
     } catch (CommandLine.ParameterException e) {
-      throw new StartupException(e.getMessage() + "; meshd --help lists what there is");
+      throw new StartupException(e.getMessage() + "; see meshd --help");
     }
   }
 
   /** All flags: the configuration's keys, and the flags that name the file or only print. */
   public CommandSpec spec() {
     CommandSpec spec = CommandSpec.create().name("meshd");
-    spec.usageMessage().description("The meshd daemon of this node.");
+    spec.usageMessage().description("Run the meshd daemon on this node.");
     spec.addOption(
-        option(CONFIG, "PATH", "configuration file (default: " + defaultFile + ")").build());
+        option(CONFIG, "PATH", "Configuration file (default: " + defaultFile + ")").build());
     for (ConfigKey key : ConfigKey.values()) {
       spec.addOption(option(key.flag(), key.placeholder(), key.help()).build());
     }
@@ -156,14 +152,14 @@ public final class ConfigReader {
         OptionSpec.builder(CHECK)
             .type(boolean.class)
             .arity("0")
-            .description("say whether the configuration is sound, and start nothing")
+            .description("Validate the configuration and exit")
             .build());
     spec.addOption(
-        OptionSpec.builder("-h", "--help").usageHelp(true).description("show this").build());
+        OptionSpec.builder("-h", "--help").usageHelp(true).description("Print usage and exit").build());
     spec.addOption(
         OptionSpec.builder("-v", "--version")
             .versionHelp(true)
-            .description("show the version")
+            .description("Print the version and exit")
             .build());
     return spec;
   }

@@ -79,7 +79,7 @@ public final class DataDirLock implements AutoCloseable {
       channel.write(pid, 0);
       channel.truncate(length);
     } catch (IOException e) {
-      LOG.warn("the PID cannot be written to meshd.lock: {}", e.getMessage());
+      LOG.warn("cannot write the PID to meshd.lock: {}", e.getMessage());
     }
   }
 

@@ -33,7 +33,9 @@ public final class HangUp {
           .getMethod("handle", signal, handler)
           .invoke(null, signal.getConstructor(String.class).newInstance("HUP"), handling);
     } catch (ReflectiveOperationException e) {
-      LOG.warn("SIGHUP ends this process as SIGTERM does: {}", String.valueOf(e.getCause()));
+      LOG.warn(
+          "cannot install the SIGHUP handler, so SIGHUP will stop meshd like SIGTERM: {}",
+          String.valueOf(e.getCause()));
     }
   }
 }

@@ -22,7 +22,7 @@ import java.util.Map;
  *
  * @param processStatus /proc/self/status, or a file like it
  * @param tun /dev/net/tun
- * @param searchPath folders of programs, separated by colons
+ * @param searchPath directories of programs, separated by colons
  */
 public record StartupChecks(Path processStatus, Path tun, String searchPath) {
   /** Bit numbers of linux/capability.h. */
@@ -58,7 +58,9 @@ public record StartupChecks(Path processStatus, Path tun, String searchPath) {
             .toList();
     if (!missing.isEmpty()) {
       throw new StartupException(
-          "meshd lacks " + String.join(", ", missing) + ": run it as root or grant it these");
+          "meshd lacks "
+              + String.join(", ", missing)
+              + ": run it as root or grant it these capabilities");
     }
   }
 
@@ -89,15 +91,15 @@ public record StartupChecks(Path processStatus, Path tun, String searchPath) {
     List<String> missing = new ArrayList<>();
     for (String program : PROGRAMS.keySet().stream().sorted().toList()) {
       boolean found = false;
-      for (String folder : searchPath.split(":", -1)) {
-        found |= Files.isExecutable(Path.of(folder, program));
+      for (String directory : searchPath.split(":", -1)) {
+        found |= Files.isExecutable(Path.of(directory, program));
       }
       if (!found) {
         missing.add(program + " (package " + PROGRAMS.get(program) + ")");
       }
     }
     if (!missing.isEmpty()) {
-      throw new StartupException("meshd needs programs not found: " + String.join(", ", missing));
+      throw new StartupException("required programs not found: " + String.join(", ", missing));
     }
   }
 

@@ -40,7 +40,9 @@ final class ErrorProofIoHandler implements IoHandler {
       if (errors == 1 || now - logged > LOG_NANOS) {
         logged = now;
         LOG.error(
-            "reading DNS queries failed, {} times since the start; the server goes on", errors, e);
+            "failed to read DNS queries ({} failures since startup); the DNS server keeps running",
+            errors,
+            e);
       }
       return 0;
     }

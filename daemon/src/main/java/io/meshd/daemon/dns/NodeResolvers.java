@@ -68,7 +68,7 @@ final class NodeResolvers implements Supplier<List<String>>, AutoCloseable {
       // The resolvers that were read last stay in use; the next check reads the file again.
       if (!lastProblem.equals(e.toString())) {
         lastProblem = e.toString();
-        LOG.warn("cannot read the node's resolvers: {}", lastProblem);
+        LOG.warn("cannot read the node's DNS resolver configuration: {}", lastProblem);
       }
     }
   }

@@ -49,7 +49,8 @@ public record BindError(
     boolean absent = ip != null && !isLocalAddress(ip);
     String message;
     if (absent) {
-      message = "port " + portLabel(port) + " is not answered here: this node has no address " + ip;
+      message =
+          "port " + portLabel(port) + " is not bound: this node does not have the address " + ip;
     } else {
       message =
           "port "
@@ -76,7 +77,7 @@ public record BindError(
     for (String address : taken) {
       String reason =
           free.contains(address)
-              ? "left free for 5 minutes after its program has ended"
+              ? "left unbound for 5 minutes in case the program that used it restarts"
               : "in use by "
                   + PortHolder.serving(protocol, address, port.publishedPort())
                       .map(PortHolder::toString)
@@ -91,7 +92,7 @@ public record BindError(
         port.publishedPort(),
         protocol,
         port.serviceName(),
-        "port %s is not answered %s".formatted(portLabel(port), String.join(", and not ", places)),
+        "port %s is not bound %s".formatted(portLabel(port), String.join(", and not ", places)),
         clients(taken.stream().map(InetAddress::ofLiteral).toList(), main));
   }
 

@@ -59,7 +59,10 @@ final class BufferPool {
       // Each further attempt would make the loop wait for the garbage collector.
       limit = buffers.size();
       LOG.warn(
-          "a loop of published ports has {} buffers and gets no more: {}", limit, e.toString());
+          "cannot allocate more proxy buffers for published ports; this event loop stays at"
+              + " {} buffers: {}",
+          limit,
+          e.toString());
       return NONE;
     }
     buffers.put(buffer.address(), buffer);

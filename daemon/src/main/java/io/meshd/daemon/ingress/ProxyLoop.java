@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** One thread that carries connections, with its own buffers, pipes, connection list and timer. */
+/** One thread that proxies connections, with its own buffers, pipes, connection list and timer. */
 final class ProxyLoop {
   /** Timer interval while a connection waits with a time-out. */
   private static final long WAITING_TICK_MILLIS = 100;
@@ -58,7 +58,8 @@ final class ProxyLoop {
     this.buffers = buffers;
     buffer = buffers.take();
     if (buffer == BufferPool.NONE) {
-      throw new IllegalStateException("there is no memory for a single buffer");
+      throw new IllegalStateException(
+          "out of memory: cannot allocate a proxy buffer for published ports");
     }
     this.executor = executor;
     this.poller = poller;

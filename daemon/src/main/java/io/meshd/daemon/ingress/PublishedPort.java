@@ -54,7 +54,8 @@ abstract sealed class PublishedPort permits TcpPort, UdpPort {
       reported = Set.of();
     }
     if (next == null && error != null) {
-      log.info("port {} is free now and answers", BindError.portLabel(wanted));
+      log.info(
+          "published port {} is available again and is now bound", BindError.portLabel(wanted));
     } else if (next != null && !next.equals(error)) {
       log.warn("service {}: {}", wanted.serviceName(), next.message());
     }

@@ -64,7 +64,11 @@ final class UdpPort extends PublishedPort {
       try {
         socket.deaf(true);
       } catch (IOException e) {
-        log.warn("port {} may swallow datagrams: {}", BindError.portLabel(desired), e.getMessage());
+        log.warn(
+            "cannot stop receiving on unpublished port {}; its datagrams may be dropped"
+                + " without an ICMP error: {}",
+            BindError.portLabel(desired),
+            e.getMessage());
       }
       keeper.drop(name);
       server.shutDown();

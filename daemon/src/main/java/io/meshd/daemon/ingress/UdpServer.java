@@ -453,7 +453,7 @@ final class UdpServer implements EpollIoHandle {
       endIdle(sessions.values(), now);
       endIdle(retired, now);
     } catch (RuntimeException | Error e) {
-      LOG.error("could not end all idle UDP sessions", e);
+      LOG.error("failed to expire idle UDP sessions", e);
     }
     if (!sessions.isEmpty() || !retired.isEmpty()) {
       planSweep();

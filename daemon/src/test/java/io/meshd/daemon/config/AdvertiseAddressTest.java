@@ -84,7 +84,7 @@ class AdvertiseAddressTest {
     String explanation = String.valueOf(AdvertiseAddress.explainLost("192.0.2.7"));
     assertTrue(
         explanation.startsWith(
-            "the cluster knows this node by 192.0.2.7, which this machine no longer has (it has "),
+            "this node's address in the cluster is 192.0.2.7, which this machine no longer has (it has "),
         explanation);
     assertTrue(explanation.contains("(ip addr add 192.0.2.7/32 dev lo)"), explanation);
     int copy = explanation.indexOf("a cloned virtual machine, delete meshd's data-dir");

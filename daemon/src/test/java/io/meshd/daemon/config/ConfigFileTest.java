@@ -82,16 +82,14 @@ class ConfigFileTest {
   }
 
   static Stream<Arguments> mistakes() {
-    String yaml = "line 2: is not valid YAML (";
-    String quote = "); values with special characters belong in quotation marks, one at each end";
+    String yaml = "line 2: invalid YAML (";
+    String quote = "); enclose values with special characters in matching quotation marks";
     return Stream.of(
-        Arguments.of(
-            "hostname: a\n\nhostname: b\n", "line 3: hostname is set twice, in line 1 too"),
-        Arguments.of(
-            "{hostname: a,\nhostname: b}\n", "line 2: hostname is set twice, in line 1 too"),
+        Arguments.of("hostname: a\n\nhostname: b\n", "line 3: hostname is already set in line 1"),
+        Arguments.of("{hostname: a,\nhostname: b}\n", "line 2: hostname is already set in line 1"),
         Arguments.of(
             "hostname: a\n---\ndata-dir: /x\n",
-            "line 2: a second document begins, and only one is allowed: delete this line"),
+            "line 2: only one YAML document is allowed: delete this separator"),
         Arguments.of("data-dir: /x\nsocket /s\n", "line 2: must be KEY: VALUE, not \"socket /s\""),
         Arguments.of(
             "data-dir: /x\n  socket /s\n", "line 2: must be KEY: VALUE, not \"socket /s\""),
@@ -103,12 +101,16 @@ class ConfigFileTest {
             "line 2: must be KEY: VALUE, not \"" + "x".repeat(60) + "...\""),
         Arguments.of(
             "hostname:\ndata-dir: /x\n",
-            "line 1: hostname has no value; for the default delete this line"),
+            "line 1: hostname has no value; delete this line to use the default"),
         Arguments.of(
-            "hostname: null\n", "line 1: hostname has no value; for the default delete this line"),
-        Arguments.of("hostname: &a n1\nsocket: *a\n", "line 2: socket must be one plain value"),
+            "hostname: null\n",
+            "line 1: hostname has no value; delete this line to use the default"),
         Arguments.of(
-            "data-dir: /x\nhostname: [a, b]\n", "line 2: hostname must be one plain value"),
+            "hostname: &a n1\nsocket: *a\n",
+            "line 2: socket must be a single value, not a list, map or alias"),
+        Arguments.of(
+            "data-dir: /x\nhostname: [a, b]\n",
+            "line 2: hostname must be a single value, not a list, map or alias"),
         Arguments.of(
             "data-dir: /x\nhostname: \"n1\nsocket: /s\n",
             yaml + "while scanning a quoted scalar, found unexpected end of stream" + quote),

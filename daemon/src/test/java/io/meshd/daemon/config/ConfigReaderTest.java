@@ -132,8 +132,8 @@ class ConfigReaderTest {
   @Test
   void errorsSayWhichValuesAreAllowed() throws Exception {
     assertWrong("data-dir: x", "data-dir must be an absolute path, not \"x\"");
-    assertWrong("data-dir: [a, b]", "data-dir must be one plain value");
-    assertWrong("data-dir:", "data-dir has no value; for the default delete this line");
+    assertWrong("data-dir: [a, b]", "data-dir must be a single value, not a list, map or alias");
+    assertWrong("data-dir:", "data-dir has no value; delete this line to use the default");
     assertWrong("gossip-port: 0", "gossip-port must be a port from 1 to 65535, not \"0\"");
     assertWrong("data-loops: many", "data-loops must be a whole number from 1 to 64, not \"many\"");
     assertWrong("data-loops: 0", "data-loops must be a whole number from 1 to 64, not \"0\"");
@@ -168,8 +168,8 @@ class ConfigReaderTest {
 
   @Test
   void errorNamesWrongFlag() {
-    assertEquals("unknown flag --port; meshd --help lists what there is", failure("--port", "1"));
-    assertEquals("unexpected argument run; meshd --help lists what there is", failure("run"));
+    assertEquals("unknown flag --port; see meshd --help", failure("--port", "1"));
+    assertEquals("unexpected argument run; see meshd --help", failure("run"));
     assertTrue(failure("--data-dir").startsWith("Missing required parameter for option"));
   }
 
@@ -187,22 +187,21 @@ class ConfigReaderTest {
   @Test
   void checkReportsWhetherConfigurationIsValid() throws Exception {
     assertEquals(
-        "the configuration is sound: there is no " + file() + ", the defaults hold\n", check());
+        "the configuration is valid: " + file() + " does not exist, using the defaults\n", check());
     write("data-dir: " + folder + "/none\npage-addr: 127.0.0.1:7980\n");
-    assertEquals("the configuration is sound: " + file() + "\n", check());
+    assertEquals("the configuration is valid: " + file() + "\n", check());
     assertFalse(Files.exists(folder.resolve("none")), "it changes nothing");
     write("data-dri: /x\n");
     assertTrue(refused().startsWith(file() + " line 1: unknown key data-dri"), refused());
   }
 
   @Test
-  void checkFindsMissingFolderAndAddress() throws Exception {
+  void checkFindsInvalidDirectoryAndAddress() throws Exception {
     write("data-dir: " + file() + "\n");
-    assertEquals("data-dir must be a folder, and " + file() + " is none", refused());
+    assertEquals("data-dir must be a directory, but " + file() + " is not", refused());
     write("metrics-addr: 192.0.2.77:9323\n");
     assertTrue(
-        refused()
-            .startsWith("metrics-addr must be an address of this machine, and 192.0.2.77 is none"),
+        refused().startsWith("metrics-addr must be an address of this machine, not 192.0.2.77"),
         refused());
   }
 
@@ -213,7 +212,7 @@ class ConfigReaderTest {
         "listen-addr and health-addr have the same port, 2377: choose another for one of them",
         refused());
     write("listen-addr: 127.0.0.2:2377\nhealth-addr: 127.0.0.1:2377\n");
-    assertEquals("the configuration is sound: " + file() + "\n", check());
+    assertEquals("the configuration is valid: " + file() + "\n", check());
   }
 
   @Test
@@ -221,7 +220,7 @@ class ConfigReaderTest {
     try (ServerSocket other = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"))) {
       write("metrics-addr: 127.0.0.1:" + other.getLocalPort() + "\n");
       assertEquals(
-          "metrics-addr needs another port: java (PID %d) serves on %d"
+          "metrics-addr needs another port: java (PID %d) is listening on %d"
               .formatted(ProcessHandle.current().pid(), other.getLocalPort()),
           refused());
     }

@@ -43,7 +43,7 @@ class StartupChecksTest {
   void errorNamesMissingCapabilities() throws Exception {
     Files.writeString(status, "CapEff:\t0000000000001000\n");
     assertSays(
-        "meshd lacks CAP_NET_RAW, CAP_SYS_ADMIN: run it as root or grant it these",
+        "meshd lacks CAP_NET_RAW, CAP_SYS_ADMIN: run it as root or grant it these capabilities",
         () -> checks().checkMachine());
   }
 
@@ -62,7 +62,7 @@ class StartupChecksTest {
     Files.delete(folder.resolve("nft"));
     Files.delete(folder.resolve("ip"));
     assertSays(
-        "meshd needs programs not found: ip (package iproute2), nft (package nftables)",
+        "required programs not found: ip (package iproute2), nft (package nftables)",
         () -> checks().checkMachine());
   }
 

@@ -377,7 +377,7 @@ class IngressTest {
         assertEquals("a", ask("10.78.0.1"));
         BindError error = one.bindErrors().getFirst();
         assertTrue(
-            error.message().startsWith("port 8080/tcp is not answered on 127.0.0.1, in use by "),
+            error.message().startsWith("port 8080/tcp is not bound on 127.0.0.1, in use by "),
             error.message());
         assertEquals(BindError.Clients.ON_LOOPBACK, error.clients());
         assertTrue(one.ports().getFirst().bound());
@@ -395,7 +395,7 @@ class IngressTest {
         .ignoreExceptionsInstanceOf(ConnectException.class)
         .until(() -> ask("10.78.0.2").equals("a"));
     String message = ingress.bindErrors().getFirst().message();
-    assertTrue(message.contains(" on 127.0.0.1, left free for 5 minutes"), message);
+    assertTrue(message.contains(" on 127.0.0.1, left unbound for 5 minutes"), message);
     listenAsAnother("127.0.0.1", false).close(); // the program has restarted
     ingress.apply(List.of());
     listenAsAnother(false).close();

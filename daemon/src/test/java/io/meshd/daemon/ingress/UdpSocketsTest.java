@@ -67,7 +67,8 @@ class UdpSocketsTest extends PublishedUdpPort {
   void missingHostAddressIsReportedAndBoundOnceAdded() throws Exception {
     ingress.apply(List.of(port("10.78.0.9", named("a"))));
     assertEquals(
-        List.of("port 10.78.0.9:5353/udp is not answered here: this node has no address 10.78.0.9"),
+        List.of(
+            "port 10.78.0.9:5353/udp is not bound: this node does not have the address 10.78.0.9"),
         ingress.bindErrors().stream().map(BindError::message).toList());
     assertTrue(ingress.ports().getFirst().bound(), "no other process holds the port");
     namespaces.addHostAddress("10.78.0.9/32");
@@ -97,7 +98,7 @@ class UdpSocketsTest extends PublishedUdpPort {
       assertEquals("a", ask(client("127.0.0.1"), "x"));
       String message = ingress.bindErrors().getFirst().message();
       assertTrue(
-          message.startsWith("port 5353/udp is not answered on 127.0.0.53, in use by "), message);
+          message.startsWith("port 5353/udp is not bound on 127.0.0.53, in use by "), message);
       publish();
       assertUnreachable("10.78.0.1");
     }

@@ -257,7 +257,7 @@ final class Assembler {
 
   Assembler label(String name) {
     if (labels.put(name, code.size()) != null) {
-      throw new IllegalArgumentException("label twice: " + name);
+      throw new IllegalArgumentException("duplicate label " + name);
     }
     return this;
   }
@@ -295,7 +295,7 @@ final class Assembler {
       if (label != null) {
         Integer target = labels.get(label);
         if (target == null) {
-          throw new IllegalStateException("no label " + label);
+          throw new IllegalStateException("undefined label " + label);
         }
         instruction |= (target - i - 1 & 0xffffL) << 16;
       }

@@ -169,7 +169,10 @@ final class EndpointTable implements AutoCloseable {
   private void report(int result) {
     if (!full) {
       full = true;
-      LOG.warn("the kernel does not carry the frames of all endpoints: {}", Libc.strerror(-result));
+      LOG.warn(
+          "flow-cache: cannot add all endpoints to the eBPF fast path; meshd forwards the"
+              + " rest: {}",
+          Libc.strerror(-result));
     }
   }
 

@@ -100,10 +100,10 @@ public final class FlowCache implements AutoCloseable {
    * Opens the cache in the network namespace of the calling thread, which is the underlay's.
    *
    * @param lease how long the kernel goes on without this process. Zero: new ports get no veth, and
-   *     those that have one keep it, but the kernel carries nothing
+   *     those that have one keep it, but the kernel forwards nothing
    * @param local this node's underlay address
    * @param port VXLAN's
-   * @param paths what the paths carry, until {@link #use}
+   * @param paths the path MTUs, until {@link #use}
    */
   public static FlowCache open(Duration lease, IpAddress local, int port, PathTable paths)
       throws IOException {
@@ -180,7 +180,7 @@ public final class FlowCache implements AutoCloseable {
     }
     try {
       if (!(local instanceof Ipv4Address)) {
-        throw new IOException("the underlay is IPv6");
+        throw new IOException("an IPv6 underlay is not supported");
       }
       if (UnderlayRoutes.find(host, local, Set.of()).device() == 0) {
         throw new IOException("no Ethernet interface has the address " + local);
@@ -197,8 +197,8 @@ public final class FlowCache implements AutoCloseable {
       refusedSince = System.nanoTime();
       if (reported.add(String.valueOf(e.getMessage()))) {
         LOG.warn(
-            "flow-cache: the kernel carries no frames of new interfaces, meshd does: {}; "
-                + "trying again every 5 minutes",
+            "flow-cache: the eBPF fast path is unavailable for new interfaces, so meshd"
+                + " forwards their traffic: {}; retrying every 5 minutes",
             e.getMessage());
       }
       return false;
@@ -260,9 +260,9 @@ public final class FlowCache implements AutoCloseable {
   }
 
   /**
-   * Tells whether the kernel or meshd carries an open flow between a port and another address.
+   * Tells whether the kernel or meshd forwards an open flow between a port and another address.
    *
-   * @return null if the kernel is not to carry any
+   * @return null if the fast path is disabled
    */
   public @Nullable FlowCarrier carrier(String port, Ipv4Address other) {
     if (!wanted) {
@@ -280,7 +280,7 @@ public final class FlowCache implements AutoCloseable {
     return host;
   }
 
-  /** How long the kernel goes on without this process; zero if it carries nothing. */
+  /** How long the kernel keeps forwarding without this process; zero if it forwards nothing. */
   public Duration lease() {
     return lease;
   }
@@ -313,7 +313,7 @@ public final class FlowCache implements AutoCloseable {
       try {
         led.take();
       } catch (IOException e) {
-        LOG.debug("{}; trying again", e.getMessage());
+        LOG.debug("flow-cache: {}; will retry", e.getMessage());
       }
     }
   }
@@ -391,7 +391,7 @@ public final class FlowCache implements AutoCloseable {
         attached.add(name);
       }
     } catch (IOException e) {
-      LOG.warn("port {}: {}", name, e.getMessage());
+      LOG.warn("flow-cache: cannot attach the eBPF programs to port {}: {}", name, e.getMessage());
     }
   }
 
@@ -408,7 +408,7 @@ public final class FlowCache implements AutoCloseable {
         }
       }
     } catch (IOException e) {
-      LOG.debug("the flow cache's devices: {}", e.getMessage());
+      LOG.debug("flow-cache: cannot clean up devices: {}", e.getMessage());
     }
   }
 
@@ -421,7 +421,7 @@ public final class FlowCache implements AutoCloseable {
     try {
       return UnderlayRoutes.find(host, local, vteps);
     } catch (IOException e) {
-      LOG.warn("flow-cache: {}", e.getMessage());
+      LOG.warn("flow-cache: cannot look up the routes to other nodes: {}", e.getMessage());
       return UnderlayRoutes.NONE;
     }
   }
@@ -473,7 +473,7 @@ public final class FlowCache implements AutoCloseable {
     renew();
   }
 
-  /** Sets what the paths carry. Larger frames go by the switch. */
+  /** Sets the path MTUs. Larger frames go through the userspace switch. */
   public void use(PathTable table) {
     paths = table;
     Programs loaded = programs;
@@ -488,7 +488,7 @@ public final class FlowCache implements AutoCloseable {
     return loaded == null || ports.isEmpty() ? null : loaded.flows;
   }
 
-  /** Adds what the kernel has carried to the counters of the loops. */
+  /** Adds what the kernel has forwarded to the counters of the loops. */
   public void addTo(Map<String, Long> totals) {
     Programs loaded = programs;
     if (loaded == null) {

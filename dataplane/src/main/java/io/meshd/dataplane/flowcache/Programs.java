@@ -98,7 +98,7 @@ final class Programs implements AutoCloseable {
   /**
    * Tells the programs what is on the other side of a device.
    *
-   * @param vni the network's, if the kernel may carry frames that the device receives; or 0
+   * @param vni the network's, if the kernel may forward frames that the device receives; or 0
    */
   void port(int device, int other, int vni) throws IOException {
     try (Arena arena = Arena.ofConfined()) {
@@ -106,7 +106,7 @@ final class Programs implements AutoCloseable {
       value.set(JAVA_INT, Port.OTHER_DEVICE.offset(), other);
       value.set(JAVA_INT, Port.VNI.offset(), Wire.order(vni << Byte.SIZE));
       int result = Bpf.put(ports, arena.allocateFrom(JAVA_INT, device), value);
-      Errno.check(result, "cannot tell a BPF program about a port");
+      Errno.check(result, "cannot add a port to the BPF map");
     }
   }
 

@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The devices of a port whose frames the kernel may carry: a veth from the endpoint's namespace to
- * the host's, and a TAP beside its host end. Their names follow from the port's, so that a later
+ * The devices of a port whose frames the kernel may forward: a veth from the endpoint's namespace
+ * to the host's, and a TAP beside its host end. Their names follow from the port's, so that a later
  * daemon finds them. They have no addresses, and the network stack sees none of their frames.
  *
  * @param port name of the port
@@ -135,7 +135,7 @@ record VethPair(String port, Path host) {
               attribute(NAME, asked.device()),
               attribute(NETNS_DESCRIPTOR, netns));
       request(
-          "cannot make device " + asked.device() + " in " + asked.netns(),
+          "cannot create device " + asked.device() + " in " + asked.netns(),
           socket -> {
             socket.change(
                 NEW_LINK,
@@ -176,7 +176,10 @@ record VethPair(String port, Path host) {
                 asked.netns(),
                 () -> Files.writeString(setting, Integer.toString(NEIGHBOUR_QUESTIONS)));
       } catch (IOException e) {
-        LOG.debug("neighbours of {} are asked as usual: {}", asked.device(), e.getMessage());
+        LOG.debug(
+            "cannot set the neighbor probe count of {}; keeping the default: {}",
+            asked.device(),
+            e.getMessage());
       }
     }
   }
@@ -184,7 +187,7 @@ record VethPair(String port, Path host) {
   /** Sets the host's ends up, without addresses of their own. */
   void up() throws IOException {
     request(
-        "cannot set the devices of port " + port + " up",
+        "cannot bring up the devices of port " + port,
         socket -> {
           for (String device : new String[] {vethName(), tapName()}) {
             withoutIpv6(device);
@@ -201,7 +204,10 @@ record VethPair(String port, Path host) {
     try {
       Files.writeString(setting, "1");
     } catch (IOException e) {
-      LOG.debug("the host may look for IPv6 routers at {}: {}", device, e.getMessage());
+      LOG.debug(
+          "cannot disable IPv6 on {}; the host may send router solicitations there: {}",
+          device,
+          e.getMessage());
     }
   }
 
@@ -232,7 +238,7 @@ record VethPair(String port, Path host) {
     return NetlinkSocket.call(
         host,
         NetlinkSocket.ROUTE,
-        "cannot read devices",
+        "cannot list network devices",
         socket -> {
           Set<String> names = new HashSet<>();
           socket.list(

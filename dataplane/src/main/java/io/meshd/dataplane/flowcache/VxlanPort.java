@@ -81,13 +81,13 @@ final class VxlanPort implements AutoCloseable {
       return Netns.make();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IOException("interrupted while a network namespace was made", e);
+      throw new IOException("interrupted while creating a network namespace", e);
     }
   }
 
   private static void makeDevice(Path host, int port, int namespace) throws IOException {
     request(
-        "cannot make a VXLAN device",
+        "cannot create a VXLAN device",
         host,
         NEW_LINK,
         NetlinkSocket.CREATE | NetlinkSocket.EXCLUSIVE,
@@ -112,7 +112,7 @@ final class VxlanPort implements AutoCloseable {
   void take() throws IOException {
     if (!taken) {
       // The device opens its sockets in the namespace where it was made.
-      change("the kernel cannot take VXLAN's port", SET_LINK, IS_UP);
+      change("cannot bind the kernel's VXLAN device to the VXLAN port", SET_LINK, IS_UP);
       taken = true;
     }
   }
@@ -120,7 +120,7 @@ final class VxlanPort implements AutoCloseable {
   /** Takes the port from the device, so that a socket can have it. */
   void release() throws IOException {
     if (taken) {
-      change("the kernel does not give up VXLAN's port", SET_LINK, DOWN);
+      change("cannot release the VXLAN port from the kernel's VXLAN device", SET_LINK, DOWN);
       taken = false;
     }
   }

@@ -142,7 +142,8 @@ final class FlowMemory implements AutoCloseable {
       throw new IOException("cannot map the flow table " + path + ": " + e.getMessage(), e);
     }
     LOG.warn(
-        "no room for the flow table {}: connections to virtual IPs will end with this daemon",
+        "no space for the flow table file {}: connections to virtual IPs will not survive a"
+            + " restart of meshd",
         path);
     return anonymous(wanted);
   }

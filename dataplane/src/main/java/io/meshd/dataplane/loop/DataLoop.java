@@ -138,7 +138,7 @@ final class DataLoop {
     try {
       framesIn.retryHeld();
     } catch (RuntimeException | Error e) {
-      LOG.error("a held frame could not be handled", e);
+      LOG.error("failed to process a frame that was queued until its sender was known", e);
     }
   }
 
@@ -167,7 +167,7 @@ final class DataLoop {
             }
           });
     } catch (RejectedExecutionException ended) {
-      LOG.debug("a data loop ended before it got a new path table", ended);
+      LOG.debug("a data loop stopped before it received the new path table", ended);
     }
   }
 
@@ -210,7 +210,7 @@ final class DataLoop {
     try {
       return ProducerCpu.open();
     } catch (IOException e) {
-      LOG.debug("a data loop cannot run on its tasks' processors (CAP_BPF): {}", e.getMessage());
+      LOG.debug("data loops cannot follow their tasks' CPUs (needs CAP_BPF): {}", e.getMessage());
       return null;
     }
   }

@@ -67,7 +67,7 @@ abstract class DrainingHandle implements EpollIoHandle {
    */
   abstract int drain();
 
-  /** The processor that the last frame to be read came from; -1 if unknown. */
+  /** The CPU that the last frame to be read came from; -1 if unknown. */
   abstract int producer();
 
   /** Starts reading, and waits until the loop does. Not to be called on a loop. */
@@ -173,7 +173,7 @@ abstract class DrainingHandle implements EpollIoHandle {
       long now = System.nanoTime();
       if (failures++ == 0 || now - failedAt > FAILURE_LOG_INTERVAL.toNanos()) {
         failedAt = now;
-        LOG.error("a frame could not be handled ({} so far)", failures, e);
+        LOG.error("failed to process a frame ({} failures so far)", failures, e);
       }
       return BUDGET;
     }

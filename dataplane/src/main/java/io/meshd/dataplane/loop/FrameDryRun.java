@@ -103,7 +103,8 @@ final class FrameDryRun {
         Run run = new Run(arena)) {
       MemorySegment m = run.memory;
       if (datagram.length > MEMORY - FRAME) {
-        throw new IllegalArgumentException("too long for a probe: " + datagram.length);
+        throw new IllegalArgumentException(
+            "datagram is too long for a trace probe: " + datagram.length + " bytes");
       }
       MemorySegment.copy(datagram, 0, m, ValueLayout.JAVA_BYTE, 0, datagram.length);
       if (datagram.length < VxlanHeader.LENGTH || !VxlanHeader.hasVni(m, 0)) {

@@ -73,7 +73,7 @@ final class LoopCapture {
     try {
       DrainingHandle.await(loop.remove(watch));
     } catch (RejectedExecutionException ended) {
-      LOG.debug("a data loop ended before its watch", ended);
+      LOG.debug("a data loop stopped before its packet capture was removed", ended);
     }
   }
 

@@ -142,7 +142,8 @@ public final class LoopDataplane implements Dataplane {
    */
   public static LoopDataplane open(DataplaneConfig config) throws IOException {
     if (config.loops() < 1) {
-      throw new IllegalArgumentException("at least one data loop: " + config.loops());
+      throw new IllegalArgumentException(
+          "at least one data loop is required, not " + config.loops());
     }
     if (!Epoll.isAvailable()) {
       throw new IOException("epoll is not available", Epoll.unavailabilityCause());
@@ -267,7 +268,7 @@ public final class LoopDataplane implements Dataplane {
   }
 
   /**
-   * @param mayBeVeth whether the kernel may carry frames of this port
+   * @param mayBeVeth whether the kernel may forward frames of this port
    * @return whether the device was opened, and not only found in place
    */
   private synchronized boolean attach(TapAttachment asked, boolean mayBeVeth) throws IOException {
@@ -363,7 +364,7 @@ public final class LoopDataplane implements Dataplane {
   private synchronized void forget(String port, TapDevice device) {
     AttachedTap tap = taps.get(port);
     if (tap != null && tap.device() == device) {
-      LOG.info("device {} of port {} is gone", device.name(), port);
+      LOG.info("device {} of port {} no longer exists", device.name(), port);
       lostPorts++;
       if (flowCache.isWhole(port)) {
         release(tap);
@@ -423,9 +424,9 @@ public final class LoopDataplane implements Dataplane {
   private boolean removeIfGone(AttachedTap tap) {
     String port = tap.attachment().port();
     if (namespaceFolders.changed(tap.folder()) && !tap.namespaceIsThere()) {
-      LOG.info("the network namespace of port {} is gone", port);
+      LOG.info("the network namespace of port {} no longer exists", port);
     } else if (!flowCache.isWhole(port)) {
-      LOG.info("device {} of port {} is gone", tap.attachment().device(), port);
+      LOG.info("device {} of port {} no longer exists", tap.attachment().device(), port);
     } else {
       return false;
     }
@@ -588,7 +589,7 @@ public final class LoopDataplane implements Dataplane {
 
   @Override
   public Watch watch(FrameFilter filter) {
-    // The kernel shows none of the frames that it carries, so it carries none meanwhile.
+    // A capture cannot see frames on the eBPF fast path, so the fast path is off meanwhile.
     flowCache.watch();
     Watch watch = capture.watch(filter);
     return new Watch() {

@@ -81,7 +81,7 @@ final class PortExchange {
       underlay.closeNext();
       if (reported.add(String.valueOf(e.getMessage()))) {
         LOG.info(
-            "flow-cache: TCP from other nodes will be slower: {}; trying again every 5 minutes",
+            "flow-cache: TCP from other nodes will be slower: {}; retrying every 5 minutes",
             e.getMessage());
       }
       return;
@@ -95,7 +95,9 @@ final class PortExchange {
       flowCache.releasePort();
       var _ = openNext();
     } catch (IOException e) {
-      LOG.debug("{}; trying again", e.getMessage()); // frames arrive by the other port meanwhile
+      LOG.debug(
+          "flow-cache: {}; will retry",
+          e.getMessage()); // frames arrive by the other port meanwhile
       return;
     }
     flowCache.leadBack();

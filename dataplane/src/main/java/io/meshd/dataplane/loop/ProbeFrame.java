@@ -41,7 +41,7 @@ final class ProbeFrame {
           case Ipv4Header.PROTOCOL_TCP -> TcpHeader.MIN_LENGTH;
           case Ipv4Header.PROTOCOL_UDP -> UdpHeader.LENGTH;
           case Ipv4Header.PROTOCOL_ICMP -> IcmpHeader.LENGTH;
-          default -> throw new IllegalArgumentException("protocol " + probe.protocol());
+          default -> throw new IllegalArgumentException("unsupported protocol " + probe.protocol());
         };
     Ipv4Header.initialize(m, ip, Ipv4Header.MIN_LENGTH);
     Ipv4Header.totalLength(m, ip, Ipv4Header.MIN_LENGTH + length);

@@ -65,7 +65,7 @@ public final class AesGcm implements AutoCloseable {
    */
   public void key(byte[] material) {
     if (material.length != KEY_LENGTH + IV_LENGTH) {
-      throw new IllegalArgumentException("key and IV take 44 bytes, not " + material.length);
+      throw new IllegalArgumentException("key and IV must be 44 bytes, not " + material.length);
     }
     MemorySegment.copy(material, 0, scratch, JAVA_BYTE, KEY, KEY_LENGTH);
     MemorySegment.copy(material, KEY_LENGTH, scratch, JAVA_BYTE, NONCE, IV_LENGTH);
@@ -73,7 +73,7 @@ public final class AesGcm implements AutoCloseable {
     int keyed = Libcrypto.key(context(), scratch.address() + KEY, encrypt);
     scratch.asSlice(KEY, KEY_LENGTH).fill((byte) 0);
     if (keyed != 1) {
-      throw new IllegalStateException("libcrypto takes no AES-256-GCM key");
+      throw new IllegalStateException("libcrypto rejected the AES-256-GCM key");
     }
   }
 

@@ -63,7 +63,7 @@ public final class Bpf {
       attributes.set(JAVA_INT, 12, most);
       attributes.set(JAVA_INT, 16, flags);
       attributes.setString(28, shortened(name));
-      return Errno.check(Libc.bpf(MAP_CREATE, attributes), "cannot make the BPF map " + name);
+      return Errno.check(Libc.bpf(MAP_CREATE, attributes), "cannot create the BPF map " + name);
     }
   }
 
@@ -79,7 +79,7 @@ public final class Bpf {
   public static MemorySegment share(int map, int bytes) throws IOException {
     long address = Libc.mmap(bytes, Libc.PROT_READ | Libc.PROT_WRITE, Libc.MAP_SHARED, map);
     if (address < 0) {
-      throw Errno.failure(address, "cannot map a BPF map");
+      throw Errno.failure(address, "cannot mmap a BPF map");
     }
     return MemorySegment.ofAddress(address)
         .reinterpret(bytes, Arena.ofAuto(), unused -> Libc.munmap(unused.address(), bytes));

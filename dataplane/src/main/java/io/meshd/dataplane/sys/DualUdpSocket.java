@@ -47,12 +47,12 @@ public final class DualUdpSocket implements AutoCloseable {
     if (fd == -Errno.EAFNOSUPPORT && (address == null || address.length == 4)) {
       return bindIpv4(address == null ? new byte[4] : address, port);
     }
-    Errno.check(fd, "cannot make a UDP socket");
+    Errno.check(fd, "cannot create a UDP socket");
     DualUdpSocket socket = new DualUdpSocket(fd);
     try (Arena arena = Arena.ofConfined()) {
       Errno.check(
           Libc.setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, 0),
-          "cannot open a UDP socket for IPv4 too");
+          "cannot enable IPv4 on an IPv6 UDP socket");
       Errno.check(
           Libc.setsockopt(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, 1), "cannot enable IPV6_RECVPKTINFO");
       // Without DF: a datagram that came in fragments may have to leave in fragments.

@@ -756,6 +756,6 @@ public final class Libc {
   }
 
   static AssertionError unexpected(Throwable e) {
-    return new AssertionError("a downcall threw", e);
+    return new AssertionError("a native call threw an exception", e);
   }
 }

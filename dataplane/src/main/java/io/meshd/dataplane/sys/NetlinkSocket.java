@@ -213,14 +213,14 @@ public final class NetlinkSocket implements AutoCloseable {
     buffer.clear().put(requests);
     long sent = Libc.send(socket, memory.address(), requests.length, 0);
     if (sent < 0) {
-      throw Errno.failure(sent, "cannot ask the kernel");
+      throw Errno.failure(sent, "cannot send a netlink request");
     }
   }
 
   private int receive() throws IOException {
     long length = Libc.recv(socket, memory.address(), BUFFER_BYTES, 0);
     if (length < 0) {
-      throw Errno.failure(length, "cannot read the kernel's answer");
+      throw Errno.failure(length, "cannot read the netlink response");
     }
     return (int) length;
   }

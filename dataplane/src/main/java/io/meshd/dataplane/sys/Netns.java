@@ -89,7 +89,7 @@ public final class Netns {
       throw e;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IOException("interrupted while a network namespace was changed", e);
+      throw new IOException("interrupted while working in a network namespace", e);
     } catch (Exception e) {
       throw new IOException(e);
     }
@@ -101,7 +101,7 @@ public final class Netns {
    * @param file an existing file, on which the namespace is mounted
    */
   public static void make(Path file) throws IOException, InterruptedException {
-    Errno.check(inNewThread(() -> bindNew(file)), "cannot make network namespace " + file);
+    Errno.check(inNewThread(() -> bindNew(file)), "cannot create network namespace " + file);
   }
 
   /**
@@ -109,7 +109,7 @@ public final class Netns {
    * there.
    */
   public static int make() throws IOException, InterruptedException {
-    return Errno.check(inNewThread(Netns::openNew), "cannot make a network namespace");
+    return Errno.check(inNewThread(Netns::openNew), "cannot create a network namespace");
   }
 
   /**

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An nftables table for IPv4 that is made over netlink(7). The program nft has the whole language,
- * but to start it takes more processor time than all else in a task's network.
+ * but starting it takes more CPU time than all else in a task's network.
  *
  * <p>Messages are struct nfgenmsg (linux/netfilter/nfnetlink.h), then attributes of
  * linux/netfilter/nf_tables.h, with numbers in network byte order. A rule is a list of expressions.
@@ -171,7 +171,7 @@ public final class NftTable {
     return NetlinkSocket.call(
         netns,
         NetlinkSocket.NETFILTER,
-        "cannot make the nftables table " + name,
+        "cannot create the nftables table " + name,
         socket -> {
           socket.changeTogether(all);
           return then.run(socket);

@@ -73,13 +73,16 @@ public final class PeriodicCheck implements AutoCloseable {
       Netns.enterOwn();
     } catch (IOException e) {
       // Without the right to change the namespace, the thread's creator has not done so either.
-      LOG.debug("periodic checks run in the namespace of the first one: {}", e.getMessage());
+      LOG.debug(
+          "periodic checks cannot enter meshd's network namespace and stay in the inherited"
+              + " one: {}",
+          e.getMessage());
     }
     while (true) {
       try {
         AlignedSleep.await(INTERVAL);
       } catch (InterruptedException e) {
-        LOG.debug("a periodic check has interrupted its thread", e);
+        LOG.debug("a periodic check interrupted its own thread", e);
       }
       ALL.forEach(PeriodicCheck::run);
     }

@@ -9,11 +9,11 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 
 /**
- * Tells which processor the last frame into any of the watched TAPs and sockets came from. The
- * kernel does not report that. A BPF program of seven instructions, which the kernel runs as a
- * filter for each frame (bpf(2); {@code TUNSETFILTEREBPF} in linux/if_tun.h, {@code SO_ATTACH_BPF}
- * in socket(7)), writes the processor's number into shared memory and lets the frame pass. Needs
- * Linux 5.5 and CAP_BPF or CAP_SYS_ADMIN.
+ * Tells which CPU the last frame into any of the watched TAPs and sockets came from. The kernel
+ * does not report that. A BPF program of seven instructions, which the kernel runs as a filter for
+ * each frame (bpf(2); {@code TUNSETFILTEREBPF} in linux/if_tun.h, {@code SO_ATTACH_BPF} in
+ * socket(7)), writes the CPU's number into shared memory and lets the frame pass. Needs Linux 5.5
+ * and CAP_BPF or CAP_SYS_ADMIN.
  *
  * <p>A persistent TAP keeps the program when the daemon ends; nobody reads its result then.
  */
@@ -49,13 +49,13 @@ public final class ProducerCpu implements AutoCloseable {
    * @throws IOException if the kernel has no BPF or does not permit it
    */
   public static ProducerCpu open() throws IOException {
-    int map = Errno.check(makeMap(), "cannot make a BPF map");
+    int map = Errno.check(makeMap(), "cannot create a BPF map");
     int program = -1;
     try {
       program = Errno.check(load(map), "cannot load a BPF program");
       long address = Libc.mmap(PAGE, Libc.PROT_READ | Libc.PROT_WRITE, Libc.MAP_SHARED, map);
       if (address < 0) {
-        throw Errno.failure(address, "cannot map a BPF map");
+        throw Errno.failure(address, "cannot mmap a BPF map");
       }
       return new ProducerCpu(
           map, program, MemorySegment.ofAddress(address).reinterpret(VALUE_BYTES));
@@ -143,7 +143,7 @@ public final class ProducerCpu implements AutoCloseable {
     return Libc.setsockopt(socket, SOL_SOCKET, SO_ATTACH_BPF, program);
   }
 
-  /** The processor of the last frame, or {@link #UNKNOWN} before the first. */
+  /** The CPU of the last frame, or {@link #UNKNOWN} before the first. */
   public int last() {
     return shared.get(JAVA_INT, 0);
   }

@@ -54,8 +54,8 @@ public final class Pty implements AutoCloseable {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment number = arena.allocate(JAVA_INT);
       Errno.check(Libc.ioctl(master, TIOCSPTLCK, number), "cannot unlock the pseudo terminal");
-      Errno.check(Libc.ioctl(master, TIOCGPTN, number), "cannot name the pseudo terminal");
-      int wake = Errno.check(Libc.eventfd(0, Libc.EFD_CLOEXEC), "cannot make an eventfd");
+      Errno.check(Libc.ioctl(master, TIOCGPTN, number), "cannot get the pseudo terminal's number");
+      int wake = Errno.check(Libc.eventfd(0, Libc.EFD_CLOEXEC), "cannot create an eventfd");
       return new Pty(master, wake, Path.of("/dev/pts/" + number.get(JAVA_INT, 0)));
     } catch (IOException e) {
       Libc.close(master);

@@ -29,21 +29,21 @@ public final class Scheduling {
   private Scheduling() {}
 
   /**
-   * Gives the process three times the processor time of another session when all processors are
-   * busy. The kernel shares them out by session (autogroups in sched(7)), so with nine busy tasks
-   * on the node, the loops that carry the traffic of all tasks would get a tenth. Tasks have
-   * sessions of their own. A larger share costs throughput, because loops that run at once find
-   * fewer events each time. In a service of systemd, CPUWeight= counts instead.
+   * Gives the process three times the CPU time of another session when all CPUs are busy. The
+   * kernel shares them out by session (autogroups in sched(7)), so with nine busy tasks on the
+   * node, the loops that forward the traffic of all tasks would get a tenth. Tasks have sessions of
+   * their own. A larger share costs throughput, because loops that run at once find fewer events
+   * each time. In a service of systemd, CPUWeight= counts instead.
    */
   public static void enlargeSessionShare() {
     try {
       Files.writeString(Path.of("/proc/self/autogroup"), SESSION_NICE);
     } catch (IOException e) {
-      LOG.debug("the session's share of processor time stays as it is: {}", e.getMessage());
+      LOG.debug("cannot raise the session's CPU priority (autogroup): {}", e.getMessage());
     }
   }
 
-  /** Returns a clock of the processor time that its calling thread has used, in nanoseconds. */
+  /** Returns a clock of the CPU time that its calling thread has used, in nanoseconds. */
   static LongSupplier cpuTime() {
     MemorySegment time = Arena.ofAuto().allocate(2 * Long.BYTES, Long.BYTES);
     return () -> {
@@ -59,7 +59,7 @@ public final class Scheduling {
       return realtime;
     }
     LOG.debug(
-        "{} cannot change its scheduling priority (CAP_SYS_NICE): {}",
+        "cannot change the scheduling priority of thread {} (needs CAP_SYS_NICE): {}",
         Thread.currentThread().getName(),
         Libc.strerror(-result));
     return !realtime;

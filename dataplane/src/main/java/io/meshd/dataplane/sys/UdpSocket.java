@@ -84,7 +84,7 @@ public final class UdpSocket implements AutoCloseable {
   public static int open(int family) throws IOException {
     return Errno.check(
         Libc.socket(family, Libc.SOCK_DGRAM | Libc.SOCK_NONBLOCK | Libc.SOCK_CLOEXEC, 0),
-        "cannot make a UDP socket");
+        "cannot create a UDP socket");
   }
 
   /**
@@ -169,7 +169,7 @@ public final class UdpSocket implements AutoCloseable {
         ipv6
             ? Libc.setsockopt(fd, IPPROTO_IPV6, IPV6_RECVERR, 1)
             : Libc.setsockopt(fd, IPPROTO_IP, IP_RECVERR, 1),
-        "cannot queue errors of a UDP socket");
+        "cannot enable IP_RECVERR on a UDP socket");
   }
 
   /** Sets the receive buffer's size, beyond net.core.rmem_max if CAP_NET_ADMIN allows it. */

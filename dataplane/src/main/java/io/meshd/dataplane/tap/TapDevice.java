@@ -63,7 +63,7 @@ public final class TapDevice implements AutoCloseable {
   public static TapDevice open(Path netns, String name) throws IOException {
     byte[] bytes = name.getBytes(StandardCharsets.US_ASCII);
     if (bytes.length == 0 || bytes.length >= IFNAMSIZ) {
-      throw new IOException("a device name has 1 to 15 bytes: " + name);
+      throw new IOException("a device name must be 1 to 15 bytes: " + name);
     }
     try {
       return Netns.call(netns, () -> openHere(name, "device " + name + " in " + netns));
@@ -81,7 +81,8 @@ public final class TapDevice implements AutoCloseable {
    */
   public static TapDevice of(int fd) throws IOException {
     try {
-      return new TapDevice(deviceOf(fd), fd, setOffloads(fd, "a kept device"));
+      return new TapDevice(
+          deviceOf(fd), fd, setOffloads(fd, "a device inherited from the previous meshd"));
     } catch (IOException e) {
       Libc.close(fd);
       throw e;
@@ -91,7 +92,9 @@ public final class TapDevice implements AutoCloseable {
   private static String deviceOf(int fd) throws IOException {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment request = arena.allocate(IFREQ_SIZE, 8);
-      Errno.check(Libc.ioctl(fd, TUNGETIFF, request), "the kept device is gone");
+      Errno.check(
+          Libc.ioctl(fd, TUNGETIFF, request),
+          "the device inherited from the previous meshd no longer exists");
       return request.getString(0, StandardCharsets.US_ASCII);
     }
   }
@@ -132,14 +135,16 @@ public final class TapDevice implements AutoCloseable {
         throw new BusyException(what + " is in use by another process");
       }
       if (result == -Errno.EINVAL) {
-        throw new IOException(what + " exists already and is not a TAP of meshd");
+        throw new IOException(what + " already exists and is not a TAP device of meshd");
       }
       Errno.check(result, "cannot attach " + what);
       MemorySegment size = arena.allocateFrom(JAVA_INT, VirtioNetHeader.LENGTH);
-      Errno.check(Libc.ioctl(fd, TUNSETVNETHDRSZ, size), "cannot set headers of " + what);
+      Errno.check(
+          Libc.ioctl(fd, TUNSETVNETHDRSZ, size),
+          "cannot set the virtio-net header size of " + what);
     }
     boolean segmentsUdp = setOffloads(fd, what);
-    Errno.check(Libc.ioctl(fd, TUNSETPERSIST, 1L), "cannot keep " + what);
+    Errno.check(Libc.ioctl(fd, TUNSETPERSIST, 1L), "cannot make " + what + " persistent");
     return segmentsUdp;
   }
 
@@ -155,7 +160,7 @@ public final class TapDevice implements AutoCloseable {
     return name;
   }
 
-  /** Whether the device takes frames of joined UDP datagrams, for the kernel to cut. */
+  /** Whether the device accepts coalesced UDP datagrams, which the kernel segments (GSO). */
   public boolean segmentsUdp() {
     return segmentsUdp;
   }

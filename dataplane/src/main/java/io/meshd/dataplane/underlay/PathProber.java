@@ -255,9 +255,10 @@ public final class PathProber {
   private void log(Path path, int mtu) {
     IpAddress vtep = path.address;
     if (path.logged != 0) {
-      LOG.info("the path to {} carries {} bytes, no longer {}", vtep, mtu, path.logged);
+      LOG.info("path MTU to {} changed from {} to {}", vtep, path.logged, mtu);
     } else if (mtu < Math.min(link.mtu(), PathSearch.MOST)) {
-      LOG.info("the path to {} carries {} bytes, this node's interface {}", vtep, mtu, link.mtu());
+      LOG.info(
+          "path MTU to {} is {}, below the local interface's MTU of {}", vtep, mtu, link.mtu());
     }
     path.logged = mtu;
   }
@@ -310,7 +311,7 @@ public final class PathProber {
    *
    * @param vtep key of the sender
    * @param length of the datagram
-   * @return false if it is stray: unknown VTEP, damaged, over the limit, or never asked for
+   * @return false if it is stray: unknown VTEP, corrupt, over the limit, or never asked for
    */
   public boolean received(int vtep, MemorySegment m, long at, int length, long now) {
     Path path = find(paths, vtep);

@@ -203,7 +203,9 @@ public final class UnderlaySender {
         notCuttingSince = System.nanoTime();
         if (!warned) {
           warned = true;
-          LOG.warn("the underlay's device cannot checksum: sending each datagram by itself");
+          LOG.warn(
+              "the underlay interface has no checksum offload, so UDP GSO is not used:"
+                  + " datagrams are sent one at a time");
         }
       }
       sendSingly(message);

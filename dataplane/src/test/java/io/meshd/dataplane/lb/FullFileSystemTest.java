@@ -98,6 +98,6 @@ class FullFileSystemTest {
             "with room again: " + CAPACITY,
             "No space left on device",
             "without any room: " + CAPACITY),
-        output.lines().filter(line -> !line.contains("no room for the flow table")).toList());
+        output.lines().filter(line -> !line.contains("no space for the flow table")).toList());
   }
 }

@@ -75,7 +75,8 @@ class NetnsTest {
     Path missing = folder.resolve("missing");
     IOException e = assertThrows(IOException.class, () -> Netns.make(missing));
     assertEquals(
-        "cannot make network namespace " + missing + ": No such file or directory", e.getMessage());
+        "cannot create network namespace " + missing + ": No such file or directory",
+        e.getMessage());
   }
 
   @Test

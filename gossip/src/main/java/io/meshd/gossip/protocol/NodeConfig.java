@@ -23,7 +23,7 @@ public record NodeConfig(String name, Address advertised, Map<String, String> ta
 
   public NodeConfig {
     if (name.isEmpty() || name.length() > 128) {
-      throw new IllegalArgumentException("a node's name has 1 to 128 characters");
+      throw new IllegalArgumentException("a node name must be 1 to 128 characters");
     }
     tags = Map.copyOf(tags);
   }

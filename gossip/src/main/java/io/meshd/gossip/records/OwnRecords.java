@@ -103,7 +103,7 @@ final class OwnRecords {
   private RecordStream stream(String topic) {
     RecordStream stream = table.stream(topic, self);
     if (stream == null) {
-      throw new IllegalArgumentException("the topic \"" + topic + "\" is not followed");
+      throw new IllegalArgumentException("not subscribed to topic \"" + topic + "\"");
     }
     return stream;
   }

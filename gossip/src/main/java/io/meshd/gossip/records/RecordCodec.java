@@ -119,7 +119,7 @@ final class RecordCodec {
         yield new Pull(from, wants);
       }
       case SUMMARY -> new Summary(name(in), in.fixed());
-      default -> throw new WireException(Reason.BAD_TYPE, "record message type " + type);
+      default -> throw new WireException(Reason.BAD_TYPE, "unknown record message type " + type);
     };
   }
 
@@ -136,12 +136,12 @@ final class RecordCodec {
     String key = name(in);
     if (before >= number) {
       throw new WireException(
-          Reason.BAD_FIELD, "a change number not above that of the change before");
+          Reason.BAD_FIELD, "change number is not greater than the previous one");
     }
     int kind = in.octet();
     Bytes value = kind == VALUE ? in.bytes(MAX_VALUE_BYTES) : null;
     if (kind > ELSEWHERE) {
-      throw new WireException(Reason.BAD_FIELD, "kind of value " + kind);
+      throw new WireException(Reason.BAD_FIELD, "unknown value kind " + kind);
     }
     return new Delta(topic, owner, epoch, number, before, key, value, kind != ELSEWHERE);
   }
@@ -176,7 +176,9 @@ final class RecordCodec {
     for (int left = in.count(14); left > 0; left--) {
       long topic = in.number();
       if (topic >= topics.size()) {
-        throw new WireException(Reason.BAD_FIELD, "topic " + topic + " of " + topics.size());
+        throw new WireException(
+            Reason.BAD_FIELD,
+            "topic index " + topic + " is out of range (" + topics.size() + " topics)");
       }
       digests.add(
           new Digest(

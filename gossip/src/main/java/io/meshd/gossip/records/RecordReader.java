@@ -17,7 +17,7 @@ final class RecordReader {
 
   int octet() throws WireException {
     if (position == bytes.length) {
-      throw new WireException(Reason.TRUNCATED, "the bytes end before the value");
+      throw new WireException(Reason.TRUNCATED, "input ends in the middle of a value");
     }
     return bytes[position++] & 0xff;
   }
@@ -31,7 +31,7 @@ final class RecordReader {
         return value;
       }
     }
-    throw new WireException(Reason.BAD_FIELD, "a number of more than 63 bits");
+    throw new WireException(Reason.BAD_FIELD, "number exceeds 63 bits");
   }
 
   long fixed() throws WireException {
@@ -59,7 +59,8 @@ final class RecordReader {
   Bytes bytes(int most) throws WireException {
     int length = count(1);
     if (length > most) {
-      throw new WireException(Reason.TOO_LARGE, length + " bytes where " + most + " are allowed");
+      throw new WireException(
+          Reason.TOO_LARGE, "length of " + length + " bytes exceeds the limit of " + most);
     }
     Bytes value = Bytes.owning(Arrays.copyOfRange(bytes, position, position + length));
     position += length;

@@ -196,7 +196,10 @@ public class RecordReplicator implements PayloadDelegate {
     requireName("a key", key);
     if (value.length() > RecordCodec.MAX_VALUE_BYTES) {
       throw new IllegalArgumentException(
-          "a record has at most " + RecordCodec.MAX_VALUE_BYTES + " bytes, not " + value.length());
+          "a record must be at most "
+              + RecordCodec.MAX_VALUE_BYTES
+              + " bytes, not "
+              + value.length());
     }
     own.publish(topic, key, value);
   }
@@ -211,7 +214,7 @@ public class RecordReplicator implements PayloadDelegate {
     int bytes = name.getBytes(StandardCharsets.UTF_8).length;
     if (bytes == 0 || bytes > RecordCodec.MAX_NAME_BYTES) {
       throw new IllegalArgumentException(
-          what + " has 1 to " + RecordCodec.MAX_NAME_BYTES + " bytes, not " + bytes);
+          what + " must be 1 to " + RecordCodec.MAX_NAME_BYTES + " bytes, not " + bytes);
     }
   }
 

@@ -59,7 +59,7 @@ final class StreamClient {
     Exchange exchange = new Exchange(request, answer);
     if (openStreams >= MAX_STREAMS) {
       counters.add(TransportCounter.STREAMS_TOO_MANY);
-      onLoop(() -> exchange.end("too many streams at once"));
+      onLoop(() -> exchange.end("too many concurrent streams"));
       return;
     }
     openStreams++;

@@ -53,7 +53,7 @@ final class StreamHandler extends ChannelInboundHandlerAdapter {
       counters.add(TransportCounter.STREAM_BYTES_RECEIVED, size);
       if (!budget.reserve(size)) {
         counters.add(TransportCounter.STREAMS_OUT_OF_MEMORY);
-        end("too many bytes at once");
+        end("the memory limit for gossip streams is reached");
         var _ = context.close();
       } else if (input != null) {
         held += size;

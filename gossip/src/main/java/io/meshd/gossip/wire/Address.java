@@ -16,7 +16,7 @@ public record Address(Bytes ip, int port) {
 
   public Address {
     if (ip.length() != 4 && ip.length() != 16) {
-      throw new IllegalArgumentException("an address has 4 or 16 bytes, not " + ip.length());
+      throw new IllegalArgumentException("an address must be 4 or 16 bytes, not " + ip.length());
     }
     if (ip.length() == 16 && Arrays.equals(ip.array(), 0, 12, MAPPED, 0, 12)) {
       ip = Bytes.owning(Arrays.copyOfRange(ip.array(), 12, 16));

@@ -98,11 +98,11 @@ public final class KeyRing {
    */
   public static KeyRing of(List<Bytes> keys) {
     if (keys.isEmpty()) {
-      throw new IllegalArgumentException("a key ring holds at least one key");
+      throw new IllegalArgumentException("a key ring needs at least one key");
     }
     for (Bytes key : keys) {
       if (key.length() != 16 && key.length() != 24 && key.length() != 32) {
-        throw new IllegalArgumentException("a key has 16, 24 or 32 bytes, not " + key.length());
+        throw new IllegalArgumentException("a key must be 16, 24 or 32 bytes, not " + key.length());
       }
     }
     return new KeyRing(keys.stream().map(Key::of).toList());
@@ -125,11 +125,12 @@ public final class KeyRing {
 
   byte[] decrypt(byte[] sealed, byte[] associated) throws WireException {
     if (sealed.length < OVERHEAD_BYTES) {
-      throw new WireException(Reason.TRUNCATED, "shorter than an encrypted empty message");
+      throw new WireException(Reason.TRUNCATED, "encrypted message is too short");
     }
     int version = sealed[0];
     if (version != 0 && version != 1) {
-      throw new WireException(Reason.NOT_DECRYPTED, "encryption version " + (version & 0xff));
+      throw new WireException(
+          Reason.NOT_DECRYPTED, "unsupported encryption version " + (version & 0xff));
     }
     for (Key key : keys) {
       try {
@@ -141,13 +142,14 @@ public final class KeyRing {
         throw new IllegalStateException("AES-GCM is part of every JDK", e);
       }
     }
-    throw new WireException(Reason.NOT_DECRYPTED, "by none of " + keys.size() + " keys");
+    throw new WireException(
+        Reason.NOT_DECRYPTED, "none of the " + keys.size() + " keys decrypts the message");
   }
 
   private static byte[] unpad(byte[] padded) throws WireException {
     int pad = padded.length == 0 ? 0 : padded[padded.length - 1] & 0xff;
     if (pad < 1 || pad > AES_BLOCK_BYTES || pad > padded.length) {
-      throw new WireException(Reason.NOT_DECRYPTED, "padding of " + pad + " bytes");
+      throw new WireException(Reason.NOT_DECRYPTED, "invalid padding of " + pad + " bytes");
     }
     return Arrays.copyOf(padded, padded.length - pad);
   }

@@ -56,7 +56,9 @@ final class Lzw {
         return Arrays.copyOf(out, written);
       }
       if (code > high || (code == high && last == NONE)) {
-        throw new WireException(Reason.BAD_COMPRESSION, "code " + code + " above " + high);
+        throw new WireException(
+            Reason.BAD_COMPRESSION,
+            "LZW code " + code + " exceeds the highest defined code " + high);
       }
       int first = emit(code, code == high ? last : NONE);
       if (last != NONE) {
@@ -100,7 +102,7 @@ final class Lzw {
     }
     reversed[length++] = (byte) c;
     if (written + length > limit) {
-      throw new WireException(Reason.TOO_LARGE, "inflates to more than " + limit + " bytes");
+      throw new WireException(Reason.TOO_LARGE, "decompressed size exceeds " + limit + " bytes");
     }
     if (written + length > out.length) {
       out = Arrays.copyOf(out, (int) Math.min(limit, Math.max(2L * out.length, written + length)));
@@ -114,7 +116,7 @@ final class Lzw {
   private int next(int width) throws WireException {
     while (bitCount < width) {
       if (position == in.length) {
-        throw new WireException(Reason.BAD_COMPRESSION, "ends without its end code");
+        throw new WireException(Reason.BAD_COMPRESSION, "LZW data ends without an end code");
       }
       bits |= (in[position++] & 0xff) << bitCount;
       bitCount += 8;

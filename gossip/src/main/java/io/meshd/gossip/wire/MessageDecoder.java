@@ -54,7 +54,7 @@ final class MessageDecoder {
               fields.port,
               fields.meta,
               fields.versions);
-      default -> throw new WireException(Reason.BAD_TYPE, "message type " + type);
+      default -> throw new WireException(Reason.BAD_TYPE, "unknown message type " + type);
     };
   }
 
@@ -106,14 +106,16 @@ final class MessageDecoder {
     return switch (address.length()) {
       case 0, 4, 16 -> address;
       default ->
-          throw new WireException(Reason.BAD_FIELD, "an address of " + address.length() + " bytes");
+          throw new WireException(
+              Reason.BAD_FIELD, "invalid address length of " + address.length() + " bytes");
     };
   }
 
   private static Bytes meta(MsgpackReader in) throws IOException {
     Bytes meta = in.bytes();
     if (meta.length() > MAX_META_BYTES) {
-      throw new WireException(Reason.TOO_LARGE, "meta data of " + meta.length() + " bytes");
+      throw new WireException(
+          Reason.TOO_LARGE, "metadata of " + meta.length() + " bytes is too large");
     }
     return meta;
   }
@@ -124,7 +126,7 @@ final class MessageDecoder {
       return Versions.UNKNOWN;
     }
     if (v.length != 6) {
-      throw new WireException(Reason.BAD_FIELD, "versions of " + v.length + " bytes");
+      throw new WireException(Reason.BAD_FIELD, "version field must be 6 bytes, not " + v.length);
     }
     return new Versions(
         v[0] & 0xff, v[1] & 0xff, v[2] & 0xff, v[3] & 0xff, v[4] & 0xff, v[5] & 0xff);

@@ -64,7 +64,7 @@ final class MsgpackReader {
   }
 
   private static WireException truncated() {
-    return new WireException(Reason.TRUNCATED, "the bytes end before the value");
+    return new WireException(Reason.TRUNCATED, "input ends in the middle of a value");
   }
 
   /** Reads a map's header, and returns its number of entries. */
@@ -83,7 +83,7 @@ final class MsgpackReader {
   String text() throws IOException {
     byte[] bytes = octets(Math.min(rawLength(octet()), MAX_TEXT_BYTES + 1));
     if (bytes.length > MAX_TEXT_BYTES) {
-      throw new WireException(Reason.TOO_LARGE, "text of more than " + MAX_TEXT_BYTES + " bytes");
+      throw new WireException(Reason.TOO_LARGE, "string exceeds " + MAX_TEXT_BYTES + " bytes");
     }
     return new String(bytes, StandardCharsets.UTF_8);
   }
@@ -123,7 +123,7 @@ final class MsgpackReader {
           }
         };
     if (value < min || value > max) {
-      throw new WireException(Reason.BAD_FIELD, "an integer out of range: " + value);
+      throw new WireException(Reason.BAD_FIELD, "integer out of range: " + value);
     }
     return value;
   }
@@ -211,6 +211,6 @@ final class MsgpackReader {
 
   private static WireException field(String wanted, int type) {
     return new WireException(
-        Reason.BAD_FIELD, "0x" + Integer.toHexString(type) + " where " + wanted + " should be");
+        Reason.BAD_FIELD, "expected " + wanted + ", found type 0x" + Integer.toHexString(type));
   }
 }

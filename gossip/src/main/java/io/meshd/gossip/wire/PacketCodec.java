@@ -45,7 +45,7 @@ public final class PacketCodec {
     this.label = label.getBytes(StandardCharsets.UTF_8);
     this.keys = keys;
     if (this.label.length > 255) {
-      throw new IllegalArgumentException("a label has at most 255 bytes");
+      throw new IllegalArgumentException("a label must be at most 255 bytes");
     }
   }
 
@@ -115,7 +115,8 @@ public final class PacketCodec {
 
     void decode(byte[] part, int layer) throws IOException {
       if (layer >= MAX_LAYERS) {
-        throw new WireException(Reason.TOO_DEEP, "more than " + MAX_LAYERS + " layers");
+        throw new WireException(
+            Reason.TOO_DEEP, "message is nested more than " + MAX_LAYERS + " layers deep");
       }
       MsgpackReader in = new MsgpackReader(part, 0, part.length);
       int type = in.octet();
@@ -156,7 +157,7 @@ public final class PacketCodec {
 
   static byte[] compound(List<byte[]> messages) {
     if (messages.isEmpty() || messages.size() > MAX_MESSAGES) {
-      throw new IllegalArgumentException("a packet holds 1 to 255 messages");
+      throw new IllegalArgumentException("a packet must hold 1 to 255 messages");
     }
     MsgpackWriter out = new MsgpackWriter().octet(MessageType.COMPOUND).octet(messages.size());
     messages.forEach(message -> out.bigEndian(message.length, 2));
@@ -174,7 +175,7 @@ public final class PacketCodec {
 
   private static byte[] withoutCrc(byte[] packet) throws WireException {
     if (packet.length < 5) {
-      throw new WireException(Reason.TRUNCATED, "shorter than its checksum");
+      throw new WireException(Reason.TRUNCATED, "packet is too short for its checksum");
     }
     if (ByteBuffer.wrap(packet, 1, 4).getInt() != crc(packet, 5)) {
       throw new WireException(Reason.BAD_CRC, "checksum does not match");
@@ -204,11 +205,11 @@ public final class PacketCodec {
       length = packet.length > 1 ? packet[1] & 0xff : 0;
       start = 2 + length;
       if (length == 0 || start > packet.length) {
-        throw new WireException(Reason.TRUNCATED, "shorter than its label");
+        throw new WireException(Reason.TRUNCATED, "packet is too short for its label");
       }
     }
     if (!Arrays.equals(packet, Math.min(2, start), start, label, 0, label.length)) {
-      throw new WireException(Reason.BAD_LABEL, "another cluster's label");
+      throw new WireException(Reason.BAD_LABEL, "label belongs to another cluster");
     }
     return start == 0 ? packet : Arrays.copyOfRange(packet, start, packet.length);
   }

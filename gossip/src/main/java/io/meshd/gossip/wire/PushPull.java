@@ -35,7 +35,7 @@ public record PushPull(boolean join, List<NodeState> nodes, Bytes userState) {
           return state;
         }
       }
-      throw new WireException(Reason.BAD_FIELD, "state " + code);
+      throw new WireException(Reason.BAD_FIELD, "unknown member state " + code);
     }
   }
 

@@ -67,13 +67,13 @@ public final class StreamCodec {
       type = outer.octet();
     }
     if (!Arrays.equals(theirs, label)) {
-      throw new WireException(Reason.BAD_LABEL, "another cluster's label");
+      throw new WireException(Reason.BAD_LABEL, "label belongs to another cluster");
     }
     if (keys == null) {
       return decodePlain(type, outer);
     }
     if (type != MessageType.ENCRYPT) {
-      throw new WireException(Reason.NOT_DECRYPTED, "an unencrypted stream");
+      throw new WireException(Reason.NOT_DECRYPTED, "stream is not encrypted");
     }
     byte[] length = outer.octets(4);
     byte[] sealed = outer.octets(Integer.toUnsignedLong(ByteBuffer.wrap(length).getInt()));
@@ -104,7 +104,7 @@ public final class StreamCodec {
       case MessageType.PING, MessageType.ACK ->
           new StreamMessage.Probe(MessageDecoder.decode(type, in));
       case MessageType.ERROR -> new StreamMessage.Failure(error(in));
-      default -> throw new WireException(Reason.BAD_TYPE, "stream type " + type);
+      default -> throw new WireException(Reason.BAD_TYPE, "unknown stream type " + type);
     };
   }
 

@@ -28,7 +28,7 @@ public final class Tags {
     byte[] meta = out.toByteArray();
     if (meta.length > MAX_BYTES) {
       throw new IllegalArgumentException(
-          "a member's tags have at most " + MAX_BYTES + " bytes, not " + meta.length);
+          "a member's tags must be at most " + MAX_BYTES + " bytes, not " + meta.length);
     }
     return Bytes.owning(meta);
   }

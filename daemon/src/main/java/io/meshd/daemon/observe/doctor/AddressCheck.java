@@ -13,8 +13,8 @@ final class AddressCheck implements Check {
     NodeRecord self = context.self();
     if (self == null) {
       notes.warning(
-          "this node is missing from its own copy of the cluster's state",
-          "check with `meshctl node ls` on a manager whether it was removed");
+          "this node is missing from its own copy of the cluster state",
+          "run `meshctl node ls` on a manager to check whether this node was removed");
       return;
     }
     Underlay underlay = context.dataplane().underlay();
@@ -22,21 +22,23 @@ final class AddressCheck implements Check {
     NetworkInterface device = NetworkInterface.getByInetAddress(InetAddress.ofLiteral(own));
     if (device == null) {
       notes.error(
-          "no interface has %s, the address of this node's VXLAN".formatted(own),
-          "give the address back to its interface, or leave and join with the new one");
+          "no interface has this node's VXLAN address %s".formatted(own),
+          "restore the address on its interface, or leave the swarm and rejoin with the new"
+              + " address");
       return;
     }
     int mtu = device.getMTU();
     int known = underlay.mtu();
     if (!device.isLoopback() && mtu != known) {
       notes.warning(
-          "%s has an MTU of %d, and had %d when meshd started"
+          "the MTU of %s is %d, but was %d when meshd started"
               .formatted(device.getName(), mtu, known),
-          "set it back to %d, or restart meshd to have the networks follow".formatted(known));
+          "set it back to %d, or restart meshd so that the networks use the new MTU"
+              .formatted(known));
       return;
     }
     String translated =
-        own.equals(self.vtep()) ? "" : ", which the other nodes reach at " + self.vtep();
+        own.equals(self.vtep()) ? "" : ", reached by other nodes at " + self.vtep() + " (NAT)";
     notes.ok("%s has %s, MTU %d%s".formatted(device.getName(), own, mtu, translated));
   }
 }

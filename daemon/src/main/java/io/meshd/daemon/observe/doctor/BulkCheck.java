@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Checks that long answers arrive where short ones do: full-size segments, in batches that the
+ * Checks that large responses arrive where small ones do: full-size segments, in batches that the
  * network cards split and join. They stall where large packets vanish without ICMP, and where an
  * offload corrupts them.
  */
@@ -33,18 +33,19 @@ final class BulkCheck implements Check {
       Checkups.Time time = answer.answer();
       if (time == null || time.padding().length() != BYTES) {
         notes.error(
-            "%s sends short answers, but %d KiB from it do not arrive: %s"
+            "small responses from %s arrive, but a %d KiB response does not: %s"
                 .formatted(
                     answer.target().hostname(),
                     BYTES >> 10,
-                    Objects.requireNonNullElse(answer.failure(), "the answer is incomplete")),
-            "let ICMP `fragmentation needed` pass, or make the MTU of all links between the nodes"
-                + " the same; else turn offloads of the cards off one by one (`ethtool -K DEVICE"
-                + " tso off gso off gro off`, tx off)");
+                    Objects.requireNonNullElse(answer.failure(), "the response is incomplete")),
+            "allow ICMP `fragmentation needed`, or use the same MTU on all links between"
+                + " the nodes; if that does not help, disable NIC offloads one at a time"
+                + " (`ethtool -K DEVICE tso off gso off gro off tx off`)");
       }
     }
     if (notes.isEmpty()) {
-      notes.ok("%d KiB come from other nodes (%d)".formatted(BYTES >> 10, answering.size()));
+      notes.ok(
+          "received %d KiB from each node tested (%d)".formatted(BYTES >> 10, answering.size()));
     }
   }
 }

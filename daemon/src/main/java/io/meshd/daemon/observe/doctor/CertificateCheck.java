@@ -26,15 +26,18 @@ final class CertificateCheck implements Check {
   static void judge(Instant begin, Instant due, Instant end, Instant now, Notes notes) {
     Duration left = Duration.between(now, end);
     String fix =
-        "see why in this node's log; it is renewed as soon as the node reaches the leader (TCP 2377)";
+        "see this node's log for the cause; the certificate is renewed as soon as the node"
+            + " can reach the leader (TCP 2377)";
     if (now.isBefore(begin)) {
       notes.error(
-          "this node's certificate begins at %s only".formatted(begin), "set this node's clock");
+          "this node's certificate is not valid before %s".formatted(begin),
+          "correct this node's clock");
     } else if (left.isNegative()) {
-      notes.error("this node's certificate ended at %s".formatted(end), fix);
+      notes.error("this node's certificate expired at %s".formatted(end), fix);
     } else if (now.isAfter(due.plus(Duration.between(due, end).dividedBy(TOLERATED_PART)))) {
       notes.warning(
-          "this node's certificate ends in %s, and was not renewed".formatted(words(left)), fix);
+          "this node's certificate expires in %s and has not been renewed".formatted(words(left)),
+          fix);
     } else {
       notes.ok("valid for another " + words(left));
     }

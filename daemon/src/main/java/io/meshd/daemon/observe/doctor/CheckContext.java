@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param dataDir where the state is kept
  * @param servers of the tasks on this node
  * @param engineDown whether this node has a Docker Engine that does not run
- * @param limitedClients clients with too many waiting queries for outside names
+ * @param limitedClients clients with too many pending external DNS queries
  * @param reconcileProblem why the node does not match the state, or empty
  * @param alone whether no other node is examined now
  * @param locked whether this node is a locked manager, which cannot ask other nodes
@@ -61,10 +61,10 @@ public record CheckContext(
   private static final int MOST_PEERS = 8;
   private static final int PEERS_IN_LARGE_CLUSTERS = 3;
 
-  /** What to do about a node that accepts connections and does not answer. */
+  /** What to do about a node that accepts connections but does not respond. */
   static final String SLOW_FIX =
-      "no firewall is in the way: see what keeps that node busy (`top`), and its log; then run the"
-          + " doctor again";
+      "this is not a firewall problem: check that node's load (`top`) and its meshd log,"
+          + " then run `meshctl doctor` again";
 
   private static final Comparator<NodeRecord> BY_NAME =
       Comparator.comparing(NodeRecord::hostname).thenComparing(NodeRecord::id);
@@ -82,7 +82,7 @@ public record CheckContext(
   }
 
   /**
-   * A task, container or endpoint that had too many waiting queries for outside names.
+   * A task, container or endpoint that had too many pending external DNS queries.
    *
    * @param refusedQueries number of its queries that were refused
    * @param sinceLast time since the last refusal

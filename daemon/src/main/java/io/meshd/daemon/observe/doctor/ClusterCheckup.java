@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * compared first, while the network is quiet. The images that tasks run come from the state.
  *
  * <p>In a cluster of more than {@value #AT_ONCE} nodes not all are examined at the same time: each
- * also answers others, and on machines without much processor time all would be late.
+ * also answers others, and on machines without much CPU time all would be late.
  */
 final class ClusterCheckup {
   private static final long APART_MILLIS = 1000;
@@ -116,7 +116,7 @@ final class ClusterCheckup {
     }
     addUnreachable(
         node,
-        "it is %s, and was not asked%s"
+        "the node is %s and was not checked%s"
             .formatted(
                 node.status().name().toLowerCase(Locale.ROOT),
                 node.statusMessage() == null ? "" : " (" + node.statusMessage() + ")"));
@@ -127,7 +127,7 @@ final class ClusterCheckup {
     if (answer.late()) {
       late.put(answer.target(), String.valueOf(answer.failure()));
     } else {
-      addUnreachable(answer.target(), "it could not be asked: " + answer.failure());
+      addUnreachable(answer.target(), "the node could not be queried: " + answer.failure());
     }
   }
 
@@ -141,10 +141,10 @@ final class ClusterCheckup {
                 node,
                 "nodes",
                 Result.WARNING,
-                "it accepts connections, but meshd there does not answer: " + failure,
+                "the node accepts connections, but its meshd does not respond: " + failure,
                 CheckContext.SLOW_FIX);
           } else {
-            addUnreachable(node, "it could not be asked: " + failure);
+            addUnreachable(node, "the node could not be queried: " + failure);
           }
         });
   }
@@ -155,8 +155,8 @@ final class ClusterCheckup {
         "nodes",
         Result.ERROR,
         text,
-        "check that meshd runs there, then run `meshctl doctor --local` there; if the node is gone"
-            + " for good: `meshctl node rm --force`");
+        "check that meshd is running on that node, then run `meshctl doctor --local` there;"
+            + " if the node is permanently gone, run `meshctl node rm --force`");
   }
 
   /** Compares the clocks; returns the nodes that answer. */
@@ -177,16 +177,22 @@ final class ClusterCheckup {
 
   private void clock(NodeRecord node, long ahead, long doubt) {
     if (Math.abs(ahead) - doubt <= APART_MILLIS) {
-      add(node, "clock", Result.OK, "with the others' within %d ms".formatted(doubt + 1), null);
+      add(
+          node,
+          "clock",
+          Result.OK,
+          "clock is in sync with the other nodes (measured to within %d ms)".formatted(doubt + 1),
+          null);
       return;
     }
     add(
         node,
         "clock",
         Result.WARNING,
-        "its clock is %.1f s %s the others'"
+        "the node's clock is %.1f s %s the other nodes"
             .formatted(Math.abs(ahead) / 1000.0, ahead > 0 ? "ahead of" : "behind"),
-        "synchronise its clock (`timedatectl set-ntp true`, chrony): certificates depend on it");
+        "synchronize the node's clock (`timedatectl set-ntp true`, or chrony): certificate"
+            + " validation depends on it");
   }
 
   /** The reading with the shortest round trip. */
@@ -209,8 +215,8 @@ final class ClusterCheckup {
   }
 
   /**
-   * Images with the same name may differ between processor architectures, and the same image has
-   * another ID in another store, so these are compared apart.
+   * Images with the same name may differ between CPU architectures, and the same image has another
+   * ID in another store, so these are compared apart.
    */
   private record Image(String service, String name, String architecture, String store) {}
 
@@ -237,7 +243,7 @@ final class ClusterCheckup {
     running.values().removeIf(nodes -> nodes.size() == 1);
     running.forEach((image, nodes) -> addImageWarning(leader, image, nodes));
     if (running.isEmpty()) {
-      add(leader, "images", Result.OK, "no service runs another image on another node", null);
+      add(leader, "images", Result.OK, "each service runs the same image on all its nodes", null);
     }
   }
 
@@ -253,8 +259,8 @@ final class ClusterCheckup {
         Result.WARNING,
         "image %s of service %s is not the same on all nodes: %s"
             .formatted(image.name, image.service, String.join("; ", parts)),
-        ("`meshctl service update --image %1$s@sha256:DIGEST %2$s`, or `docker pull %1$s` on these"
-                + " nodes and then `meshctl service update --force %2$s`")
+        ("run `meshctl service update --image %1$s@sha256:DIGEST %2$s`, or run `docker"
+                + " pull %1$s` on these nodes and then `meshctl service update --force %2$s`")
             .formatted(image.name, image.service));
   }
 

@@ -4,14 +4,14 @@ import io.meshd.daemon.ingress.Ingress;
 import io.meshd.daemon.ingress.IngressCounter;
 import java.util.Map;
 
-/** Checks whether the published ports of this node have room for more connections. */
+/** Checks whether the published ports of this node have capacity for more connections. */
 final class ConnectionCheck implements Check {
   private static final long WATCH_MILLIS = 1000;
   private static final int CLOSE_PERCENT = 80;
 
   private static final String FIX =
-      "`meshctl flows` shows their clients; send clients to more nodes, or raise LimitNOFILE= and"
-          + " -Xmx (MESHD_OPTS) of meshd.service, from which the limit follows";
+      "list the clients with `meshctl flows`; spread them over more nodes, or raise"
+          + " LimitNOFILE= and -Xmx (MESHD_OPTS) in meshd.service, which determine the limit";
 
   @Override
   public void run(CheckContext context, Notes notes) throws InterruptedException {
@@ -24,16 +24,18 @@ final class ConnectionCheck implements Check {
     long open = after.getOrDefault(Ingress.CARRIED_NOW, 0L);
     long most = after.getOrDefault(Ingress.CARRIED_LIMIT, 0L);
     String carried =
-        "%d of %d connections and UDP sessions of published ports are open".formatted(open, most);
+        "%d of at most %d connections and UDP sessions are open on published ports"
+            .formatted(open, most);
     long refused = refused(after);
     long now = refused - refused(before);
     if (now > 0) {
-      notes.warning("%s: %d more were refused in a second".formatted(carried, now), FIX);
+      notes.warning("%s: %d more were refused in the last second".formatted(carried, now), FIX);
     } else if (open * 100 > most * CLOSE_PERCENT) {
       notes.warning("%s: clients will be refused soon".formatted(carried), FIX);
     } else if (refused > 0) {
       notes.note(
-          "%s; %d were refused for want of room since meshd started".formatted(carried, refused),
+          "%s; %d were refused for lack of capacity since meshd started"
+              .formatted(carried, refused),
           FIX);
     } else {
       notes.ok(carried);

@@ -14,7 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Checks that :2377 of the other nodes answers, and which address they see this node at. A node
- * that is too busy to answer is told from one behind a firewall.
+ * that is too busy to answer is distinguished from one behind a firewall.
  */
 final class ControlCheck implements Check {
   private static final Duration LIMIT = Duration.ofSeconds(5);
@@ -24,12 +24,12 @@ final class ControlCheck implements Check {
     NodeRecord self = context.self();
     String own = self == null ? "" : self.address();
     if (judge(context.locked(), context.peers(), context.clocks(), own, notes)) {
-      notes.ok("%s answer over mTLS (%d)".formatted(context.peersText(), context.peers().size()));
+      notes.ok("%s respond over mTLS (%d)".formatted(context.peersText(), context.peers().size()));
     }
   }
 
   /**
-   * Asks the nodes at once.
+   * Queries the nodes concurrently.
    *
    * @param locked whether this is a locked manager: it has no certificate, so no node answers it
    * @param own this node's advertised address; empty if unknown
@@ -40,8 +40,8 @@ final class ControlCheck implements Check {
       throws InterruptedException {
     if (locked) {
       notes.error(
-          "this manager is locked, and takes no part in the swarm's decisions",
-          "run `meshctl swarm unlock` on it");
+          "this manager is locked and does not count toward the quorum",
+          "run `meshctl swarm unlock` on this node");
       return false;
     }
     Map<NodeRecord, String> silent = new LinkedHashMap<>();
@@ -58,8 +58,8 @@ final class ControlCheck implements Check {
         notes.note(
             "%s sees this node at %s, but this node advertises %s"
                 .formatted(node.hostname(), time.seen(), own),
-            "if that is address translation (NAT), remove it between the nodes, or leave and join with"
-                + " --advertise-addr "
+            "if the cause is NAT, disable it between the nodes, or leave the swarm and"
+                + " rejoin with --advertise-addr "
                 + time.seen());
       }
     }
@@ -68,14 +68,14 @@ final class ControlCheck implements Check {
         (node, failure) -> {
           if (slow.contains(node)) {
             notes.warning(
-                "TCP %s of %s is open, but meshd there does not answer: %s"
+                "TCP %s of %s is open, but its meshd does not respond: %s"
                     .formatted(node.controlAddress(), node.hostname(), failure),
                 CheckContext.SLOW_FIX);
           } else {
             notes.error(
-                "TCP %s of %s does not answer: %s"
+                "TCP %s of %s does not respond: %s"
                     .formatted(node.controlAddress(), node.hostname(), failure),
-                "let TCP %d pass from %s to %s, and see that meshd runs there"
+                "allow TCP %d from %s to %s, and check that meshd is running there"
                     .formatted(portOf(node), own, node.address()));
           }
         });

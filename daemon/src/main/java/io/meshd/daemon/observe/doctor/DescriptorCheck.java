@@ -11,7 +11,7 @@ final class DescriptorCheck implements Check {
   private static final long MIN_DESCRIPTORS = 8192;
   private static final int CLOSE_PERCENT = 80;
   private static final String FIX =
-      "LimitNOFILE=1048576 in meshd.service, as it is in the package's, and restart meshd";
+      "set LimitNOFILE=1048576 in meshd.service, as the packaged unit does, and restart meshd";
 
   @Override
   public void run(CheckContext context, Notes notes) throws IOException {
@@ -27,15 +27,17 @@ final class DescriptorCheck implements Check {
   static void judge(long limit, long open, Notes notes) {
     if (open > limit / 100 * CLOSE_PERCENT) {
       notes.error(
-          "%d of %d descriptors are in use: new connections will fail soon".formatted(open, limit),
+          "%d of %d file descriptors are in use: new connections will fail soon"
+              .formatted(open, limit),
           FIX);
     } else if (limit < MIN_DESCRIPTORS) {
       notes.warning(
-          "meshd may have %d descriptors; a connection to a published port takes two or more"
+          ("meshd is limited to %d file descriptors; each connection to a published port"
+                  + " needs two or more")
               .formatted(limit),
           FIX);
     } else {
-      notes.ok("%d of %d descriptors".formatted(open, limit));
+      notes.ok("%d of %d file descriptors are in use".formatted(open, limit));
     }
   }
 }

@@ -17,8 +17,8 @@ final class DiskCheck implements Check {
   private static final long SLOW_MILLIS = 100;
   private static final long LOW_MEBIBYTES = 256;
   private static final long LIMIT_NANOS = 3_000_000_000L;
-  private static final String MAKE_ROOM =
-      "free some space: without it the swarm cannot be changed, and logs are lost";
+  private static final String FREE_SPACE_FIX =
+      "free some disk space: on a full disk, changes to the swarm fail and logs are lost";
 
   /** ENOSPC as the C library words it. */
   private static final String NO_SPACE = "No space left on device";
@@ -30,50 +30,49 @@ final class DiskCheck implements Check {
   }
 
   /**
-   * Measures writes to the folder.
+   * Measures writes to the directory.
    *
    * @param manager whether changes of the swarm wait for this disk
    */
-  static void judge(Path folder, boolean manager, Notes notes) {
+  static void judge(Path directory, boolean manager, Notes notes) {
     double median;
     try {
-      median = medianMillis(folder);
+      median = medianMillis(directory);
     } catch (IOException e) {
-      cannotWrite(folder, reason(e), notes);
+      cannotWrite(directory, reason(e), notes);
       return;
     }
-    long free = freeMebibytes(folder);
+    long free = freeMebibytes(directory);
     if (free < LOW_MEBIBYTES) {
-      notes.warning("%d MiB are left in %s".formatted(free, folder), MAKE_ROOM);
+      notes.warning("only %d MiB are free in %s".formatted(free, directory), FREE_SPACE_FIX);
     }
     if (median > SLOW_MILLIS && manager) {
       notes.warning(
-          "fsync of 4 KiB in %s takes %.1f ms: every change of the swarm waits for that"
-              .formatted(folder, median),
-          "put %s on a faster disk, or one that is not shared".formatted(folder));
+          "fsync of 4 KiB in %s takes %.1f ms, which delays every change to the swarm"
+              .formatted(directory, median),
+          "move %s to a faster or dedicated disk".formatted(directory));
     }
     if (notes.isEmpty()) {
-      notes.ok("fsync %.1f ms, %d MiB left in %s".formatted(median, free, folder));
+      notes.ok("fsync takes %.1f ms, %d MiB are free in %s".formatted(median, free, directory));
     }
   }
 
-  private static void cannotWrite(Path folder, String reason, Notes notes) {
+  private static void cannotWrite(Path directory, String reason, Notes notes) {
     if (!reason.equals(NO_SPACE)) {
       notes.error(
-          "%s cannot be written: %s".formatted(folder, reason),
-          "make it writable: without it nothing more can be changed in the swarm");
-    } else if (freeMebibytes(folder) == 0) {
-      notes.error("the disk of %s is full".formatted(folder), MAKE_ROOM);
+          "cannot write to %s: %s".formatted(directory, reason),
+          "make the directory writable: until then, changes to the swarm fail");
+    } else if (freeMebibytes(directory) == 0) {
+      notes.error("the file system of %s is full".formatted(directory), FREE_SPACE_FIX);
     } else {
       notes.error(
-          "the disk of %s has room, but takes no more files: its inodes are used up"
-              .formatted(folder),
-          "delete files there, however small; df -i shows how many there are");
+          "the file system of %s has free space, but no free inodes".formatted(directory),
+          "delete files on that file system, even small ones; `df -i` shows inode usage");
     }
   }
 
-  private static long freeMebibytes(Path folder) {
-    return folder.toFile().getUsableSpace() >> 20;
+  private static long freeMebibytes(Path directory) {
+    return directory.toFile().getUsableSpace() >> 20;
   }
 
   private static String reason(IOException e) {
@@ -82,8 +81,8 @@ final class DiskCheck implements Check {
         : String.valueOf(e.getMessage());
   }
 
-  private static double medianMillis(Path folder) throws IOException {
-    Path file = Files.createTempFile(folder, ".doctor", "");
+  private static double medianMillis(Path directory) throws IOException {
+    Path file = Files.createTempFile(directory, ".doctor", "");
     long[] nanos = new long[WRITES];
     int done = 0;
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {

@@ -45,8 +45,8 @@ public final class DoctorRoutes {
   private static final Duration EXAMINATION = Duration.ofSeconds(40);
 
   private static final String TO_WORKERS =
-      "This node is not a swarm manager. Ask on a manager, or examine this node alone with"
-          + " \"meshctl doctor --local\".";
+      "This node is not a swarm manager. Run this command on a manager, or check only this"
+          + " node with \"meshctl doctor --local\".";
 
   private final ClusterAccess cluster;
   private final NodeReader nodes;

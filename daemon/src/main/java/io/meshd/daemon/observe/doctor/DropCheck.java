@@ -19,10 +19,11 @@ final class DropCheck implements Check {
 
   private static final int FEW_A_MINUTE = 30;
 
-  private static final String LOG_AND_KEYS =
-      "compare `meshctl gossip keys` and the state's version of the nodes";
-  private static final String FOREIGN =
-      "find who sends VXLAN to this node that is no node of the swarm, and keep it out";
+  private static final String KEY_FIX =
+      "compare `meshctl gossip keys` and the state version (metric meshd_state_version)"
+          + " across the nodes";
+  private static final String FOREIGN_SENDER_FIX =
+      "find the host outside the swarm that sends VXLAN to this node, and block it";
 
   /** What each counter means, and how to fix it. */
   private static final Map<String, Meaning> MEANINGS =
@@ -30,43 +31,63 @@ final class DropCheck implements Check {
           Map.ofEntries(
               entry(
                   "dropped.unknown_vtep",
-                  "VXLAN comes from an address that no node advertises",
-                  "take away address translation between the nodes, or join with the right --advertise-addr or --data-path-addr"),
+                  "VXLAN packets arrive from an address that no node advertises",
+                  "disable NAT between the nodes, or rejoin with the correct"
+                      + " --advertise-addr or --data-path-addr"),
               entry(
                   STRAY_PROBE,
-                  "probes of paths come from an address that no node advertises, or damaged",
-                  "`meshctl flows --dropped` says from where: take away address translation there,"
-                      + " or join that node with the right --advertise-addr or --data-path-addr"),
+                  "path probes are corrupt, or arrive from an address that no node advertises",
+                  "find the sender with `meshctl flows --dropped`; disable NAT there, or"
+                      + " rejoin that node with the correct --advertise-addr or --data-path-addr"),
               entry(
                   "dropped.underlay_busy",
-                  "the underlay takes frames slower than they come",
-                  "more bandwidth between the nodes, or less traffic; the sender is told nothing"),
+                  "tasks send faster than the network between the nodes can transmit",
+                  "add bandwidth between the nodes, or reduce the traffic; senders are not"
+                      + " notified of these drops"),
               entry(
                   "dropped.underlay_overrun",
-                  "frames from other nodes come faster than this node takes them",
-                  "more processor time for meshd, or fewer busy tasks on this node"),
+                  "frames from other nodes arrive faster than this node can process them",
+                  "give meshd more CPU time, or run fewer busy tasks on this node"),
               entry(
                   "dropped.underlay_error",
-                  "the underlay refuses what is sent: no route, link down",
-                  "see `ip route get` to the other nodes' addresses"),
+                  "sending to another node failed (no route, or link down)",
+                  "check the routes to the other nodes with `ip route get ADDRESS`"),
               entry(
                   "dropped.flow_table_full",
-                  "more flows to virtual IPs than are kept",
-                  "spread the clients over more nodes, or publish fewer short connections"),
-              entry("dropped.no_key", "an encrypted network has no key here", LOG_AND_KEYS),
-              entry("dropped.unknown_key", "sealed under a key that is not here", LOG_AND_KEYS),
-              entry("dropped.not_sealed", "in clear, on an encrypted network", FOREIGN),
+                  "the flow table for virtual IPs is full",
+                  "spread the clients over more nodes, or have them open fewer short-lived"
+                      + " connections"),
+              entry("dropped.no_key", "this node has no key for an encrypted network", KEY_FIX),
+              entry(
+                  "dropped.unknown_key",
+                  "frames are encrypted with a key that this node does not have",
+                  KEY_FIX),
+              entry(
+                  "dropped.not_sealed",
+                  "plaintext frames arrive on an encrypted network",
+                  FOREIGN_SENDER_FIX),
               entry(
                   "dropped.bad_tag",
-                  "changed on the way, or by somebody without the key",
-                  "turn off offloads of the network card one by one (`ethtool -K`), then look for who sends it"),
-              entry("dropped.replayed", "sealed frames come a second time", FOREIGN),
-              entry("dropped.spoofed_inner_mac", "a MAC from behind the wrong node", FOREIGN),
-              entry("dropped.spoofed_inner_ip", "an address of another MAC", FOREIGN),
+                  "encrypted frames fail authentication (corrupted in transit, or forged)",
+                  "disable NIC offloads one at a time (`ethtool -K`); if that does not"
+                      + " help, find the sender"),
+              entry(
+                  "dropped.replayed",
+                  "encrypted frames arrive more than once (replay)",
+                  FOREIGN_SENDER_FIX),
+              entry(
+                  "dropped.spoofed_inner_mac",
+                  "frames arrive from a node that does not host their source MAC address",
+                  FOREIGN_SENDER_FIX),
+              entry(
+                  "dropped.spoofed_inner_ip",
+                  "frames from another node have a source IP that does not belong to their"
+                      + " source MAC address",
+                  FOREIGN_SENDER_FIX),
               entry(
                   "dropped.unsupported_offload",
-                  "a task's device asks for an offload that it was not offered",
-                  "turn that offload off on the task's interface (`ethtool -K`)")));
+                  "a task's interface uses an offload that meshd did not offer",
+                  "disable that offload on the task's interface (`ethtool -K`)")));
 
   /** A sentence for each of these counters that has grown within a minute. */
   static List<String> grown(Map<String, Long> before, Map<String, Long> after) {
@@ -76,7 +97,8 @@ final class DropCheck implements Check {
           long growth = after.getOrDefault(counter, 0L) - before.getOrDefault(counter, 0L);
           if (growth > (counter.equals(STRAY_PROBE) ? FEW_A_MINUTE : 0)) {
             grown.add(
-                "%s grew by %d: %s; %s".formatted(counter, growth, meaning.text, meaning.fix));
+                "%s increased by %d in the last minute: %s; fix: %s"
+                    .formatted(counter, growth, meaning.text, meaning.fix));
           }
         });
     return grown;
@@ -102,17 +124,18 @@ final class DropCheck implements Check {
           long growth = now - before.getOrDefault(counter, 0L);
           if (growth > (counter.equals(STRAY_PROBE) ? FEW : 0)) {
             notes.warning(
-                "%s grows, by %d in a second: %s".formatted(counter, growth, meaning.text),
+                "%s increased by %d in the last second: %s"
+                    .formatted(counter, growth, meaning.text),
                 meaning.fix);
           } else if (now > 0 && !counter.equals(STRAY_PROBE)) {
             notes.note(
-                "%s was %d since meshd started, and is quiet now: %s"
+                "%s has reached %d since meshd started, but is not increasing now: %s"
                     .formatted(counter, now, meaning.text),
                 null);
           }
         });
     if (notes.isEmpty()) {
-      notes.ok("no frame was dropped because of a fault of the nodes or the network between them");
+      notes.ok("no frames were dropped because of a node or network fault");
     }
   }
 }

@@ -10,10 +10,12 @@ final class EngineCheck implements Check {
   static void judge(boolean down, Notes notes) {
     if (down) {
       notes.warning(
-          "the Docker Engine has left its socket, and does not run: no containers start here",
-          "start it (`systemctl start docker`), or delete its socket if this node is to have none");
+          "the Docker Engine's socket exists, but the Engine is not running: containers"
+              + " cannot start on this node",
+          "start it (`systemctl start docker`), or delete its socket if this node should"
+              + " not run Docker");
     } else {
-      notes.ok("the Docker Engine runs, or this node has none");
+      notes.ok("the Docker Engine is running, or this node has none");
     }
   }
 }

@@ -13,8 +13,7 @@ final class FailureCheck implements Check {
   @Override
   public void run(CheckContext context, Notes notes) {
     if (!context.reconcileProblem().isEmpty()) {
-      notes.error(
-          context.reconcileProblem(), "see `meshctl info` and the log of meshd on this node");
+      notes.error(context.reconcileProblem(), "see `meshctl info` and the meshd log on this node");
     }
     judge(Failures.recent(), Instant.now(), notes);
   }
@@ -33,7 +32,7 @@ final class FailureCheck implements Check {
       }
     }
     if (notes.isEmpty()) {
-      notes.ok("no internal error in the last day");
+      notes.ok("no internal errors in the last 24 hours");
     }
   }
 }

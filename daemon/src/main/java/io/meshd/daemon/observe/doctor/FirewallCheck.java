@@ -63,9 +63,10 @@ final class FirewallCheck implements Check {
     long udp = published.stream().filter(port -> port.endsWith("/udp")).count();
     if (udp > 0) {
       notes.note(
-          "published UDP ports of %s were not checked (%d): silence means nothing there"
+          ("published UDP ports of %s were not checked (%d): a blocked UDP port cannot be"
+                  + " told from a silent server")
               .formatted(next.hostname(), udp),
-          "where clients get no answer, let the ports pass the host's firewall as those of TCP");
+          "if clients get no response, allow these UDP ports in the host firewall");
     }
   }
 
@@ -98,19 +99,23 @@ final class FirewallCheck implements Check {
       } else if (problem != null) {
         notes.errorOn(
             node.hostname(),
-            "published port %d/tcp does not answer %s (%s)"
+            "published port %d/tcp is not reachable from %s (%s)"
                 .formatted(answer.target(), asker, problem),
             task != null
-                ? "see that its task listens, and let it pass the FORWARD chain of the host"
-                : "let it pass the host's firewall: a rule `tcp dport %d accept` in its INPUT chain"
+                ? "check that the task listens on the port, and allow the port in the"
+                    + " host's FORWARD chain"
+                : ("allow the port in the host firewall: add `tcp dport %d accept` to its"
+                        + " INPUT chain")
                     .formatted(answer.target()));
       }
     }
     if (notes.isEmpty()) {
       notes.ok(
-          "all published TCP ports of %s answer (%d)"
+          "all published TCP ports of %s are reachable (%d)"
                   .formatted(node.hostname(), answers.size() - closed)
-              + (closed == 0 ? "" : ", but for %d that their tasks have closed".formatted(closed)));
+              + (closed == 0
+                  ? ""
+                  : ", except %d on which the task is not listening".formatted(closed)));
     }
   }
 

@@ -6,8 +6,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Checks the room for flows to virtual IPs, and which client uses it up. A client that has as many
- * flows as are left for all others gets no new connection.
+ * Checks the capacity for flows to virtual IPs, and which client uses it up. A client that has as
+ * many flows as are left for all others gets no new connection.
  */
 final class FlowCheck implements Check {
   private static final int CLOSE_PERCENT = 80;
@@ -16,8 +16,8 @@ final class FlowCheck implements Check {
   private static final int MANY_PART = 100;
 
   private static final String FIX =
-      "`meshctl flows` shows them: have the clients keep fewer connections open, or spread them"
-          + " over more nodes";
+      "list the flows with `meshctl flows`; have the clients keep fewer connections open,"
+          + " or spread them over more nodes";
 
   /** An address of this node's tasks or endpoints, on its network. */
   record Client(int vni, Ipv4Address ip) {}
@@ -50,14 +50,15 @@ final class FlowCheck implements Check {
 
   /**
    * @param refused connections since meshd started, of clients that had used up their share
-   * @param clients number of flows by client; may be empty while there is much room
+   * @param clients number of flows by client; may be empty while the table is less than half full
    */
   static void judge(long active, long room, long refused, Map<String, Long> clients, Notes notes) {
     clients.forEach(
         (client, flows) -> {
           if (flows >= Math.max(room / MANY_PART, room - active)) {
             notes.warning(
-                "%s has %d of %d flows to virtual IPs, as many as are left for all others: its new connections are dropped"
+                ("%s uses %d of %d flows to virtual IPs and has reached its share of the"
+                        + " flow table: its new connections are dropped")
                     .formatted(client, flows, room),
                 FIX);
           }
@@ -66,11 +67,12 @@ final class FlowCheck implements Check {
       notes.warning("%d of %d flows to virtual IPs are in use".formatted(active, room), FIX);
     } else if (notes.isEmpty() && refused > 0) {
       notes.note(
-          "dropped.client_share was %d since meshd started, and there is room now: a client had its share of flows to virtual IPs"
+          ("dropped.client_share has reached %d since meshd started: a client used up its"
+                  + " share of the flow table for virtual IPs, which has free capacity now")
               .formatted(refused),
           null);
     } else if (notes.isEmpty()) {
-      notes.ok("%d of %d flows to virtual IPs".formatted(active, room));
+      notes.ok("%d of %d flows to virtual IPs are in use".formatted(active, room));
     }
   }
 }

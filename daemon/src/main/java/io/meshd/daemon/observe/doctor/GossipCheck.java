@@ -26,7 +26,7 @@ final class GossipCheck implements Check {
         answering++;
       } else if (reach.udp() || reach.tcp()) {
         notes.error(
-            "%s does not answer on %s %d, but it does on the other"
+            "%s does not respond on %s %d, but does on the other protocol"
                 .formatted(CheckContext.label(answer.target()), reach.udp() ? "TCP" : "UDP", port),
             fix(port));
       } else {
@@ -37,22 +37,22 @@ final class GossipCheck implements Check {
     for (NodeRecord node : silent) {
       if (slow.contains(node)) {
         notes.warning(
-            "TCP %d of %s is open, but meshd there does not answer"
+            "TCP %d of %s is open, but its meshd does not respond"
                 .formatted(port, CheckContext.label(node)),
             CheckContext.SLOW_FIX);
       } else {
         notes.error(
-            "%s does not answer on UDP nor on TCP %d".formatted(CheckContext.label(node), port),
+            "%s does not respond on UDP or TCP %d".formatted(CheckContext.label(node), port),
             fix(port));
       }
     }
     if (notes.isEmpty()) {
-      notes.ok("UDP and TCP %d of %s answer (%d)".formatted(port, context.peersText(), answering));
+      notes.ok("UDP and TCP %d of %s respond (%d)".formatted(port, context.peersText(), answering));
     }
   }
 
   private static String fix(int port) {
-    return "let UDP and TCP %d pass both ways between the nodes".formatted(port);
+    return "allow UDP and TCP %d in both directions between the nodes".formatted(port);
   }
 
   /** Tries twice, because one packet may be lost. */

@@ -16,17 +16,17 @@ final class KernelCheck implements Check {
   }
 
   static void judge(String release, Notes notes) {
-    if (damages(release)) {
+    if (corruptsGso(release)) {
       notes.warning(
-          "Linux %s damages batches of datagrams (UDP GSO), which VXLAN is sent in"
+          "Linux %s corrupts segmented UDP datagrams (UDP GSO), which meshd uses to send VXLAN"
               .formatted(release),
-          "use a kernel of 7.1.5 or newer");
+          "upgrade to Linux 7.1.5 or later");
     } else {
       notes.ok("Linux " + release);
     }
   }
 
-  private static boolean damages(String release) {
+  private static boolean corruptsGso(String release) {
     Matcher version = VERSION.matcher(release);
     if (!version.find() || Integer.parseInt(version.group(1)) != MAJOR) {
       return false;

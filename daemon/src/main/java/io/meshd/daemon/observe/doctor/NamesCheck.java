@@ -3,7 +3,7 @@ package io.meshd.daemon.observe.doctor;
 import java.time.Duration;
 import java.util.List;
 
-/** Reports tasks that ask for so many outside names at once that some queries are refused. */
+/** Reports tasks that send so many concurrent external DNS queries that some are refused. */
 final class NamesCheck implements Check {
   private static final Duration NOW = Duration.ofMinutes(1);
 
@@ -15,19 +15,19 @@ final class NamesCheck implements Check {
   static void judge(List<CheckContext.LimitedClient> heldBack, Notes notes) {
     for (CheckContext.LimitedClient held : heldBack) {
       String text =
-          "%s asks for too many outside names at once: %d of its questions were refused, the last %s ago"
+          "%s has too many concurrent external DNS queries: %d were refused, most recently %s ago"
               .formatted(held.client(), held.refusedQueries(), words(held.sinceLast()));
       if (held.sinceLast().compareTo(NOW) < 0) {
         notes.warning(
             text,
-            "see which names it asks for: those whose servers do not answer wait longest; have it"
-                + " ask less often, or spread it over more tasks");
+            "check which names it queries (those with unresponsive DNS servers stay pending"
+                + " longest); reduce its query rate, or spread the queries over more tasks");
       } else {
         notes.note(text, null);
       }
     }
     if (notes.isEmpty()) {
-      notes.ok("no task asked for too many outside names at once");
+      notes.ok("no task has exceeded the limit on concurrent external DNS queries");
     }
   }
 

@@ -53,7 +53,7 @@ public final class NodeDoctor {
         notes = new Notes(context.hostname(), result.target().name());
         notes.warning(
             "the check failed: " + result.failure(),
-            "see this node's log, and run the doctor again");
+            "see this node's log, and run `meshctl doctor` again");
       }
       findings.addAll(notes.findings());
     }

@@ -50,41 +50,42 @@ final class PathCheck implements Check {
         unasked.add(node.hostname());
       } else if ((path.mtu() == 0 || stale(path)) && unresponsive.contains(node)) {
         notes.warning(
-            "%s does not answer on UDP %d at %s, and meshd there answers nothing else"
+            ("%s does not respond on UDP %d at %s, and its meshd does not respond to other"
+                    + " requests either")
                 .formatted(node.hostname(), context.dataPort(), node.vtep()),
             CheckContext.SLOW_FIX);
       } else if (path.mtu() == 0 || stale(path)) {
         notes.error(
-            "%s does not answer on UDP %d at %s, this node's packets or its answers are lost"
+            "%s does not respond on UDP %d at %s: packets are lost in one or both directions"
                 .formatted(node.hostname(), context.dataPort(), node.vtep()),
-            "let UDP %d pass both ways between the nodes (host firewalls, security groups)"
+            "allow UDP %d in both directions between the nodes (host firewalls, security groups)"
                 .formatted(context.dataPort()));
       } else if (path.mtu() < need.bytes) {
         notes.warning(
-            ("packets of %d bytes do not pass to %s (%s), of %d they do; network %s counts on"
-                    + " them, and larger packets are cut or answered with ICMP")
+            ("packets of %d bytes do not reach %s (%s): the path MTU is %d, less than"
+                    + " network %s needs; larger packets are segmented, fragmented or rejected"
+                    + " with ICMP")
                 .formatted(need.bytes, node.hostname(), node.vtep(), path.mtu(), need.network),
-            ("raise the MTU of what is between the nodes to %d, or make the network with"
-                    + " --opt %s=%d")
+            "raise the MTU between the nodes to %d, or recreate the network with --opt %s=%d"
                 .formatted(need.bytes, NetworkRecord.MTU_OPTION, path.mtu()));
       } else {
         carried.computeIfAbsent(path.mtu(), mtu -> new ArrayList<>()).add(node.hostname());
       }
     }
     carried.forEach(
-        (mtu, nodes) -> notes.ok("%d bytes pass to %s".formatted(mtu, String.join(", ", nodes))));
+        (mtu, nodes) -> notes.ok("path MTU is %d to %s".formatted(mtu, String.join(", ", nodes))));
     if (!unasked.isEmpty()) {
       notes.note(
-          "no network is shared with %s, so that UDP %d was not asked there"
+          "this node shares no network with %s, so UDP %d was not checked there"
               .formatted(String.join(", ", unasked), context.dataPort()),
           context.state().networks().values().stream().anyMatch(NetworkRecord::ingress)
-              ? "ask again where a node has just joined; else the ingress network has no address"
-                  + " left: make it again with a larger --subnet"
-              : "there is no ingress network, which all nodes share: network create --ingress makes"
-                  + " one");
+              ? "if a node has just joined, run `meshctl doctor` again; otherwise the"
+                  + " ingress network has no free address: recreate it with a larger --subnet"
+              : "create an ingress network, which all nodes share: `meshctl network"
+                  + " create --driver overlay --ingress ingress`");
     }
     if (notes.isEmpty()) {
-      notes.ok("there is no other node");
+      notes.ok("there is no other node to check");
     }
   }
 
@@ -107,7 +108,7 @@ final class PathCheck implements Check {
   }
 
   /**
-   * Returns the paths by VTEP once all carry the needed size, or the time is up.
+   * Returns the paths by VTEP once all have the needed MTU, or the time is up.
    *
    * @param asked when the paths were asked, {@link System#nanoTime}
    */

@@ -9,7 +9,7 @@ final class PortCheck implements Check {
   public void run(CheckContext context, Notes notes) {
     judge(context.bindErrors(), notes);
     if (notes.isEmpty()) {
-      notes.ok("all published ports are held (%d)".formatted(context.ports().size()));
+      notes.ok("all published ports are bound (%d)".formatted(context.ports().size()));
     }
   }
 
@@ -19,17 +19,17 @@ final class PortCheck implements Check {
       switch (error.clients()) {
         case ALL ->
             notes.error(
-                "%s; service %s is not answered there on this node"
+                "%s; service %s is not reachable at that address of this node"
                     .formatted(error.message(), service),
-                "end that process, or publish service %s on another port".formatted(service));
+                "stop that process, or publish service %s on another port".formatted(service));
         case OF_OTHER_ADDRESSES, ON_LOOPBACK ->
             notes.note(
-                "%s; service %s is answered on this node's other addresses"
+                "%s; service %s is reachable at this node's other addresses"
                     .formatted(error.message(), service),
                 null);
         case NONE ->
             notes.note(
-                "%s; service %s is answered on the node that has it"
+                "%s; service %s is reachable on the node that has that address"
                     .formatted(error.message(), service),
                 null);
       }

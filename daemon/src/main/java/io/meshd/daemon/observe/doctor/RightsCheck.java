@@ -11,7 +11,7 @@ final class RightsCheck implements Check {
     List<MissingPrivilege> missing = MissingPrivilege.all();
     missing.forEach(privilege -> notes.note(privilege.toString(), null));
     if (missing.isEmpty()) {
-      notes.ok("the kernel grants everything that meshd can use");
+      notes.ok("meshd has all the privileges that it can use");
     }
   }
 }

@@ -22,11 +22,12 @@ final class SchedulerFindings {
           if (service != null) {
             notes.error(
                 "service " + service.name() + ": " + problem,
-                "remove that cause, or update or remove the service; this node's log has details");
+                "fix the cause, or update or remove the service; this node's log has details");
           } else {
             notes.error(
                 (id.isEmpty() ? "all services" : "removed service " + id) + ": " + problem,
-                "see this node's log; restart its meshd, so that another manager leads");
+                "see this node's log; restart its meshd so that another manager becomes the"
+                    + " leader");
           }
         });
     if (notes.isEmpty()) {

@@ -29,7 +29,7 @@ final class ServerCheck implements Check {
       judge(service, task, servers, notes);
     }
     if (notes.isEmpty()) {
-      notes.ok("tasks here listen on all their published ports (%d)".formatted(ports));
+      notes.ok("this node's tasks listen on all their published ports (%d)".formatted(ports));
     }
   }
 
@@ -58,12 +58,14 @@ final class ServerCheck implements Check {
             return;
           }
           notes.warning(
-              "task %s: %s, and port %s leads there".formatted(task.name(), reason, label),
-              "have its server listen there on 0.0.0.0, or publish the port that it listens on");
+              "task %s: %s, but published port %s forwards to it"
+                  .formatted(task.name(), reason, label),
+              "configure the server to listen on 0.0.0.0 at the target port, or publish the"
+                  + " port that it listens on");
         });
     if (!closed.isEmpty()) {
       notes.note(
-          "task %s has no listener now for %d of its %d published ports, such as %s"
+          "task %s is not listening on %d of its %d published ports, such as %s"
               .formatted(task.name(), closed.size(), all, closed.getFirst()),
           null);
     }

@@ -13,7 +13,7 @@ final class StateSizeCheck implements Check {
   public void run(CheckContext context, Notes notes) {
     NodeRecord self = context.self();
     if (self == null || !self.manager() || context.locked()) {
-      notes.ok("only unlocked managers have the whole state");
+      notes.ok("not checked: only unlocked managers have the full cluster state");
     } else {
       judge(context.state(), notes);
     }
@@ -23,16 +23,17 @@ final class StateSizeCheck implements Check {
     long size = StateSize.of(state);
     StateLimit limit = StateLimit.of(state);
     String text =
-        "the state has %s of at most %s (secrets and configs %s, tasks %s)"
+        "the cluster state uses %s of at most %s (secrets and configs %s, tasks %s)"
             .formatted(
                 StateSize.text(size),
                 StateSize.text(limit.bytes()),
                 StateSize.text(StateSize.ofPayloads(state)),
                 StateSize.text(StateSize.ofTasks(state)));
     if (size >= limit.bytes()) {
-      notes.error(text + ": growth is refused", limit.advice());
+      notes.error(text + ": changes that add to it are refused", limit.advice());
     } else if (size > limit.bytes() / 100 * CLOSE_PERCENT) {
-      notes.warning(text + ": growth will be refused at the limit", limit.advice());
+      notes.warning(
+          text + ": at the limit, changes that add to it will be refused", limit.advice());
     } else {
       notes.ok(text);
     }

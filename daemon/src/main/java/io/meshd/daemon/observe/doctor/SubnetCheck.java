@@ -22,7 +22,9 @@ final class SubnetCheck implements Check {
       }
     }
     if (notes.isEmpty()) {
-      notes.ok("no overlay subnet (of %d) is in a route of this node".formatted(networks.size()));
+      notes.ok(
+          "no overlay subnet overlaps with a route of this node (networks checked: %d)"
+              .formatted(networks.size()));
     }
   }
 
@@ -31,9 +33,10 @@ final class SubnetCheck implements Check {
     for (HostSubnets.Route route : routes) {
       if (route.overlaps(subnet)) {
         notes.warning(
-            "subnet %s of network %s overlaps with the route %s by %s of this node"
+            "subnet %s of network %s overlaps with the route %s dev %s on this node"
                 .formatted(subnet, network.name(), route.destination(), route.device()),
-            "tasks on %s cannot reach what is there: make it with another --subnet, or take the route away"
+            ("tasks on %s cannot reach hosts behind that route: recreate the network with"
+                    + " another --subnet, or delete the route")
                 .formatted(network.name()));
       }
     }

@@ -31,11 +31,11 @@ final class TcpProbe {
       socket.connect(new InetSocketAddress(InetAddress.ofLiteral(ip), port), LIMIT_MILLIS);
       return true;
     } catch (SocketTimeoutException e) {
-      throw new IOException("nothing comes back within 2 s", e);
+      throw new IOException("no response within 2 s", e);
     }
   }
 
-  /** The nodes whose port accepts a connection; asks all at once. */
+  /** The nodes whose port accepts a connection; probes all concurrently. */
   static Set<NodeRecord> accepting(List<NodeRecord> nodes, ToIntFunction<NodeRecord> port)
       throws InterruptedException {
     Set<NodeRecord> accepting = new HashSet<>();

@@ -12,82 +12,204 @@ import java.util.regex.Pattern;
  * Maps the counters of {@code meshctl counters} to metrics. The counters' names come from closed
  * sets ({@code DropReason}, {@code IngressCounter} and similar) and from the numbers of published
  * ports, so the labels are bounded too. A counter without a family of its own appears in the family
- * {@code events} under its name, so a new counter is visible at once.
+ * {@code events} under its name, so a new counter is visible immediately.
  */
 final class CounterFamilies {
   private static final Pattern PART = Pattern.compile("\\{([a-z]+)(?:=([^}]*))?}");
 
   static final List<Family> FAMILIES =
       List.of(
-          counter("dropped.{reason}", "dropped_frames", "Frames that went nowhere"),
-          counter("tap.{direction}_frames", "tap_frames", "Frames of endpoints' TAPs"),
-          counter("tap.{direction}_bytes", "tap_bytes", "Bytes of those frames"),
-          counter("vxlan.{direction}_datagrams", "vxlan_datagrams", "VXLAN datagrams"),
-          counter("vxlan.{direction}_batches", "vxlan_batches", "System calls for them"),
-          counter("vxlan.{what=sealed|opened}", "vxlan_encrypted_datagrams", "Sealed and opened"),
-          counter("vxlan.held", "vxlan_held_datagrams", "Held until their sender was known"),
-          counter("{protocol=arp|nd}.replies", "neighbour_replies", "Answers to ARP and ND"),
-          counter("virtual.{kind}", "virtual_answers", "What virtual IPs answered themselves"),
-          counter("preserved.{kind}", "preserved_frames", "Frames with clients' own addresses"),
-          gauge("path.mtu.{vtep}", "path_mtu_bytes", "What paths to nodes carry; 0: not known"),
-          counter("path.{event}", "path_events", "Probes of paths to other nodes, and their use"),
-          gauge("flows.active", "flows", "Flows to virtual IPs in the table"),
-          gauge("flows.room", "flows_room", "Flows to virtual IPs that the table has room for"),
-          counter("flows.{event}", "flow_events", "Flows to virtual IPs that began and ended"),
-          counter("backends.ejections", "backend_ejections", "Backends of virtual IPs left out"),
-          counter("ingress.bytes.{direction}", "ingress_bytes", "Bytes of published TCP ports"),
-          counter("ingress.buffers.{event}", "ingress_buffer_events", "Buffers of published ports"),
-          gauge("ingress.carried.{what}", "ingress_carried", "Connections and sessions, and most"),
-          counter("ingress.listener.{event}", "ingress_listener_events", "Listening sockets"),
+          counter(
+              "dropped.{reason}",
+              "dropped_frames",
+              "Overlay frames dropped by this node, by reason."),
+          counter(
+              "tap.{direction}_frames",
+              "tap_frames",
+              "Frames received from (rx) and sent to (tx) the overlay interfaces of this"
+                  + " node's endpoints."),
+          counter(
+              "tap.{direction}_bytes",
+              "tap_bytes",
+              "Bytes received from (rx) and sent to (tx) the overlay interfaces of this"
+                  + " node's endpoints."),
+          counter(
+              "vxlan.{direction}_datagrams",
+              "vxlan_datagrams",
+              "VXLAN datagrams received from (rx) and sent to (tx) other nodes."),
+          counter(
+              "vxlan.{direction}_batches",
+              "vxlan_batches",
+              "Batches of VXLAN datagrams received (rx) and sent (tx). In userspace, a"
+                  + " batch is one system call."),
+          counter(
+              "vxlan.{what=sealed|opened}",
+              "vxlan_encrypted_datagrams",
+              "VXLAN datagrams encrypted (sealed) and decrypted (opened) on encrypted networks."),
+          counter(
+              "vxlan.held",
+              "vxlan_held_datagrams",
+              "VXLAN datagrams queued because this node did not know their sender yet."),
+          counter(
+              "{protocol=arp|nd}.replies",
+              "neighbour_replies",
+              "ARP and IPv6 neighbor discovery replies sent to this node's endpoints."),
+          counter(
+              "virtual.{kind}",
+              "virtual_answers",
+              "Packets to virtual IPs that this node responded to itself (echo reply, TCP"
+                  + " reset, ICMP unreachable) or retried on another backend."),
+          counter(
+              "preserved.{kind}",
+              "preserved_frames",
+              "Request and reply frames of published ports that preserve the client's"
+                  + " source address."),
+          gauge(
+              "path.mtu.{vtep}",
+              "path_mtu_bytes",
+              "Measured path MTU to another node's VXLAN address, or 0 if unknown."),
+          counter(
+              "path.{event}",
+              "path_events",
+              "Path probes and their responses, and packets adapted to the path MTU (MSS"
+                  + " clamped, resegmented, fragmented or rejected with ICMP), by event."),
+          gauge(
+              "flows.active", "flows", "Flows to virtual IPs currently in this node's flow table."),
+          gauge(
+              "flows.room",
+              "flows_room",
+              "Capacity of this node's flow table for virtual IPs, in flows."),
+          counter(
+              "flows.{event}",
+              "flow_events",
+              "Flows to virtual IPs that were opened, closed, or evicted from the flow table."),
+          counter(
+              "backends.ejections",
+              "backend_ejections",
+              "Times a backend of a virtual IP was temporarily ejected from load"
+                  + " balancing after failures."),
+          counter(
+              "ingress.bytes.{direction}",
+              "ingress_bytes",
+              "Bytes proxied through published TCP ports, by direction."),
+          counter(
+              "ingress.buffers.{event}",
+              "ingress_buffer_events",
+              "Reads on published TCP ports with no spare proxy buffer because of slow"
+                  + " receivers. Each costs an extra system call; no data is lost."),
+          gauge(
+              "ingress.carried.{what}",
+              "ingress_carried",
+              "Open TCP connections and UDP sessions on this node's published ports"
+                  + " (now), and their limit (most)."),
+          counter(
+              "ingress.listener.{event}",
+              "ingress_listener_events",
+              "Listening sockets of published ports that were opened or closed, and"
+                  + " failures to bind or accept."),
           counter(
               "ingress.attempt.{reason}",
               "ingress_failed_attempts",
-              "Attempts on a backend that failed; another one was tried"),
+              "Failed attempts to connect to a backend of a published TCP port, by"
+                  + " reason. The next backend is then tried."),
           counter(
               "ingress.failed.{reason}",
               "ingress_failed_connections",
-              "Connections of clients that were reset"),
+              "Connections to published TCP ports that ended with a reset, by reason."),
           counter(
               "ingress.backend.ejected",
               "ingress_backend_ejections",
-              "Backends of published ports left out for a while"),
-          counter("ingress.udp.session.{event}", "ingress_udp_sessions", "UDP sessions"),
+              "Times a backend of a published port was temporarily ejected from load"
+                  + " balancing after failures."),
+          counter(
+              "ingress.udp.session.{event}",
+              "ingress_udp_sessions",
+              "Sessions on published UDP ports that were opened, expired, evicted, or"
+                  + " moved to another backend."),
           counter(
               "ingress.udp.dropped.{reason}",
               "ingress_udp_dropped_datagrams",
-              "Datagrams of published UDP ports that went nowhere"),
+              "Datagrams dropped on published UDP ports, by reason."),
           counter(
               "ingress.udp.backend_unreachable",
               "ingress_udp_unreachable_backends",
-              "ICMP errors from backends of published UDP ports"),
-          counter("ingress.udp.{direction}", "ingress_udp_datagrams", "Datagrams handed on"),
+              "ICMP errors received from backends of published UDP ports."),
+          counter(
+              "ingress.udp.{direction}",
+              "ingress_udp_datagrams",
+              "Datagrams proxied through published UDP ports, by direction."),
           counter(
               "ingress.preserve.{port}.kept",
               "ingress_preserved",
-              "Connections and sessions that kept the client's address"),
+              "Connections and UDP sessions on a published port whose client address was"
+                  + " preserved."),
           counter(
               "ingress.preserve.{port}.fallback.{reason}",
               "ingress_unpreserved",
-              "Those that were to keep it and could not"),
-          counter("ingress.{stage}", "ingress_connections", "Connections to published TCP ports"),
-          counter("dns.queries.{transport}", "dns_queries", "Questions for names"),
-          counter("dns.answers.{kind}", "dns_answers", "Their answers"),
+              "Connections and UDP sessions on a published port whose client address"
+                  + " could not be preserved, by reason. The task sees the node's address"
+                  + " instead."),
+          counter(
+              "ingress.{stage}",
+              "ingress_connections",
+              "Connections to published TCP ports that were accepted, connected to a"
+                  + " backend, or completed normally."),
+          counter(
+              "dns.queries.{transport}",
+              "dns_queries",
+              "Queries received by the embedded DNS server, by transport."),
+          counter(
+              "dns.answers.{kind}",
+              "dns_answers",
+              "Responses sent by the embedded DNS server, by kind (outside means external DNS)."),
           counter(
               "dns.{reason=refused|malformed|not_implemented}",
               "dns_refusals",
-              "Questions answered with a refusal"),
-          counter("dns.dropped.{reason}", "dns_dropped_queries", "Questions without an answer"),
-          counter("dns.forward.{event}", "dns_forward_events", "Questions for outside names"),
+              "DNS queries rejected as refused, malformed or not implemented."),
           counter(
-              "{door}.refused.{reason}", "refused_connections", "Turned away at this node's doors"),
-          counter("{door=api.socket}.refused", "refused_users", "Of users who may not speak"),
-          gauge("control.strangers", "control_strangers", "Connections not yet known on :2377"),
-          counter("managers.{event}", "manager_events", "What happens between managers"),
+              "dns.dropped.{reason}",
+              "dns_dropped_queries",
+              "DNS queries dropped without a response, by reason."),
           counter(
-              "gossip.{over=datagram|stream}_bytes_{direction}", "gossip_bytes", "Of its sockets"),
-          counter("gossip.refused_{reason}", "gossip_refused", "Messages that were not understood"),
-          counter("gossip.{event}", "gossip_events", "What gossip counts"),
-          counter("{counter}", "events", "Whatever else is counted, by the counter's name"));
+              "dns.forward.{event}",
+              "dns_forward_events",
+              "External DNS queries that were sent upstream, served from the cache,"
+                  + " merged with an identical query (joined), or failed, by event."),
+          counter(
+              "{door}.refused.{reason}",
+              "refused_connections",
+              "Connections and requests refused by this node, by listener (door) and reason."),
+          counter(
+              "{door=api.socket}.refused",
+              "refused_users",
+              "API socket connections refused because the user is not root or in the"
+                  + " meshd group."),
+          gauge(
+              "control.strangers",
+              "control_strangers",
+              "Open connections to the control port (TCP 2377) that have not authenticated yet."),
+          counter(
+              "managers.{event}",
+              "manager_events",
+              "Raft requests, connections and transport errors between this manager and"
+                  + " the others, by event."),
+          counter(
+              "gossip.{over=datagram|stream}_bytes_{direction}",
+              "gossip_bytes",
+              "Gossip bytes sent and received over UDP (datagram) and TCP (stream)."),
+          counter(
+              "gossip.refused_{reason}",
+              "gossip_refused",
+              "Gossip messages rejected because they could not be decrypted or decoded,"
+                  + " by reason."),
+          counter(
+              "gossip.{event}",
+              "gossip_events",
+              "Gossip events such as probes, state exchanges and record updates, by event."),
+          counter(
+              "{counter}",
+              "events",
+              "Counters that have no metric of their own, by their name in meshctl counters."));
 
   /**
    * A metric.

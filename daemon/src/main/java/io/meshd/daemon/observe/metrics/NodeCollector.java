@@ -64,14 +64,15 @@ final class NodeCollector implements MultiCollector {
       all.metricSnapshot(
           InfoSnapshot.builder()
               .name("meshd_build")
-              .help("The version of meshd, and the name of its node")
+              .help("Version of meshd and hostname of this node, as labels. The value is always 1.")
               .dataPoint(
                   new InfoDataPointSnapshot(
                       Labels.of("version", readings.version(), "node", readings.hostname())))
               .build());
       Map<String, Long> counters = new TreeMap<>(readings.counters());
       MetricsSnapshot.Node now = readings.node();
-      gauge("meshd_in_swarm", "1 while this node is in a swarm", now == null ? 0 : 1);
+      gauge(
+          "meshd_in_swarm", "1 if this node is part of a swarm, otherwise 0.", now == null ? 0 : 1);
       if (now != null) {
         state(now);
         certificate(now.certificate());
@@ -103,24 +104,38 @@ final class NodeCollector implements MultiCollector {
 
     private void state(MetricsSnapshot.Node now) {
       ClusterState state = now.state();
-      gauge("meshd_state_version", "Version of the state that this node has", state.version());
+      gauge(
+          "meshd_state_version",
+          "Version of the latest cluster state that this node has received.",
+          state.version());
       Collection<TaskRecord> tasks = state.tasks().values();
-      tasks("meshd_tasks", "Tasks of this node", tasks, task -> task.nodeId().equals(now.id()));
-      gauge("meshd_leader", "1 while this node leads the managers", now.leads() ? 1 : 0);
+      tasks(
+          "meshd_tasks",
+          "Tasks assigned to this node, by state.",
+          tasks,
+          task -> task.nodeId().equals(now.id()));
+      gauge("meshd_leader", "1 if this node is the Raft leader, otherwise 0.", now.leads() ? 1 : 0);
       if (now.leads()) {
         tasks(
             "meshd_cluster_tasks",
-            "Tasks of the cluster, without those that were lost with their node",
+            "Tasks in the cluster by state, excluding unfinished tasks on nodes that"
+                + " are down. Reported by the leader only.",
             tasks,
             task -> !isLost(task, state));
-        gauge("meshd_cluster_networks", "Networks of the cluster", state.networks().size());
-        gauge("meshd_cluster_services", "Services of the cluster", state.services().size());
+        gauge(
+            "meshd_cluster_networks",
+            "Networks in the cluster. Reported by the leader only.",
+            state.networks().size());
+        gauge(
+            "meshd_cluster_services",
+            "Services in the cluster. Reported by the leader only.",
+            state.services().size());
         Map<NodeRecord.NodeState, Integer> nodes = new EnumMap<>(NodeRecord.NodeState.class);
         List.of(NodeRecord.NodeState.values()).forEach(each -> nodes.put(each, 0));
         state.nodes().values().forEach(each -> nodes.merge(each.status(), 1, Integer::sum));
         gauges(
             "meshd_cluster_nodes",
-            "Nodes of the cluster",
+            "Nodes in the cluster, by state. Reported by the leader only.",
             nodes.entrySet(),
             each -> Labels.of("state", word(each.getKey())),
             Map.Entry::getValue);
@@ -154,34 +169,42 @@ final class NodeCollector implements MultiCollector {
     }
 
     private void size(ClusterState state) {
-      gauge("meshd_state_size_bytes", "Size of the cluster's state", StateSize.of(state));
+      gauge("meshd_state_size_bytes", "Size of the cluster state in bytes.", StateSize.of(state));
       gauge(
           "meshd_state_limit_bytes",
-          "Size of the cluster's state past which growth is refused",
+          "Size limit of the cluster state in bytes. Changes that would grow the"
+              + " state beyond it are refused.",
           StateLimit.of(state).bytes());
     }
 
     private void certificate(MetricsSnapshot.Certificate certificate) {
       gauge(
           "meshd_certificate_expiry_timestamp_seconds",
-          "When this node's certificate expires",
+          "Unix time at which this node's TLS certificate expires.",
           certificate.expiry().getEpochSecond());
       gauge(
           "meshd_certificate_renewal_timestamp_seconds",
-          "When this node's certificate is due for renewal",
+          "Unix time at which this node's TLS certificate is due for renewal.",
           certificate.renewal().getEpochSecond());
     }
 
     private void passes(PassStatus passes) {
-      counter("meshd_reconcile_passes", "Passes that compare node and state", passes.passes());
+      counter(
+          "meshd_reconcile_passes",
+          "Reconciliation passes, which apply the cluster state to this node.",
+          passes.passes());
       counter(
           "meshd_reconcile_failures",
-          "Passes after which not everything was as it should be",
+          "Reconciliation passes that could not fully apply the cluster state.",
           passes.failures());
-      counter("meshd_reconcile_seconds", "Time that the passes took", passes.seconds());
+      counter(
+          "meshd_reconcile_seconds",
+          "Time spent in reconciliation passes, in seconds.",
+          passes.seconds());
       gauge(
           "meshd_served_state_version",
-          "Version of the state whose tables and ports are in place",
+          "Version of the cluster state applied to this node's forwarding tables and"
+              + " published ports.",
           passes.version());
     }
 
@@ -190,25 +213,28 @@ final class NodeCollector implements MultiCollector {
           port -> Labels.of("port", port.port(), "service", port.service());
       gauges(
           "meshd_port_open_connections",
-          "Connections, or UDP sessions, of a published port of this node",
+          "Open TCP connections or UDP sessions on a published port of this node.",
           ports,
           labels,
           port -> port.carried().open());
       counters(
           "meshd_port_connections",
-          "Those and all before, since the port was published here",
+          "TCP connections or UDP sessions opened on a published port since it was"
+              + " published on this node.",
           ports,
           labels,
           port -> port.carried().begun());
       gauges(
           "meshd_port_backends",
-          "Tasks anywhere that may get new connections of the port; absent for a service of 0 tasks",
+          "Tasks on any node that can accept new connections for a published port."
+              + " Absent if the service is scaled to 0.",
           ports.stream().filter(port -> port.wantsTasks() || !port.backends().isEmpty()).toList(),
           labels,
           port -> port.backends().size());
       gauges(
           "meshd_port_bound",
-          "0 where another process holds the port on the address that the node advertises",
+          "1 if the published port is bound, 0 if another process uses it on this"
+              + " node's advertised address.",
           ports,
           labels,
           port -> port.bound() ? 1 : 0);
@@ -220,17 +246,18 @@ final class NodeCollector implements MultiCollector {
       gossip.members().forEach(member -> states.merge(member.state(), 1, Integer::sum));
       gauges(
           "meshd_gossip_members",
-          "Members that this node knows by gossip, itself too",
+          "Gossip members known to this node, including itself, by state.",
           states.entrySet(),
           each -> Labels.of("state", each.getKey()),
           Map.Entry::getValue);
       gauge(
           "meshd_gossip_health_score",
-          "0 is well; up to 7 while this node gets no answers from others",
+          "Gossip health score of this node: 0 is healthy, and it rises to at most 7"
+              + " while other members do not respond to it.",
           gossip.health());
       gauges(
           "meshd_gossip_waiting_news",
-          "Changes that wait to be told",
+          "Membership and record changes queued for gossip to other nodes.",
           List.of(
               Map.entry("members", gossip.memberNews()), Map.entry("records", gossip.recordNews())),
           each -> Labels.of("of", each.getKey()),
@@ -246,19 +273,34 @@ final class NodeCollector implements MultiCollector {
       }
       gauges(
           "meshd_gossip_round_trip_seconds",
-          "From a ping to its ack, the last of each member",
+          "Round-trip time of the latest gossip ping to each member, in seconds.",
           roundTrips.entrySet(),
           each -> Labels.of("member", each.getKey()),
           Map.Entry::getValue);
     }
 
     private void log(LogStatus log) {
-      gauge("meshd_raft_term", "Term of the managers' log", log.term());
-      gauge("meshd_raft_last_index", "Last entry on this manager's disk", log.last());
-      gauge("meshd_raft_commit_index", "Up to which a majority has the entries", log.committed());
-      gauge("meshd_raft_applied_index", "Up to which this manager has applied them", log.applied());
-      gauge("meshd_raft_has_leader", "1 while a leader is known here", log.leaderKnown() ? 1 : 0);
-      gauge("meshd_raft_members", "Managers in the log, with and without a vote", log.members());
+      gauge("meshd_raft_term", "Current Raft term on this manager.", log.term());
+      gauge(
+          "meshd_raft_last_index",
+          "Index of the last Raft log entry on this manager's disk.",
+          log.last());
+      gauge(
+          "meshd_raft_commit_index",
+          "Index of the last Raft log entry known to be stored by a quorum of managers.",
+          log.committed());
+      gauge(
+          "meshd_raft_applied_index",
+          "Index of the last Raft log entry that this manager has applied.",
+          log.applied());
+      gauge(
+          "meshd_raft_has_leader",
+          "1 if this manager knows of a Raft leader, otherwise 0.",
+          log.leaderKnown() ? 1 : 0);
+      gauge(
+          "meshd_raft_members",
+          "Managers in the Raft cluster, both voting and non-voting.",
+          log.members());
     }
 
     private void commits(CommitTimes.Reading commits) {
@@ -269,7 +311,9 @@ final class NodeCollector implements MultiCollector {
       all.metricSnapshot(
           HistogramSnapshot.builder()
               .name("meshd_raft_commit_seconds")
-              .help("From a proposal of this manager until a majority had it on disk")
+              .help(
+                  "Time from a Raft proposal by this manager until a quorum has written it to"
+                      + " disk, in seconds.")
               .dataPoint(
                   HistogramDataPointSnapshot.builder()
                       .classicHistogramBuckets(buckets.build())

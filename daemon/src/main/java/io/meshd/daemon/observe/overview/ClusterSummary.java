@@ -162,7 +162,7 @@ final class ClusterSummary {
 
   private Node node(NodeRecord node, @Nullable String leader) {
     LastReading last =
-        lastReadings.getOrDefault(node.id(), new LastReading(null, 0, "not asked yet"));
+        lastReadings.getOrDefault(node.id(), new LastReading(null, 0, "not polled yet"));
     Reading reading = last.reading();
     return new Node(
         node.id(),

@@ -58,7 +58,7 @@ final class NodePoller {
       heard.put(
           node.id(),
           polled.lastReading(
-              node.up() ? null : "it is " + node.status().name().toLowerCase(Locale.ROOT)));
+              node.up() ? null : "status is " + node.status().name().toLowerCase(Locale.ROOT)));
     }
     return heard;
   }
@@ -112,7 +112,7 @@ final class NodePoller {
     synchronized LastReading lastReading(@Nullable String gone) {
       String silent = gone == null ? problem : gone;
       if (silent == null && isOld()) {
-        silent = "it does not answer";
+        silent = "not responding";
       }
       return new LastReading(reading, reading == null ? 0 : age(), silent);
     }

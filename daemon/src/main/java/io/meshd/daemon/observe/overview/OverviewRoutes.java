@@ -66,7 +66,7 @@ public final class OverviewRoutes {
     routes.add(Access.MANAGERS, "GET", LOCAL_READING, e -> e.respond(200, own()));
   }
 
-  /** Answers with the overview; also used by the page's port. */
+  /** Answers with the overview; also used by the dashboard's listener. */
   public void respond(Exchange exchange) throws InterruptedException {
     exchange.respondRaw(200, "application/json", overview());
   }
@@ -113,7 +113,8 @@ public final class OverviewRoutes {
     if (!me.manager()) {
       throw new ApiException(
           503,
-          "This node is a worker, and managers alone know the whole cluster. Ask one of them: "
+          "This node is a worker. Only managers have the cluster overview; use one of"
+              + " these: "
               + control.state().nodes().values().stream()
                   .filter(NodeRecord::manager)
                   .map(OverviewRoutes::describe)

@@ -18,8 +18,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the page's files, which contain no data of the cluster, and {@code GET /overview} for its
- * data. On loopback every user of this machine may read them; elsewhere the token is required.
+ * Serves the dashboard's files, which contain no data of the cluster, and {@code GET /overview} for
+ * its data. On loopback every user of this machine may read them; elsewhere the token is required.
  */
 public final class PageRoutes {
   private static final Map<String, String> TYPES =
@@ -45,7 +45,7 @@ public final class PageRoutes {
           "ways.js",
           "words.js");
 
-  /** Allows only the page's own files and server, and no embedding in frames. */
+  /** Allows only the dashboard's own files and server, and no embedding in frames. */
   private static final Map<String, String> HEADERS =
       Map.of(
           "Content-Security-Policy",
@@ -61,8 +61,8 @@ public final class PageRoutes {
           "no-store");
 
   /**
-   * Host names by which a browser on this machine reaches the page. Another name may belong to an
-   * attacker, who points it at this address to read the page with a script (DNS rebinding).
+   * Host names by which a browser on this machine reaches the dashboard. Another name may belong to
+   * an attacker, who points it at this address to read the dashboard with a script (DNS rebinding).
    */
   private static final Pattern OWN_HOST =
       Pattern.compile("(localhost|[0-9.]+|\\[[0-9a-fA-F:.]+])(:[0-9]+)?");
@@ -73,7 +73,7 @@ public final class PageRoutes {
   private final Map<String, byte[]> files = new HashMap<>();
 
   /**
-   * @param address where the page is served
+   * @param address where the dashboard is served
    * @param token null if none is required: on loopback
    */
   public PageRoutes(InetSocketAddress address, @Nullable PageToken token, Handler overview)
@@ -84,7 +84,7 @@ public final class PageRoutes {
     for (String name : FILES) {
       try (InputStream in = PageRoutes.class.getResourceAsStream(name)) {
         if (in == null) {
-          throw new IOException("the page lacks its file " + name);
+          throw new IOException("dashboard file " + name + " is missing from this installation");
         }
         files.put(name, in.readAllBytes());
       }
@@ -92,9 +92,9 @@ public final class PageRoutes {
   }
 
   /**
-   * Tells users of the API where the page is.
+   * Tells users of the API where the dashboard is.
    *
-   * @param own this node's address, for a page on all addresses; empty while it has none
+   * @param own this node's address, for a dashboard on all addresses; empty while it has none
    */
   public void addToSocket(Routes routes, Supplier<String> own) {
     routes.add(
@@ -114,7 +114,7 @@ public final class PageRoutes {
         });
   }
 
-  /** For a node that serves no page. */
+  /** For a node that serves no dashboard. */
   public static void addNoneToSocket(Routes routes) {
     routes.add(
         Access.LOCAL,
@@ -123,12 +123,13 @@ public final class PageRoutes {
         exchange -> {
           throw new ApiException(
               404,
-              "this node serves no page: set page-addr in /etc/meshd/meshd.yaml, such as"
-                  + " \"page-addr: 127.0.0.1:7980\", and restart meshd");
+              "the dashboard is disabled on this node: set page-addr in"
+                  + " /etc/meshd/meshd.yaml, for example \"page-addr: 127.0.0.1:7980\", and run"
+                  + " `systemctl reload meshd`");
         });
   }
 
-  /** Serves the page on an unencrypted port. */
+  /** Serves the dashboard on an unencrypted port. */
   public void addToPlain(Routes routes) {
     routes.add(Access.ANYONE, "GET", "/", exchange -> file(exchange, INDEX));
     for (String name : FILES) {
@@ -154,14 +155,14 @@ public final class PageRoutes {
   private void authorize(Exchange exchange) {
     if (token != null) {
       if (!token.isIn(exchange.header("Authorization"))) {
-        throw new ApiException(401, "This page needs its token");
+        throw new ApiException(401, "The dashboard requires a valid token");
       }
       return;
     }
     String host = exchange.header("Host");
     if (host != null && !OWN_HOST.matcher(host).matches()) {
       throw new ApiException(
-          403, "Served without a token, this page answers to localhost and to addresses alone");
+          403, "Without a token, the dashboard must be opened as localhost or by IP address");
     }
   }
 }

@@ -52,7 +52,7 @@ final class OverlayTrace {
       run.hop(
           nodeId,
           "virtual-ip",
-          "%s (%s) gives %s at %s, %s"
+          "%s (%s) selects %s at %s, %s"
               .formatted(
                   sent.service(),
                   packet.destination(),
@@ -76,7 +76,7 @@ final class OverlayTrace {
     run.hop(
         nodeId,
         "switch",
-        "network %s (VNI %d): %s is the %s's to send from, %s is known there"
+        "network %s (VNI %d): source %s belongs to the %s, destination %s is known"
                 .formatted(
                     sent.network(), sent.vni(), packet.source(), owner.kind(), sent.destination())
             + later(sent));
@@ -106,8 +106,10 @@ final class OverlayTrace {
     run.hop(
         returned.nodeId,
         "answer",
-        "from %s comes back to %s".formatted(back.source(), own)
-            + (sent.service() == null ? "" : ", and its source becomes " + packet.destination()));
+        "reply from %s reaches %s".formatted(back.source(), own)
+            + (sent.service() == null
+                ? ""
+                : ", with its source rewritten to " + packet.destination()));
   }
 
   /** Ends the trace if no server in the task listens. Does not check endpoints. */
@@ -143,7 +145,7 @@ final class OverlayTrace {
                   .formatted(
                       there.hostname(),
                       vtep,
-                      sent.encrypted() ? "sealed with AES-256-GCM" : "in clear",
+                      sent.encrypted() ? "encrypted with AES-256-GCM" : "in plaintext",
                       sent.pathMtu() == 0 ? "" : ", path MTU " + sent.pathMtu())
               + loss(sent.pathLoss()));
     }
@@ -151,7 +153,8 @@ final class OverlayTrace {
       throw new TraceRun.Stop(
           Outcome.ENDS,
           End.PATH_SILENT.word(),
-          "%s does not answer %s on UDP %d: let it pass both ways between the nodes"
+          ("%s does not respond to %s on UDP %d: allow the port in both directions between"
+                  + " the nodes")
               .formatted(vtep, run.node(nodeId).hostname(), run.dataPort()));
     }
     Frame received =
@@ -160,15 +163,15 @@ final class OverlayTrace {
     return arrived(there.id(), received, step, later(received));
   }
 
-  /** Says whether the kernel or meshd carries a flow's later frames. */
+  /** Says whether the kernel or meshd forwards a flow's later frames. */
   private static String later(Frame frame) {
-    return frame.carrier() == null ? "" : "; later frames go " + frame.carrier();
+    return frame.carrier() == null ? "" : "; later frames are forwarded " + frame.carrier();
   }
 
   private static String loss(@Nullable Double share) {
     return share == null || share < SHOWN_LOSS
         ? ""
-        : ", %d %% of the last minute's probes lost".formatted(Math.round(Math.ceil(share * 100)));
+        : ", %d %% probe loss in the last minute".formatted(Math.round(Math.ceil(share * 100)));
   }
 
   private Arrival arrived(String nodeId, Frame frame, @Nullable String step, String later) {
@@ -193,12 +196,14 @@ final class OverlayTrace {
   private void answeredBySwitch(String nodeId, Frame sent) throws TraceRun.Stop {
     String counter = Objects.requireNonNull(sent.answered());
     if (counter.equals("virtual.echo_replies")) {
-      run.hop(nodeId, "answer", "the virtual IP answers pings itself, on the client's node");
+      run.hop(nodeId, "answer", "the client's node replies to pings for the virtual IP");
       return;
     }
-    String said = counter.equals("virtual.rsts") ? "a reset" : "ICMP port unreachable";
+    String said = counter.equals("virtual.rsts") ? "a TCP reset" : "ICMP port unreachable";
     throw new TraceRun.Stop(
-        Outcome.ENDS, counter, "no backend takes new flows, so the switch answers with " + said);
+        Outcome.ENDS,
+        counter,
+        "no backend accepts new connections, so the switch replies with " + said);
   }
 
   private void requirePassed(String nodeId, String step, Frame frame) throws TraceRun.Stop {

@@ -84,7 +84,7 @@ public final class TraceLookup {
     if (byId != null) {
       return byId;
     }
-    throw new ApiException(404, "no task, endpoint, address or node is called " + text);
+    throw new ApiException(404, "no task, endpoint, address or node matches " + text);
   }
 
   /** Whether the text is the task's name, or that of its slot while the task is the current one. */

@@ -26,7 +26,7 @@ public final class TraceRoutes {
   private void trace(Exchange exchange, Proposer proposer) throws InterruptedException {
     String protocol = Objects.requireNonNullElse(exchange.query("protocol"), "tcp");
     if (!protocol.equals("tcp") && !protocol.equals("udp")) {
-      throw new ApiException(400, "unknown protocol " + protocol + ": tcp or udp");
+      throw new ApiException(400, "unknown protocol " + protocol + ": must be tcp or udp");
     }
     Tracer tracer =
         new Tracer(proposer.state(), nodes, required(exchange, "dst"), port(exchange), protocol);
@@ -37,7 +37,7 @@ public final class TraceRoutes {
   public static String required(Exchange exchange, String name) {
     String value = exchange.query(name);
     if (value == null || value.isEmpty()) {
-      throw new ApiException(400, "the query needs " + name);
+      throw new ApiException(400, "missing query parameter " + name);
     }
     return value;
   }
@@ -46,7 +46,7 @@ public final class TraceRoutes {
     String text = Objects.requireNonNullElse(exchange.query("port"), "0");
     int port = text.matches("[0-9]{1,5}") ? Integer.parseInt(text) : -1;
     if (port < 0 || port > 65_535) {
-      throw new ApiException(400, "invalid port " + text);
+      throw new ApiException(400, "invalid port " + text + ": must be 0 to 65535");
     }
     return port;
   }

@@ -145,6 +145,8 @@ final class TraceRun {
   }
 
   static String how(boolean byClient, String what) {
-    return byClient ? "by the client's address" : "of two by fewest open " + what;
+    return byClient
+        ? "by a hash of the client's address"
+        : "the one of two candidates with fewer open " + what;
   }
 }

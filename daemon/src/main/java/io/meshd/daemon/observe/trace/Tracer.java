@@ -86,7 +86,10 @@ final class Tracer {
       return;
     }
     if (address.equals(at.address())) {
-      run.hop(place.nodeId(), "switch", address + " is its own: no packet leaves its namespace");
+      run.hop(
+          place.nodeId(),
+          "switch",
+          address + " is the source's own address: the packet stays in its network namespace");
       overlay.requireServer(place.nodeId(), place.owner(), address, port);
       return;
     }
@@ -108,10 +111,10 @@ final class Tracer {
       throw new TraceRun.Stop(
           Outcome.ENDS,
           End.NOT_ATTACHED.word(),
-          to + " is of no network, and meshd has no way out over IPv6");
+          to + " is not on any overlay network, and meshd has no IPv6 egress");
     }
     if (!address.equals(to)) {
-      run.hop(place.nodeId(), "name", to + " goes with " + address);
+      run.hop(place.nodeId(), "name", to + " is the same endpoint as " + address);
     }
     return address;
   }
@@ -135,16 +138,22 @@ final class Tracer {
       run.hop(
           place.nodeId(),
           "name",
-          to + " is no name of the swarm's: the node's resolvers are asked");
-      throw new TraceRun.Stop(Outcome.LEAVES, null, "an outside name");
+          to + " is not a name in the swarm: the query is forwarded to the node's DNS resolvers");
+      throw new TraceRun.Stop(Outcome.LEAVES, null, "an external DNS name");
     }
     if (names.addresses().isEmpty()) {
       run.hop(
           place.nodeId(),
           "name",
-          gateway + " knows no address of " + to + " for " + first.address());
+          "DNS server "
+              + gateway
+              + " has no address for "
+              + to
+              + " (queried from "
+              + first.address()
+              + ")");
       throw new TraceRun.Stop(
-          Outcome.ENDS, names.outcome(), "no network of the source has that name");
+          Outcome.ENDS, names.outcome(), "the name does not exist on any of the source's networks");
     }
     run.hop(place.nodeId(), "name", to + " is " + String.join(", ", names.addresses()));
     return names.addresses().getFirst();
@@ -158,7 +167,8 @@ final class Tracer {
         throw new TraceRun.Stop(
             Outcome.ENDS,
             End.NOT_ATTACHED.word(),
-            "%s is of network %s, and the source is not on it".formatted(address, network.name()));
+            "%s is on network %s, to which the source is not attached"
+                .formatted(address, network.name()));
       }
     }
     boolean task = place.owner().kind().equals("task"); // others may have interfaces of their own
@@ -169,9 +179,12 @@ final class Tracer {
     }
     NodeRecord sender = run.node(place.nodeId());
     NodeRecord node = lookup.node(address);
-    run.hop(place.nodeId(), "way-out", "by eth1 and NAT, as %s".formatted(sender.address()));
+    run.hop(
+        place.nodeId(),
+        "way-out",
+        "egress through eth1, with source NAT to %s".formatted(sender.address()));
     if (node == null || port == 0) {
-      throw new TraceRun.Stop(Outcome.LEAVES, null, "an address of no network");
+      throw new TraceRun.Stop(Outcome.LEAVES, null, "an address outside the overlay networks");
     }
     tracePublishedPort(node, sender.address(), address);
   }
@@ -186,10 +199,12 @@ final class Tracer {
     NodeRecord node = lookup.node(to);
     if (node == null) {
       throw new ApiException(
-          404, "a client reaches nodes and their published ports; no node is called " + to);
+          404,
+          "no node matches " + to + ": the destination for an external client must be NODE:PORT");
     }
     if (port == 0) {
-      throw new ApiException(400, "a client needs a published port: NODE:PORT");
+      throw new ApiException(
+          400, "the destination for an external client must include a published port: NODE:PORT");
     }
     tracePublishedPort(node, client, node.address());
   }
@@ -206,7 +221,7 @@ final class Tracer {
     if (found.problem() != null) {
       run.hop(node.id(), "listener", found.problem());
       throw new TraceRun.Stop(
-          Outcome.ENDS, "ingress.listener.bind_failed", "the port is not answered on this node");
+          Outcome.ENDS, "ingress.listener.bind_failed", "this node could not bind the port");
     }
     List<Candidate> backends = run.named(found.backends());
     Candidate chosen = backends.stream().filter(Candidate::chosen).findFirst().orElse(null);
@@ -218,7 +233,7 @@ final class Tracer {
       throw new TraceRun.Stop(
           Outcome.ENDS,
           "ingress.failed.no_backend",
-          "no task is ready, so the node's kernel refuses");
+          "no task is ready, so the node's kernel refuses the connection");
     }
     run.hop(node.id(), "listener", "%s of service %s".formatted(name, found.service()));
     boolean preserved = found.preservedFrom() != 0;
@@ -226,7 +241,7 @@ final class Tracer {
         preserved
             ? "the task sees the client's address"
             : found.mode().equals("proxy-v2")
-                ? "proxied, the client in a PROXY header"
+                ? "proxied, with the client's address in a PROXY protocol header"
                 : "proxied, the task sees the node's address";
     String fallback = found.fallback();
     run.hop(
@@ -285,7 +300,7 @@ final class Tracer {
           run.hop(
               node.id(),
               "host-port",
-              "%s leads to task %s by destination NAT, in the kernel".formatted(name, task.name()));
+              "%s is forwarded to task %s by the kernel (DNAT)".formatted(name, task.name()));
           run.requireServer(node.id(), task.id(), protocol, each.targetPort(), null);
           return;
         }

@@ -103,7 +103,8 @@ final class FlowLines {
       if (lost > 0) {
         lines.write(
             new Traffic.Note(
-                names.ownHostname(), lost + " connections opened or ended too fast to tell"));
+                names.ownHostname(),
+                lost + " connection events are not shown: they came too fast"));
       }
     }
   }

@@ -31,7 +31,8 @@ public final class TrafficRoutes {
   private static final String LOCAL_TRAFFIC = Paths.MESH + "/local/traffic";
 
   private static final String TO_WORKERS =
-      "This node is not a swarm manager. Ask on a manager, or this node alone with --local.";
+      "This node is not a swarm manager. Run this command on a manager, or use --local for"
+          + " this node only.";
 
   private final ClusterAccess cluster;
   private final NodeReader nodes;
@@ -96,7 +97,7 @@ public final class TrafficRoutes {
             } else if (node.status() == NodeRecord.NodeState.READY) {
               copy(node, question, lines, leader);
             } else {
-              note(lines, node.hostname(), "it is not up, and was not asked");
+              note(lines, node.hostname(), "the node is not ready and was not queried");
             }
           },
           e -> note(lines, node.hostname(), String.valueOf(e.getMessage())));
@@ -128,7 +129,7 @@ public final class TrafficRoutes {
                   }
                 });
     if (!ended) {
-      throw new IOException("it is down now, and shows no more");
+      throw new IOException("the node went down; its output ends here");
     }
   }
 

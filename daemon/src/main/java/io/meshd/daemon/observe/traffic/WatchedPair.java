@@ -88,7 +88,7 @@ final class WatchedPair {
     if (reachable.isEmpty()) {
       throw new ApiException(
           400,
-          "%s and %s are on no network together: no switch sees packets between them"
+          "%s and %s share no network, so no switch sees packets between them"
               .formatted(source.label(), destination));
     }
     return reachable;
@@ -106,7 +106,11 @@ final class WatchedPair {
     return switch (lookup.source(text)) {
       case TraceLookup.Workload place -> addresses(place.attachments());
       case TraceLookup.Client _ ->
-          throw new ApiException(400, text + " is outside of the overlays: only a client asks it");
+          throw new ApiException(
+              400,
+              text
+                  + " is outside the overlay networks: it can be the destination only if the"
+                  + " source is an external client");
     };
   }
 
@@ -148,7 +152,7 @@ final class WatchedPair {
     NodeRecord node = lookup.node(destination);
     if (node == null || port == 0) {
       throw new ApiException(
-          400, "a client reaches nodes and their published ports: NODE:PORT, not " + destination);
+          400, "the destination for an external client must be NODE:PORT, not " + destination);
     }
     boolean inHostMode = false;
     for (ServiceRecord service : state.services().values()) {

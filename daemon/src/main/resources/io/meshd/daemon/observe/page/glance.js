@@ -1,14 +1,14 @@
-// The first answer: how much there is, and what is wrong.
+// The summary at the top of the dashboard: totals and problems.
 
 import { element, keyed } from './dom.js';
 import { sum } from './rates.js';
 import { bytesPerSecond, count, isShort, loss, ofBackend, ofEdge, ofNode, perSecond, roundTrip } from './words.js';
 
-/** Of one kind, before the rest becomes a number. */
+/** Problems listed per kind; the rest are only counted. */
 const MOST_OF_A_KIND = 5;
 
-/** Where the rest is found; services are, with all that is theirs, the troubled ones first. */
-const PLACES = { nodes: 'nodes', ways: 'ways' };
+/** The section that lists the rest of a kind. All other kinds are under services. */
+const PLACES = { nodes: 'nodes', links: 'ways' };
 
 export function glance(list, overview, rates) {
   const { Nodes: nodes, Services: services } = overview;
@@ -37,7 +37,7 @@ export function glance(list, overview, rates) {
   });
 }
 
-/** Shows what is wrong, each with the place on this page that says more; returns how much. */
+/** Lists the problems, each linked to its section, and returns their number. */
 export function problems(section, overview) {
   const names = new Map(overview.Nodes.map((node) => [node.ID, node.Hostname]));
   const nodes = overview.Nodes.filter((node) => ofNode(node) !== 'good');
@@ -45,13 +45,13 @@ export function problems(section, overview) {
   const found = [
     ...few(nodes, 'nodes', (node) => ({
       grade: ofNode(node),
-      text: `Node ${node.Hostname}: ${node.Silent ?? `it is ${node.State}`}`,
+      text: `Node ${node.Hostname}: ${node.Silent ?? `status is ${node.State}`}`,
       at: 'nodes',
     })),
-    // A node that is gone is said once, and not for every way to it.
+    // Report an unavailable node once, not once per link.
     ...few(
       overview.Edges.filter((edge) => /warn|bad/.test(ofEdge(edge)) && !gone.has(edge.A) && !gone.has(edge.B)),
-      'ways',
+      'links',
       (edge) => ({
         grade: ofEdge(edge),
         text: `${names.get(edge.A)} – ${names.get(edge.B)}: ${edge.State}, ${loss(edge.Loss)} loss, ${roundTrip(edge.RoundTripMicros)}`,
@@ -60,7 +60,7 @@ export function problems(section, overview) {
     ),
     ...few(overview.Services.filter(isShort), 'services', (service) => ({
       grade: service.Running ? 'warn' : 'bad',
-      text: `Service ${service.Name}: ${service.Running} of ${service.Wanted} tasks run${why(service)}`,
+      text: `Service ${service.Name}: ${service.Running} of ${service.Wanted} tasks running${why(service)}`,
       at: `service-${service.ID}`,
     })),
     ...few(
@@ -70,7 +70,7 @@ export function problems(section, overview) {
       'ports',
       ({ service, port }) => ({
         grade: 'bad',
-        text: `Port ${port.Port} of ${service.Name} is held by something else on ${port.RefusedBy.join(', ')}`,
+        text: `Port ${port.Port} of ${service.Name} is in use by another process on ${port.RefusedBy.join(', ')}`,
         at: `service-${service.ID}`,
       }),
     ),
@@ -81,7 +81,7 @@ export function problems(section, overview) {
       'backends',
       ({ service, backend }) => ({
         grade: ofBackend(backend),
-        text: `${backend.Name} refuses connections, and is left out for a while`,
+        text: `${backend.Name} refuses connections and is temporarily ejected from load balancing`,
         at: `service-${service.ID}`,
       }),
     ),

@@ -13,7 +13,7 @@ export function nodes(section, overview, rates) {
     return [
       { text: node.Hostname, title: `${node.ID}, ${node.Address}` },
       {
-        text: (node.Silent && node.State === 'ready' ? 'silent' : node.State) + availability,
+        text: (node.Silent && node.State === 'ready' ? 'unresponsive' : node.State) + availability,
         className: `state ${ofNode(node)}`,
         title: node.Silent ?? '',
       },
@@ -60,7 +60,7 @@ export function drops(section, overview, rates) {
   ]);
 }
 
-/** As long as its line is: an hour, or what there is. */
+/** The longest time span of the event timeline. */
 const LINE_MILLIS = 3600_000;
 
 export function events(section, overview) {

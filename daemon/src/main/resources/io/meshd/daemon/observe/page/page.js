@@ -1,4 +1,4 @@
-// Asks for the overview every two seconds while somebody looks, and hands it to the parts.
+// Polls the overview every two seconds while the tab is visible, and renders each section.
 
 import { glance, problems } from './glance.js';
 import { drops, events, networks, nodes } from './lists.js';
@@ -16,8 +16,8 @@ const rates = new Rates();
 let wanted = [];
 let timer = 0;
 
-// 1. Who may look. The token comes behind a #, which browsers keep to themselves, and does not
-// stay there.
+// 1. Authentication. The token arrives in the URL fragment, which browsers do not send, and is
+// then removed from the URL.
 
 function takeToken() {
   const given = new URLSearchParams(location.hash.slice(1)).get(TOKEN);
@@ -36,7 +36,7 @@ find('#entry').addEventListener('submit', (event) => {
   look();
 });
 
-// 2. The cluster, again and again.
+// 2. Polling.
 
 async function look() {
   clearTimeout(timer);
@@ -55,7 +55,7 @@ async function look() {
       return;
     }
   } catch {
-    tell('This node does not answer; what is below is old.', true);
+    tell('This node is not responding. The data below is out of date.', true);
   }
   timer = setTimeout(() => document.hidden || look(), PAUSE_MILLIS);
 }
@@ -74,7 +74,7 @@ function show(overview) {
   document.title = `meshd on ${overview.Node}`;
   const found = problems(find('#problems'), overview);
   tell(
-    `As ${overview.Node} sees it. ${found === 0 ? 'All is well.' : `${found} to look at.`}`,
+    `Reported by ${overview.Node}. ${found === 0 ? 'No problems.' : `${found} ${found === 1 ? 'problem' : 'problems'}.`}`,
     found > 0,
   );
   glance(find('#glance'), overview, rates);
@@ -87,8 +87,8 @@ function show(overview) {
   filter();
 }
 
-// 3. Search: what has all the words stays. A service stays with all its backends when its own line
-// has them. A list without a hit goes, and when all have gone that is said.
+// 3. Search: rows that contain all the words stay visible. A service whose summary matches keeps
+// all its backends. Sections without a match are hidden, and a notice appears if all are.
 
 const LISTS = ['#ways', '#nodes', '#networks', '#services', '#events', '#drops'];
 
@@ -117,7 +117,7 @@ function filter() {
   });
   const nothing = find('#nothing');
   nothing.hidden = !searched || hits.length > 0;
-  const said = nothing.hidden ? '' : `Nothing here has “${wanted.join(' ')}”.`;
+  const said = nothing.hidden ? '' : `No results for “${wanted.join(' ')}”.`;
   if (nothing.textContent !== said) nothing.textContent = said;
 }
 
@@ -128,7 +128,7 @@ function search(text) {
 
 find('#search').addEventListener('input', (event) => search(event.target.value));
 
-// What needs attention leads to its place, which is opened, and shown whatever was searched for.
+// A click on a problem opens its section, and clears a search that hides it.
 find('#problems').addEventListener('click', (event) => {
   const link = event.target.closest('a');
   const place = link && document.getElementById(link.hash.slice(1));
@@ -147,7 +147,7 @@ document.addEventListener('keydown', (event) => {
   }
 });
 
-// 4. Dark, light, or as the system has it.
+// 4. Theme: system, light or dark.
 
 function dress(theme) {
   document.documentElement.dataset.theme = theme;

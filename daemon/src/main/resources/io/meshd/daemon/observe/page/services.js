@@ -4,16 +4,16 @@ import { element, keyed, number, rows } from './dom.js';
 import { sum } from './rates.js';
 import { ago, bytesPerSecond, count, ofBackend, ofService, perSecond } from './words.js';
 
-/** Of more services each is folded, until somebody opens it. */
+/** With more services than this, all start collapsed. */
 const MOST_OPEN = 8;
 
-/** A service with more backends is folded too. */
+/** A service with more backends than this starts collapsed. */
 const MOST_BACKENDS = 12;
 
 const WORDS = ['Backend', 'State', 'Node'];
 const FIGURES = ['Open', 'New/s', 'Total', 'Errors', 'In', 'Out', 'Weight', 'Address'];
 
-/** The troubled ones come first, and among equals the order stays. */
+/** Unhealthy services come first; the sort is stable. */
 const GRADES = ['bad', 'warn', 'good'];
 const byTrouble = (a, b) => GRADES.indexOf(ofService(a)) - GRADES.indexOf(ofService(b));
 
@@ -79,7 +79,7 @@ function update(block, service, nodes, rates, now) {
     '.about',
     [
       service.Image,
-      service.Global ? 'one on each node' : '',
+      service.Global ? 'global' : '',
       service.Networks.length ? `on ${service.Networks.join(', ')}` : '',
       ...ports.map((port) => published(port, service, rates)),
       service.Update ? `update: ${service.Update}` : '',
@@ -88,7 +88,7 @@ function update(block, service, nodes, rates, now) {
   rows(block.querySelector('tbody'), backends, (one) => one.ID, (one) => [
     { text: one.Name, title: one.ID },
     {
-      text: `${one.AvoidedBy ? 'left out' : one.State} ${ago(one.Since, now)}${one.Error ? `: ${one.Error}` : ''}`,
+      text: `${one.AvoidedBy ? 'ejected' : one.State} ${ago(one.Since, now)}${one.Error ? `: ${one.Error}` : ''}`,
       className: `state ${ofBackend(one)}`,
       title: one.Error ? `${one.Since} ${one.Error}` : one.Since,
     },
@@ -99,7 +99,7 @@ function update(block, service, nodes, rates, now) {
   ]);
   const sums = Object.fromEntries(['Open', 'Begun', 'Failed'].map((name) => [name, total(name)]));
   rows(block.querySelector('tfoot'), backends.length > 1 ? [sums] : [], () => 'sum', (load) => [
-    'Together', '', '', ...figures(load, rate), '', '',
+    'Total', '', '', ...figures(load, rate), '', '',
   ]);
 }
 
@@ -116,7 +116,7 @@ function figures(load, rate) {
 
 function published(port, service, rates) {
   const target = `${port.Port} to ${port.TargetPort}`;
-  if (port.Mode === 'host') return `${target} on its own nodes`;
+  if (port.Mode === 'host') return `${target} in host mode`;
   const of = `${service.ID} ${port.Port}`;
   return `${target}: ${count(port.Load.Open)} open, ${perSecond(rates.of(of, 'Begun'))} new/s, ${bytesPerSecond(rates.of(of, 'Sent'))} out`;
 }

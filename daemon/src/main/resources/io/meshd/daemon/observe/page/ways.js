@@ -1,5 +1,5 @@
-// Nodes and the ways between them: a drawing with a figure at each way while those fit, and from
-// there on a triangle with a field for each pair. The same is a table for who cannot see either.
+// The links between nodes: a graph with a label on each link for small clusters, otherwise a
+// triangular matrix with a cell for each pair. A table has the same data for screen readers.
 
 import { drawn, number, rows } from './dom.js';
 import { loss, ofEdge, ofNode, roundTrip } from './words.js';
@@ -28,7 +28,7 @@ const short = (name, most) => (name.length > most ? `${name.slice(0, most - 1)}�
 function described(a, b, edge) {
   return edge
     ? `${a.Hostname} – ${b.Hostname}: ${edge.State}, ${roundTrip(edge.RoundTripMicros)}, loss ${loss(edge.Loss)}`
-    : `${a.Hostname} – ${b.Hostname}: not known`;
+    : `${a.Hostname} – ${b.Hostname}: unknown`;
 }
 
 function drawing(picture, nodes, between) {
@@ -50,7 +50,7 @@ function drawing(picture, nodes, between) {
       const grade = edge ? ofEdge(edge) : 'idle';
       lines.push(drawn('line', { x1: from.x, y1: from.y, x2: to.x, y2: to.y, class: grade }));
       if (!edge) return;
-      // Of four nodes the two long ways cross in their middle.
+      // With four nodes the diagonals cross at their midpoints, so move their labels.
       const part = nodes.length === 4 && j === 1 ? 0.36 : 0.5;
       const x = from.x + part * (to.x - from.x);
       const y = from.y + part * (to.y - from.y);
@@ -71,7 +71,7 @@ function station(node, { x, y }) {
     drawn('title', {}, `${node.Hostname}, ${node.Address}`),
     drawn('rect', { x: -58, y: -22, width: 116, height: 44, rx: 8 }),
     drawn('text', { y: -3 }, short(node.Hostname, 15)),
-    drawn('text', { y: 13, class: 'small' }, node.Silent ? 'silent' : `${role}, ${node.Tasks} ${node.Tasks === 1 ? 'task' : 'tasks'}`),
+    drawn('text', { y: 13, class: 'small' }, node.Silent ? 'unresponsive' : `${role}, ${node.Tasks} ${node.Tasks === 1 ? 'task' : 'tasks'}`),
   );
   return group;
 }
@@ -91,7 +91,7 @@ function triangle(picture, nodes, between) {
       ...nodes.slice(0, i).flatMap((b, j) => {
         const edge = between(a, b);
         const grade = edge ? ofEdge(edge) : 'idle';
-        // What is not well is also larger, for who does not tell the colours apart.
+        // Unhealthy cells are also larger, so that they stand out without color.
         const inset = grade === 'good' || grade === 'idle' ? Math.max(1, field / 12) : 0;
         const square = drawn('rect', {
           x: j * field + inset,

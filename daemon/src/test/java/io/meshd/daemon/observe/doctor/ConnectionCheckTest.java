@@ -13,11 +13,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ConnectionCheckTest {
   @ParameterizedTest
   @CsvSource({
-    "0, 0, 0, OK, 0 of 1000 connections",
-    "800, 0, 0, OK, 800 of 1000 connections",
+    "0, 0, 0, OK, 0 of at most 1000 connections",
+    "800, 0, 0, OK, 800 of at most 1000 connections",
     "801, 0, 0, WARNING, will be refused soon",
-    "940, 5, 12, WARNING, 7 more were refused in a second",
-    "10, 12, 12, NOTE, 12 were refused for want of room since meshd started",
+    "940, 5, 12, WARNING, 7 more were refused in the last second",
+    "10, 12, 12, NOTE, 12 were refused for lack of capacity since meshd started",
   })
   void warnsBeforeAndWhileClientsAreRefused(
       long open, long before, long after, Result result, String text) {

@@ -71,12 +71,12 @@ class ControlCheckTest {
       Finding slow =
           await().until(() -> findingAboutSilent(node), f -> f.result() == Result.WARNING);
       assertEquals(
-          "TCP 127.0.0.1:" + port + " of host1 is open, but meshd there does not answer: no answer",
+          "TCP 127.0.0.1:" + port + " of host1 is open, but its meshd does not respond: no answer",
           slow.text());
     }
     Finding closed = findingAboutSilent(onLoopback(port));
     assertEquals(Result.ERROR, closed.result());
-    assertTrue(String.valueOf(closed.mend()).startsWith("let TCP " + port + " pass"));
+    assertTrue(String.valueOf(closed.mend()).startsWith("allow TCP " + port + " from"));
   }
 
   /** No node answers a manager without a certificate, which looks like a firewall. */
@@ -89,7 +89,7 @@ class ControlCheckTest {
         };
     assertFalse(ControlCheck.judge(true, nodes(2), silent, "192.0.2.1", notes));
     assertEquals(
-        List.of("run `meshctl swarm unlock` on it"),
+        List.of("run `meshctl swarm unlock` on this node"),
         notes.findings().stream().map(Finding::mend).toList());
   }
 

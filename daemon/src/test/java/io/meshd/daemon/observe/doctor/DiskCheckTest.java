@@ -29,21 +29,20 @@ class DiskCheckTest {
   void reportsFullDisk() throws Exception {
     mount("size=1m");
     Files.write(folder.resolve("ballast"), new byte[1 << 20]);
-    assertError("the disk of " + folder + " is full");
+    assertError("the file system of " + folder + " is full");
   }
 
   @Test
   void reportsExhaustedInodes() throws Exception {
     mount("size=300m,nr_inodes=2");
     Files.createFile(folder.resolve("file"));
-    assertError(
-        "the disk of " + folder + " has room, but takes no more files: its inodes are used up");
+    assertError("the file system of " + folder + " has free space, but no free inodes");
   }
 
   @Test
   void reportsReadOnlyDisk() throws Exception {
     mount("ro");
-    assertError(folder + " cannot be written: Read-only file system");
+    assertError("cannot write to " + folder + ": Read-only file system");
   }
 
   @Test
@@ -51,7 +50,7 @@ class DiskCheckTest {
     mount("size=8m");
     Finding finding = examine();
     assertEquals(Result.WARNING, finding.result());
-    assertEquals("8 MiB are left in " + folder, finding.text());
+    assertEquals("only 8 MiB are free in " + folder, finding.text());
   }
 
   private void assertError(String text) {

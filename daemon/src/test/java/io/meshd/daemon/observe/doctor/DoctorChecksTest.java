@@ -81,12 +81,12 @@ class DoctorChecksTest {
 
   @ParameterizedTest
   @CsvSource({
-    "-1, ERROR, begins at",
+    "-1, ERROR, not valid before",
     "0, OK, valid for another 90 days",
     "45, OK, 45 days",
-    "50, WARNING, ends in 40 days",
-    "89, WARNING, ends in 24 hours",
-    "91, ERROR, ended at",
+    "50, WARNING, expires in 40 days",
+    "89, WARNING, expires in 24 hours",
+    "91, ERROR, expired at",
   })
   void reportsCertificateThatWasNotRenewed(int day, Result result, String words) {
     CertificateCheck.judge(
@@ -117,7 +117,7 @@ class DoctorChecksTest {
         Map.of("dropped.unknown_vtep", 9L, "dropped.bad_tag", 0L, "dropped.spoofed_ip", 5L),
         notes);
     assertEquals(Result.WARNING, only().result());
-    assertTrue(only().text().startsWith("dropped.unknown_vtep grows, by 2"), only().text());
+    assertTrue(only().text().startsWith("dropped.unknown_vtep increased by 2"), only().text());
     Notes later = new Notes("n1", "check");
     DropCheck.judge(Map.of("dropped.unknown_vtep", 9L), Map.of("dropped.unknown_vtep", 9L), later);
     assertEquals(Result.NOTE, later.findings().getFirst().result());
@@ -128,14 +128,15 @@ class DoctorChecksTest {
 
   @ParameterizedTest
   @CsvSource({
-    "5, WARNING, '70 of its questions were refused, the last 5 s ago'",
-    "600, NOTE, '70 of its questions were refused, the last 10 minutes ago'",
+    "5, WARNING, '70 were refused, most recently 5 s ago'",
+    "600, NOTE, '70 were refused, most recently 10 minutes ago'",
   })
   void namesClientWithTooManyQueries(int seconds, Result result, String words) {
     Duration ago = Duration.ofSeconds(seconds);
     NamesCheck.judge(List.of(new CheckContext.LimitedClient("mail.1.x", 70, ago)), notes);
     assertEquals(result, only().result());
-    assertTrue(only().text().startsWith("mail.1.x asks for too many outside"), only().text());
+    assertTrue(
+        only().text().startsWith("mail.1.x has too many concurrent external"), only().text());
     assertTrue(only().text().endsWith(words), only().text());
   }
 
@@ -149,9 +150,9 @@ class DoctorChecksTest {
 
   @ParameterizedTest
   @CsvSource({
-    "10.0.0.0/8, subnet 10.0.1.0/24 of network net overlaps with the route 10.0.0.0/8 by eth0",
-    "fd00:9::7, subnet fd00:9::/64 of network net overlaps with the route fd00:9::7 by eth0",
-    "fd00:8::/64, no overlay subnet (of 1) is in a route of this node",
+    "10.0.0.0/8, subnet 10.0.1.0/24 of network net overlaps with the route 10.0.0.0/8 dev eth0",
+    "fd00:9::7, subnet fd00:9::/64 of network net overlaps with the route fd00:9::7 dev eth0",
+    "fd00:8::/64, no overlay subnet overlaps with a route of this node (networks checked: 1)",
   })
   void comparesSubnetsWithRoutesOfSameFamily(String route, String text) {
     NetworkRecord network =
@@ -247,14 +248,15 @@ class DoctorChecksTest {
     cluster.tasks("web", "n1", "t1");
     cluster.report(TaskState.RUNNING, "t1");
     ServerCheck.judge(cluster.state(), "n2", (task, protocol, port, to) -> "not asked", notes);
-    assertEquals("tasks here listen on all their published ports (0)", only().text());
+    assertEquals("this node's tasks listen on all their published ports (0)", only().text());
     Notes here = new Notes("n1", "servers");
     ServerCheck.judge(
         cluster.state(), "n1", (task, protocol, port, to) -> "nobody listens on :" + port, here);
     Finding finding = here.findings().getFirst();
     assertEquals(Result.WARNING, finding.result());
     assertEquals(
-        "task web.1.t1: nobody listens on :80, and port 8080/tcp leads there", finding.text());
+        "task web.1.t1: nobody listens on :80, but published port 8080/tcp forwards to it",
+        finding.text());
   }
 
   @ParameterizedTest
@@ -294,7 +296,7 @@ class DoctorChecksTest {
         List.of(Result.WARNING, Result.NOTE),
         notes.findings().stream().map(Finding::result).toList());
     assertEquals(
-        "task ftp.1.t1 has no listener now for 2 of its 4 published ports, such as 3000/tcp",
+        "task ftp.1.t1 is not listening on 2 of its 4 published ports, such as 3000/tcp",
         notes.findings().getLast().text());
   }
 }

@@ -20,7 +20,7 @@ class DropLoggerTest {
       assertEquals(1, said.size());
       assertTrue(
           said.getFirst()
-              .startsWith("dropped.unknown_vtep grew by 2: VXLAN comes from an address that"),
+              .startsWith("dropped.unknown_vtep increased by 2 in the last minute: VXLAN packets"),
           said.getFirst());
       assertEquals(List.of(), news.grownCounters());
     }

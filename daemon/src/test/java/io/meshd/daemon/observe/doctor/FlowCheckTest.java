@@ -19,7 +19,7 @@ class FlowCheckTest {
     Finding finding = notes.findings().getFirst();
     assertEquals(1, notes.findings().size());
     assertEquals(Result.WARNING, finding.result());
-    assertTrue(finding.text().startsWith("10.0.1.3 on net has 400 of 1000 flows"), finding.text());
+    assertTrue(finding.text().startsWith("10.0.1.3 on net uses 400 of 1000 flows"), finding.text());
   }
 
   @Test

@@ -207,7 +207,7 @@ class ClusterSummaryTest {
               Map<String, LastReading> heard = readings.ask(state);
               assertNull(requireNonNull(heard.get("n1")).silent());
               assertEquals("connection refused", requireNonNull(heard.get("n2")).silent());
-              assertEquals("it does not answer", requireNonNull(heard.get("n3")).silent());
+              assertEquals("not responding", requireNonNull(heard.get("n3")).silent());
               assertEquals(1, asked.get());
             });
     never.countDown();

@@ -82,7 +82,8 @@ class TracerTest {
     Traces.Trace trace = trace(ipv6("t1"), ipv6("t2"));
     assertEquals("web.1.t1", trace.source());
     assertEquals("[" + ipv6("t2") + "]:80/tcp", trace.destination());
-    assertEquals(ipv6("t2") + " goes with " + ipv4("t2"), trace.hops().getFirst().text());
+    assertEquals(
+        ipv6("t2") + " is the same endpoint as " + ipv4("t2"), trace.hops().getFirst().text());
     Traces.Send sent = assertInstanceOf(Traces.Send.class, asked.getFirst());
     assertEquals(ipv4("t1"), sent.source());
     assertEquals(ipv4("t2"), sent.destination());
@@ -93,7 +94,7 @@ class TracerTest {
     Traces.Trace trace = trace("web.1", "2001:db8::1");
     assertEquals(Traces.Outcome.ENDS, trace.outcome());
     assertEquals(
-        "2001:db8::1 is of no network, and meshd has no way out over IPv6", trace.meaning());
+        "2001:db8::1 is not on any overlay network, and meshd has no IPv6 egress", trace.meaning());
     assertEquals(List.of(), asked);
   }
 
@@ -195,20 +196,21 @@ class TracerTest {
     assertEquals(Traces.Outcome.ENDS, trace.outcome());
     assertEquals("path_silent", trace.reason());
     assertEquals(
-        "192.0.2.2 does not answer host1 on UDP 4789: let it pass both ways between the nodes",
+        "192.0.2.2 does not respond to host1 on UDP 4789: allow the port in both directions"
+            + " between the nodes",
         trace.meaning());
     assertEquals(
-        "to host2 (192.0.2.2), in clear, path MTU 1500, 100 % of the last minute's probes lost",
+        "to host2 (192.0.2.2), in plaintext, path MTU 1500, 100 % probe loss in the last minute",
         trace.hops().getLast().text());
     sent = acrossTo("192.0.2.2", true, 0.041);
     trace = trace("t1", ipv4("t2"));
     assertEquals("node_silent", trace.reason(), "host2 is asked next");
     assertEquals(
-        "to host2 (192.0.2.2), in clear, path MTU 1500, 5 % of the last minute's probes lost",
+        "to host2 (192.0.2.2), in plaintext, path MTU 1500, 5 % probe loss in the last minute",
         trace.hops().get(1).text());
     sent = acrossTo("192.0.2.2", true, 0.016);
     assertEquals(
-        "to host2 (192.0.2.2), in clear, path MTU 1500",
+        "to host2 (192.0.2.2), in plaintext, path MTU 1500",
         trace("t1", ipv4("t2")).hops().get(1).text());
   }
 

@@ -54,7 +54,8 @@ class TrafficRoutesTest {
       RawHttpClient.Answer answer =
           RawHttpClient.call(socket, "GET", Paths.FLOWS + "?follow=1", "");
       assertEquals(200, answer.status());
-      assertTrue(answer.text().contains("\"it is down now, and shows no more\""), answer.text());
+      assertTrue(
+          answer.text().contains("\"the node went down; its output ends here\""), answer.text());
     } finally {
       client.shutdownNow();
     }
