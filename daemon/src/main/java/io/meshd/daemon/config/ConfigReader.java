@@ -53,9 +53,6 @@ public final class ConfigReader {
    *     configuration
    */
   public Optional<String> answer(String... arguments) throws StartupException {
-    if (simpleFlags(arguments) != null) {
-      return Optional.empty();
-    }
     ParseResult flags = parse(arguments);
     if (flags.hasMatchedOption("--help")) {
       return Optional.of(new CommandLine(spec()).getUsageMessage());
@@ -69,7 +66,9 @@ public final class ConfigReader {
   private String check(String... arguments) throws StartupException {
     ConfigCheck.check(read(arguments));
     Path file = Path.of(flags(arguments).getOrDefault(CONFIG, defaultFile.toString()));
-    return "the configuration is valid: " + (Files.exists(file) ? file : file + " does not exist, using the defaults") + "\n";
+    return "the configuration is valid: "
+        + (Files.exists(file) ? file : file + " does not exist, using the defaults")
+        + "\n";
   }
 
   /**
@@ -96,33 +95,9 @@ public final class ConfigReader {
   }
 
   private Map<String, String> flags(String... arguments) throws StartupException {
-    Map<String, String> flags = simpleFlags(arguments);
-    if (flags == null) {
-      flags = new HashMap<>();
-      for (OptionSpec option : parse(arguments).matchedOptions()) {
-        flags.put(option.longestName(), String.valueOf(option.<Object>getValue()));
-      }
-    }
-    return flags;
-  }
-
-  /**
-   * Reads arguments that are only {@code --flag VALUE} pairs, each flag once; null for all others,
-   * which picocli parses. Loading picocli takes a tenth of the daemon's start.
-   */
-  private static @Nullable Map<String, String> simpleFlags(String... arguments) {
     Map<String, String> flags = new HashMap<>();
-    for (int i = 0; i < arguments.length; i += 2) {
-      String flag = arguments[i];
-      boolean known =
-          flag.equals(CONFIG)
-              || (flag.startsWith("--") && ConfigKey.find(flag.substring(2)).isPresent());
-      if (!known || i + 1 == arguments.length || arguments[i + 1].startsWith("-")) {
-        return null;
-      }
-      if (flags.put(flag, arguments[i + 1]) != null) {
-        return null;
-      }
+    for (OptionSpec option : parse(arguments).matchedOptions()) {
+      flags.put(option.longestName(), String.valueOf(option.<Object>getValue()));
     }
     return flags;
   }
@@ -133,7 +108,9 @@ public final class ConfigReader {
     } catch (CommandLine.UnmatchedArgumentException e) {
       String first = e.getUnmatched().getFirst();
       throw new StartupException(
-          (first.startsWith("-") ? "unknown flag " : "unexpected argument ") + first + "; see meshd --help");
+          (first.startsWith("-") ? "unknown flag " : "unexpected argument ")
+              + first
+              + "; see meshd --help");
     } catch (CommandLine.ParameterException e) {
       throw new StartupException(e.getMessage() + "; see meshd --help");
     }
@@ -155,7 +132,10 @@ public final class ConfigReader {
             .description("Validate the configuration and exit")
             .build());
     spec.addOption(
-        OptionSpec.builder("-h", "--help").usageHelp(true).description("Print usage and exit").build());
+        OptionSpec.builder("-h", "--help")
+            .usageHelp(true)
+            .description("Print usage and exit")
+            .build());
     spec.addOption(
         OptionSpec.builder("-v", "--version")
             .versionHelp(true)
