@@ -167,7 +167,7 @@ final class CommandTree {
   static String alternative(String path, String host) {
     return switch (path) {
       case "inspect", "logs", "stack" ->
-          "\n\nDocker's own client does it: DOCKER_HOST=%s docker %s".formatted(host, path);
+          "\n\nUse the docker client for this command: DOCKER_HOST=%s docker %s".formatted(host, path);
       default -> "";
     };
   }
@@ -175,24 +175,24 @@ final class CommandTree {
   static final List<Entry> TOP =
       List.of(
           new Entry("exec", "Execute a command in a running task"),
-          new Entry("ps", "List the tasks of this node"),
+          new Entry("ps", "List tasks on this node"),
           new Entry("config", "Manage Swarm configs"),
-          new Entry("container", "Manage the tasks of this node"),
-          new Entry("endpoint", "Manage endpoints that somebody else runs"),
-          new Entry("gossip", "Show what the nodes tell each other"),
+          new Entry("container", "Manage tasks on this node"),
+          new Entry("endpoint", "Manage network namespaces attached to overlay networks"),
+          new Entry("gossip", "Show gossip members, status and keys"),
           new Entry("network", "Manage networks"),
           new Entry("node", "Manage Swarm nodes"),
-          new Entry("plugin", "Carry the networks of a Docker Swarm"),
+          new Entry("plugin", "Manage the network driver plugin for an existing Docker Swarm"),
           new Entry("secret", "Manage Swarm secrets"),
           new Entry("service", "Manage Swarm services"),
           new Entry("swarm", "Manage Swarm"),
-          new Entry("counters", "Show the data plane's counters"),
-          new Entry("doctor", "Examine the nodes and the ways between them"),
+          new Entry("counters", "Show this node's counters"),
+          new Entry("doctor", "Check nodes and connectivity, and suggest fixes"),
           new Entry("events", "Get real time events from the server"),
-          new Entry("flows", "Show what flows to services, or what was dropped"),
-          new Entry("monitor", "Show the cluster live on the terminal"),
-          new Entry("page", "Show where a browser sees the cluster"),
-          new Entry("trace", "Show what becomes of a packet, node by node, and why"),
+          new Entry("flows", "List connections to services, or dropped frames"),
+          new Entry("monitor", "Display a live view of nodes, services and events"),
+          new Entry("page", "Print the URL of the web dashboard"),
+          new Entry("trace", "Trace the path of a packet through the cluster"),
           new Entry("info", "Display system-wide information"),
           new Entry("version", "Show the meshd version information"));
 

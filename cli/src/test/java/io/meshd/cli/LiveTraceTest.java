@@ -26,7 +26,7 @@ final class LiveTraceTest {
       server.bind(UnixDomainSocketAddress.of(socket));
       Thread.ofVirtual().start(() -> answerWithoutEnd(server));
       assertEquals(
-          new Run("", "no packet between them was seen in 1 s\n", 1),
+          new Run("", "no matching packets captured in 1 s\n", 1),
           Run.of("unix://" + socket, "trace", "--live", "--timeout", "1s", "a", "b:80"));
     }
   }

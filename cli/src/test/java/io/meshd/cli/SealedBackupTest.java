@@ -40,8 +40,8 @@ final class SealedBackupTest {
       assertFalse(written.contains("secret"), written);
 
       String other = Files.writeString(folder.resolve("other"), "wrong\n").toString();
-      assertRefused(host, "is encrypted: say --passphrase-file");
-      assertRefused(host, "another passphrase", "--passphrase-file", other);
+      assertRefused(host, "is encrypted: specify --passphrase-file");
+      assertRefused(host, "wrong passphrase", "--passphrase-file", other);
       assertEquals(1, daemon.requests().size());
 
       run(host, "restore", "--passphrase-file", passphrase, file);
@@ -74,7 +74,7 @@ final class SealedBackupTest {
       daemon.answer(
           "GET /swarm", 200, "{\"Spec\":{\"EncryptionConfig\":{\"AutoLockManagers\":true}}}");
       Run backup = swarm(daemon.host(), "backup", file);
-      assertTrue(backup.out().contains("Only who has the swarm's unlock key"), backup.out());
+      assertTrue(backup.out().contains("The swarm's unlock key is required"), backup.out());
 
       daemon.answer("POST " + Paths.RESTORE, 401, "{\"message\":\"the backup is locked\"}");
       assertRefused(daemon.host(), "the backup is locked");

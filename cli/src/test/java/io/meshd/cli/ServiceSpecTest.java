@@ -335,7 +335,7 @@ final class ServiceSpecTest {
       daemon.answer(
           "GET /services", 200, "[" + SERVICE + "," + SERVICE.replace("\"web\"", "\"api\"") + "]");
       Run run = Run.of(daemon.host(), "service", "publish", "8080:80");
-      assertEquals("there are several services, name one of them: api, web\n", run.err());
+      assertEquals("multiple services found, specify one of: api, web\n", run.err());
       assertEquals(1, run.code());
     }
   }

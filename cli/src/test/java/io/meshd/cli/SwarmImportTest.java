@@ -49,18 +49,18 @@ final class SwarmImportTest {
   }
 
   @Test
-  void refusalDoesNotStopTheOthers() throws IOException {
+  void continuesAfterRejectedObject() throws IOException {
     try (RecordedDaemon daemon = emptyCluster()) {
       Run run = Run.of(daemon.host(), "swarm", "import", "--secrets", folder.toString(), file);
       assertEquals(1, run.code(), run.err());
-      assertTrue(run.out().contains("secret   db_password  made\n"), run.out());
+      assertTrue(run.out().contains("secret   db_password  created\n"), run.out());
       assertTrue(
-          run.out().contains("unused       refused: " + folder + " has no file of that name\n"),
+          run.out().contains("unused       rejected: no file named after the secret in " + folder + "\n"),
           run.out());
-      assertTrue(run.out().contains("service  web          refused: no such thing\n"), run.out());
-      assertTrue(run.out().contains("\n4 made or changed."), run.out());
+      assertTrue(run.out().contains("service  web          rejected: no such thing\n"), run.out());
+      assertTrue(run.out().contains("\n4 created or updated."), run.out());
       assertEquals(
-          "Not taken over: network mac, secret unused, node n1, node n2, service job, service"
+          "Not imported: network mac, secret unused, node n1, node n2, service job, service"
               + " onhost, service sctp, service web\n",
           run.err());
       JsonNode service = Json.MAPPER.readTree(daemon.requests().getLast().body());
@@ -84,13 +84,13 @@ final class SwarmImportTest {
       assertTrue(
           run.out()
               .contains(
-                  "secret   unused       refused: its content is needed: --secrets FOLDER, with a"
-                      + " file of that name\n"),
+                  "secret   unused       rejected: content required: use --secrets with a"
+                      + " directory that has a file named after the secret\n"),
           run.out());
     }
   }
 
-  /** A Docker Engine with the saved Swarm. {@code info}: the answer of {@code GET /info}. */
+  /** A Docker Engine with the saved Swarm. {@code info}: the response to {@code GET /info}. */
   private RecordedDaemon engine(String info) throws IOException {
     RecordedDaemon engine = new RecordedDaemon();
     engine.answer("GET /info", 200, info);
@@ -118,7 +118,7 @@ final class SwarmImportTest {
         RecordedDaemon daemon = emptyCluster()) {
       daemon.answer("GET /info", 200, info("new1", "active", true));
       Run run = Run.of(daemon.host(), "swarm", "import", "--from", engine.host());
-      assertTrue(run.out().contains("config   site.conf    made\n"), run.out() + run.err());
+      assertTrue(run.out().contains("config   site.conf    created\n"), run.out() + run.err());
       daemon.answer("GET /info", 200, info("old1", "active", true));
       String error = Run.of(daemon.host(), "swarm", "import", "--from", engine.host()).err();
       assertTrue(error.startsWith("old1 is still a node of the Docker Swarm"), error);
@@ -126,7 +126,7 @@ final class SwarmImportTest {
   }
 
   @Test
-  void savesForItsOwnerAlone() throws IOException {
+  void savedFileIsReadableOnlyByOwner() throws IOException {
     try (RecordedDaemon engine = engine(info("old1", "active", true))) {
       Path copy = folder.resolve("copy.json");
       Run run =
@@ -139,7 +139,7 @@ final class SwarmImportTest {
               "--save",
               copy.toString());
       assertEquals(0, run.code(), run.err());
-      assertTrue(run.out().endsWith("a file for each name: db_password, unused\n"), run.out());
+      assertTrue(run.out().endsWith("one file per secret: db_password, unused\n"), run.out());
       assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(copy)));
     }
   }
@@ -148,10 +148,10 @@ final class SwarmImportTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "inactive | false | is in no Swarm that could be read: its state is inactive",
-        "active | false | is a worker of its Swarm: ask one of the managers"
+        "inactive | false | is not an active Swarm node: its state is inactive",
+        "active | false | is a Swarm worker: import from a manager"
       })
-  void refusesEngineThatManagesNoSwarm(String state, boolean manager, String reason)
+  void rejectsEngineThatIsNotSwarmManager(String state, boolean manager, String reason)
       throws IOException {
     try (RecordedDaemon engine = engine(info("old1", state, manager))) {
       Run run = Run.of("unix:///none", "swarm", "import", "--from", engine.host(), "--save", "x");

@@ -36,8 +36,8 @@ final class UsageErrorsTest {
         "network disconnect -f a b|flag -f is not supported by meshd",
         "service create --name|flag needs an argument: --name",
         "service create -p|flag needs an argument: 'p' in -p",
-        "secret create -d vault a|flag -d is not supported by meshd: leave it out and give the secret's"
-            + " content, from a file or with - from standard input",
+        "secret create -d vault a|flag -d is not supported by meshd: omit it and pass the secret's"
+ + " content in a file, or use - to read it from STDIN",
         "service create --isolation a b|flag --isolation is not supported by meshd",
         "service create --replicas x a|invalid argument \"x\" for \"--replicas\" flag:"
             + " strconv.ParseUint: parsing \"x\": invalid syntax",
@@ -88,7 +88,7 @@ final class UsageErrorsTest {
 
         Run 'meshctl --help' for more information
 
-        Docker's own client does it: DOCKER_HOST=unix:///nowhere docker stack
+        Use the docker client for this command: DOCKER_HOST=unix:///nowhere docker stack
         """,
         Run.of("unix:///nowhere", "stack", "deploy").err());
     assertEquals(

@@ -43,10 +43,10 @@ public final class PrivateFile {
       }
     } catch (FileSystemException e) {
       throw new Failure(
-          "%s cannot be written to %s: %s"
-              .formatted(what, file, e.getReason() == null ? "no such folder" : e.getReason()));
+          "cannot write %s to %s: %s"
+              .formatted(what, file, e.getReason() == null ? "no such directory" : e.getReason()));
     } catch (IOException e) {
-      throw new Failure("%s cannot be written to %s: %s".formatted(what, file, e.getMessage()));
+      throw new Failure("cannot write %s to %s: %s".formatted(what, file, e.getMessage()));
     }
   }
 
@@ -73,7 +73,7 @@ public final class PrivateFile {
     } catch (AccessDeniedException e) {
       throw new Failure("%s: permission denied".formatted(file));
     } catch (IOException e) {
-      throw new Failure("%s cannot be read: %s".formatted(file, e.getMessage()));
+      throw new Failure("cannot read %s: %s".formatted(file, e.getMessage()));
     }
   }
 }

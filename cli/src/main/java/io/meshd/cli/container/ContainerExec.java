@@ -107,7 +107,7 @@ public final class ContainerExec extends CliCommand {
       }
       copyOutput(answer);
     } catch (IOException e) {
-      throw new Failure("error in the connection to the task: " + e.getMessage());
+      throw new Failure("connection to the task failed: " + e.getMessage());
     }
     Integer code = api().get(path + "/json", Mesh.ExecInspect.class).exitCode();
     return code == null ? 0 : code;

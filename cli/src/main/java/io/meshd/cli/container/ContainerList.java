@@ -23,7 +23,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-@Command(description = "List the tasks of this node")
+@Command(description = "List tasks on this node")
 public final class ContainerList extends CliCommand {
   private static final int COMMAND_WIDTH = 20;
 

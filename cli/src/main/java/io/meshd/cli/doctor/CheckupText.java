@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** Formats a check-up for people: the worst findings first, each with its mend, then the counts. */
+/** Formats doctor results: findings by severity, each with its fix, then a summary line. */
 final class CheckupText {
   private static final Listing LISTING =
       new Listing(

@@ -14,21 +14,22 @@ import picocli.CommandLine.Option;
 
 @Command(
     description = {
-      "Examine the nodes and the ways between them",
+      "Check nodes and connectivity, and suggest fixes",
       "",
-      "Every node that is up looks at itself and at its ways to the others, and each fault is shown"
-          + " with its mend. Nothing is changed; each published TCP port is connected to once. The"
-          + " exit code is 0 where nothing is wrong, and 1 where there is a warning or an error."
+      "Every node that is up checks itself and its connectivity to the other nodes. Each"
+          + " problem is listed with a suggested fix. The checks change nothing, but open one"
+          + " connection to each published TCP port. The exit code is 1 if there is a warning or"
+          + " an error, and 0 otherwise."
     })
 public final class DoctorShow extends CliCommand {
   @Option(
       names = {"-a", "--all"},
-      description = "Show also what is well")
+      description = "Show all checks, including those that passed")
   boolean all;
 
   @Mixin InspectFlags flags = new InspectFlags();
 
-  @Option(names = "--local", description = "Examine this node alone, which needs no manager")
+  @Option(names = "--local", description = "Check only this node (works without a manager)")
   boolean local;
 
   @Override

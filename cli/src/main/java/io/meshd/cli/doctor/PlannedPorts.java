@@ -42,7 +42,7 @@ public final class PlannedPorts {
               finding.node(), finding.text(), finding.mend());
     }
     if (!findings.isEmpty()) {
-      session.err().println("Only this node's firewall was examined: check the other nodes too.");
+      session.err().println("Only this node's firewall was checked. Check the other nodes too.");
     }
     return findings.isEmpty();
   }

@@ -18,13 +18,13 @@ public final class EndpointAttach extends CliCommand {
   @Option(
       names = "--service",
       paramLabel = "string",
-      description = "Service that the endpoint answers for")
+      description = "Add the endpoint as a backend of this service")
   @Nullable String service;
 
   @Option(names = "--name", paramLabel = "string", description = "Name of the endpoint")
   @Nullable String name;
 
-  @Option(names = "--ip", paramLabel = "string", description = "Address on the network")
+  @Option(names = "--ip", paramLabel = "string", description = "IPv4 address of the endpoint")
   @Nullable String address;
 
   @Override

@@ -5,7 +5,7 @@ import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.grammar.Arguments;
 import picocli.CommandLine.Command;
 
-@Command(description = "Detach an endpoint")
+@Command(description = "Detach one or more endpoints")
 public final class EndpointDetach extends CliCommand {
   @Override
   public Arguments rule() {

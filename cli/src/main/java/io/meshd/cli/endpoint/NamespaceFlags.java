@@ -16,7 +16,7 @@ public final class NamespaceFlags {
   @Option(
       names = "--pid",
       paramLabel = "int",
-      description = "Process whose network namespace it is")
+      description = "Use the network namespace of this process ID")
   @Nullable Integer pid;
 
   public boolean given() {

@@ -16,11 +16,12 @@ import picocli.CommandLine.Option;
 
 @Command(
     description = {
-      "List the digests of the keys that gossip is encrypted with",
+      "List the digests of the gossip encryption keys",
       "",
-      "With --show, root sees the keys themselves, in base64, as serf agent -encrypt takes them:"
-          + " the first is the one to join with. Whoever has it can join the gossip. The audit log"
-          + " says who asked."
+      "The first key encrypts outgoing messages; all keys decrypt incoming ones. With"
+          + " --show, root can print the keys in base64, the format of serf agent -encrypt."
+          + " Anyone who has the first key can join the gossip cluster, so each use of --show is"
+          + " recorded in the audit log."
     })
 public final class GossipKeys extends CliCommand {
   private static final Listing LISTING =
@@ -30,7 +31,7 @@ public final class GossipKeys extends CliCommand {
 
   @Mixin TableFlags table = new TableFlags();
 
-  @Option(names = "--show", description = "Show the keys themselves (root only)")
+  @Option(names = "--show", description = "Print the keys instead of their digests (root only)")
   boolean show;
 
   @Override

@@ -13,7 +13,7 @@ import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-@Command(description = "List the members that this node knows by gossip")
+@Command(description = "List the gossip members known to this node")
 public final class GossipMembers extends CliCommand {
   private static final Listing LISTING =
       new Listing(

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-@Command(description = "Show how gossip does on this node")
+@Command(description = "Show the gossip status of this node")
 public final class GossipShow extends CliCommand {
   private static final Listing RECORDS =
       new Listing(
@@ -26,7 +26,7 @@ public final class GossipShow extends CliCommand {
   @Option(
       names = "--format",
       paramLabel = "string",
-      description = "Format output: json (one object), or a Go template for each line of records")
+      description = "Format output: json (one object), or a Go template for each table row")
   @Nullable String format;
 
   @Override
@@ -48,14 +48,14 @@ public final class GossipShow extends CliCommand {
       states.forEach((state, count) -> members.add(count + " " + state));
       out().println("Node: " + gossip.nodeId());
       out().println("Members: " + String.join(", ", members));
-      out().println("Health score: " + gossip.health() + " (0 is well)");
+      out().println("Health score: " + gossip.health() + " (0 is healthy)");
       out()
           .println(
-              "Waiting to be told: "
+              "Queued broadcasts: "
                   + gossip.memberNews()
-                  + " of members, "
+                  + " for members, "
                   + gossip.recordNews()
-                  + " of records");
+                  + " for records");
       out().println();
     }
     out().print(RECORDS.print(format, false, gossip.records().stream().map(this::row).toList()));

@@ -61,7 +61,7 @@ public record EnvSpec(String text) {
     try {
       return StandardCharsets.UTF_8.newDecoder().decode(line).toString();
     } catch (CharacterCodingException _) {
-      throw new IllegalArgumentException("not text in UTF-8");
+      throw new IllegalArgumentException("not valid UTF-8");
     }
   }
 

@@ -18,7 +18,7 @@ public final class FileErrors {
     } else if (e instanceof AccessDeniedException) {
       why = "permission denied";
     } else if (e instanceof CharacterCodingException) {
-      why = "not text in UTF-8";
+      why = "not valid UTF-8";
     } else if (e instanceof FileSystemException failed && failed.getReason() != null) {
       why = failed.getReason(); // the message would name the file again
     }

@@ -18,11 +18,12 @@ import picocli.CommandLine.Option;
 
 @Command(
     description = {
-      "Show the cluster live: nodes, services and events",
+      "Display a live view of nodes, services and events",
       "",
-      "Drawn anew each second, until q or Ctrl-C. Rates are those of the last second, or of the time"
-          + " since the picture before. What the terminal has no room for is left out below and at the"
-          + " right; with --once, or where the output is no terminal, one picture is printed whole."
+      "The view refreshes every second until you press q or Ctrl-C. Rates are averages"
+          + " since the previous refresh. Rows and columns that do not fit the terminal are"
+          + " truncated. With --once, or if the output is not a terminal, one complete snapshot"
+          + " is printed."
     })
 public final class MonitorShow extends CliCommand {
   private static final long SECOND_MILLIS = 1100; // the daemon makes at most one overview a second
@@ -36,7 +37,7 @@ public final class MonitorShow extends CliCommand {
   private static final String REST_OF_LINE = "\u001b[K";
   private static final String REST_OF_SCREEN = "\u001b[J";
 
-  @Option(names = "--once", description = "Print one picture and end")
+  @Option(names = "--once", description = "Print one snapshot and exit")
   boolean once;
 
   @Override

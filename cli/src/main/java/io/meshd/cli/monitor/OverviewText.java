@@ -48,7 +48,7 @@ final class OverviewText {
   List<String> lines() {
     List<String> lines = new ArrayList<>();
     lines.add(
-        "%s  %s up, %s, told by %s"
+        "%s  %s up, %s, reported by %s"
             .formatted(
                 TIME.format(Instant.ofEpochMilli(now.unixMillis())),
                 now.nodes().stream().filter(node -> node.state().equals("ready")).count()

@@ -34,7 +34,7 @@ public final class NetworkConnect extends CliCommand {
   public int run() {
     if (!namespace.given()) {
       throw new Failure(
-          "meshctl connects network namespaces: say which one with --netns PATH or --pid PID");
+          "meshctl connects network namespaces: specify one with --netns PATH or --pid PID");
     }
     String name = arguments.size() > 1 ? argument(1) : null;
     out().println(namespace.attach(api(), argument(0), null, name, address));

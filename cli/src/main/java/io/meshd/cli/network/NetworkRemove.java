@@ -11,8 +11,8 @@ import picocli.CommandLine.Option;
 @Command(description = "Remove one or more networks")
 public final class NetworkRemove extends CliCommand {
   private static final String INGRESS_WARNING =
-      "WARNING! Without a network for the routing mesh no service can publish a port in ingress"
-          + " mode, until there is a new one (network create --ingress).";
+      "WARNING! Services cannot publish ports in ingress mode until you create a new"
+          + " routing-mesh network (network create --ingress).";
 
   @Option(
       names = {"-f", "--force"},

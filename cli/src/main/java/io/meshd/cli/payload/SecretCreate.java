@@ -17,6 +17,6 @@ public final class SecretCreate extends PayloadCreate {
 
   @Override
   public String insteadOfUnsupported() {
-    return "leave it out and give the secret's content, from a file or with - from standard input";
+    return "omit it and pass the secret's content in a file, or use - to read it from STDIN";
   }
 }

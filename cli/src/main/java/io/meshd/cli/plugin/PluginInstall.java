@@ -6,7 +6,7 @@ import io.meshd.cli.grammar.Arguments;
 import picocli.CommandLine.Command;
 
 /** Installs the managed plugin, or enables one that is installed. */
-@Command(description = "Install the managed plugin in this node's Docker Engine")
+@Command(description = "Install the meshd-swarm network driver plugin in this node's Docker Engine")
 public final class PluginInstall extends CliCommand {
   @Override
   public Arguments rule() {

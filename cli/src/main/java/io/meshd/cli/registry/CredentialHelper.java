@@ -97,7 +97,7 @@ final class CredentialHelper {
       answer = Json.MAPPER.readTree(output);
     } catch (IOException _) {
       // The output is left out: it may hold the secret.
-      throw failure("its answer is no JSON", "");
+      throw failure("the credential helper's output is not valid JSON", "");
     }
     String user = answer.path("Username").asText("");
     String secret = answer.path("Secret").asText("");

@@ -46,7 +46,7 @@ public final class RegistryLogins {
       }
     } catch (com.fasterxml.jackson.core.JsonProcessingException e) {
       warn.accept(
-          "WARNING: Error loading config file: parsing config file (%s): it is no JSON, at line %d"
+          "WARNING: Error loading config file: parsing config file (%s): invalid JSON at line %d"
               .formatted(file, e.getLocation() == null ? 1 : e.getLocation().getLineNr()));
     } catch (IOException e) {
       warn.accept("WARNING: Error loading config file: " + FileErrors.text(file.toString(), e));

@@ -21,38 +21,38 @@ final class BalancingFlags {
   @Option(
       names = "--endpoint-affinity",
       paramLabel = "string",
-      description = "What keeps a client on one task: \"none\" or \"client-ip\" (default \"none\")")
+      description = "Session affinity (\"none\", \"client-ip\") (default \"none\")")
   @Nullable String affinity;
 
   @Option(
       names = "--endpoint-prefer-local",
       arity = "0..1",
-      description = "Choose tasks on the same node while there are any")
+      description = "Prefer tasks on the client's node when any are available")
   @Nullable Boolean preferLocal;
 
   @Option(
       names = "--endpoint-weight",
       paramLabel = "node=weight",
-      description = "Share of each task on a node, 0 to 1000 (default 100)")
+      description = "Load-balancing weight of each task on the given node, 0 to 1000 (default 100)")
   List<KeyValue> weights = new ArrayList<>();
 
   @Option(
       names = "--endpoint-slow-start",
       paramLabel = "duration",
       description =
-          "Time in which a new task's share grows to a full one (ns|us|ms|s|m|h) (default 0s)")
+          "Time for a new task to ramp up to its full weight (ns|us|ms|s|m|h) (default 0s)")
   @Nullable GoDuration slowStart;
 
   @Option(
       names = "--endpoint-eject",
       arity = "0..1",
-      description = "Leave out tasks that refuse connections for a while (default true)")
+      description = "Temporarily stop sending connections to tasks that refuse them (default true)")
   @Nullable Boolean eject;
 
   @Option(
       names = "--publish-with-dnsrr",
       arity = "0..1",
-      description = "Allow ports published in ingress mode together with endpoint mode dnsrr")
+      description = "Allow publishing ports in ingress mode when the endpoint mode is dnsrr")
   @Nullable Boolean withDnsrr;
 
   void applyTo(SpecTree spec) {

@@ -21,12 +21,12 @@ final class DefaultService {
     }
     List<Services.Service> all = Arrays.asList(api.get(Paths.SERVICES, Services.Service[].class));
     if (all.isEmpty()) {
-      throw new Failure("there is no service: create one with 'meshctl service create'");
+      throw new Failure("no services found: create one with 'meshctl service create'");
     }
     if (all.size() > 1) {
       String names =
           all.stream().map(s -> s.spec().name()).sorted().collect(Collectors.joining(", "));
-      throw new Failure("there are several services, name one of them: " + names);
+      throw new Failure("multiple services found, specify one of: " + names);
     }
     return all.getFirst().spec().name();
   }

@@ -36,7 +36,8 @@ final class GenericResourceFlags {
     for (KeyValue one : add) {
       if (one.key().isEmpty() || !one.value().matches("[1-9]\\d{0,17}")) {
         throw new Failure(
-            "invalid generic-resource request `%s=%s`: a service reserves a number, as gpu=2"
+            ("invalid generic-resource request `%s=%s`: expected a name and a positive"
+                + " integer, such as gpu=2")
                 .formatted(one.key(), one.value()));
       }
       kept.addObject()

@@ -127,7 +127,8 @@ final class JobProgress {
       givenUpSince = System.nanoTime();
     } else if (System.nanoTime() - givenUpSince > GIVEN_UP_AFTER.toNanos()) {
       throw new Failure(
-          "job failed: %d out of %d tasks did not complete, and the restart policy allows no more"
+          ("job failed: %d out of %d tasks did not complete, and the restart policy allows"
+              + " no more attempts")
               .formatted(givenUp, total));
     }
   }

@@ -37,7 +37,7 @@ public final class ServiceCreate extends CliCommand {
       names = "--runtime",
       paramLabel = "string",
       description =
-          "What runs the tasks: \"container\" (default) or \"process\", which takes no IMAGE")
+          "Task runtime: \"container\" (default), or \"process\" to run COMMAND without an IMAGE")
   String runtime = "container";
 
   @Option(

@@ -65,7 +65,7 @@ public final class ServiceLogs extends CliCommand {
   @Option(
       names = "--until",
       paramLabel = "string",
-      description = "Show logs before a timestamp or relative time, written as for --since")
+      description = "Show logs before a timestamp or relative time (same formats as --since)")
   String until = "";
 
   @Override

@@ -7,7 +7,7 @@ import io.meshd.cli.grammar.Failure;
 import java.util.List;
 import picocli.CommandLine.Command;
 
-@Command(description = "Take back a published port of a service")
+@Command(description = "Remove a published port from a service")
 public final class ServiceUnpublish extends CliCommand {
   private static final String USAGE = "PUBLISHED[:TARGET][/PROTOCOL] [SERVICE]";
 

@@ -49,7 +49,7 @@ final class SealedBackup {
       byte[] sealed = cipher(Cipher.ENCRYPT_MODE, header, passphrase).doFinal(backup);
       return ByteBuffer.allocate(HEADER + sealed.length).put(header).put(sealed).array();
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this JVM has no AES-GCM", e);
+      throw new IllegalStateException("AES-GCM is not available in this JVM", e);
     }
   }
 
@@ -58,9 +58,9 @@ final class SealedBackup {
       return cipher(Cipher.DECRYPT_MODE, Arrays.copyOf(file, HEADER), passphrase)
           .doFinal(file, HEADER, file.length - HEADER);
     } catch (AEADBadTagException e) {
-      throw new Failure("the backup does not open: another passphrase, or a damaged file");
+      throw new Failure("cannot decrypt the backup: wrong passphrase or corrupt file");
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this JVM has no AES-GCM", e);
+      throw new IllegalStateException("AES-GCM is not available in this JVM", e);
     }
   }
 
@@ -90,7 +90,7 @@ final class SealedBackup {
     String text = new String(PrivateFile.read(Path.of(file)), StandardCharsets.UTF_8);
     String line = text.lines().findFirst().orElse("");
     if (line.isBlank()) {
-      throw new Failure("%s has no passphrase in its first line".formatted(file));
+      throw new Failure("no passphrase on the first line of %s".formatted(file));
     }
     return line.toCharArray();
   }

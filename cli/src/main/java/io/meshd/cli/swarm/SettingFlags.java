@@ -17,19 +17,19 @@ final class SettingFlags {
   @Option(
       names = "--task-history-limit",
       paramLabel = "int",
-      description = "Task history retention limit; negative keeps all")
+      description = "Task history retention limit (negative to keep all tasks)")
   @Nullable Integer historyLimit;
 
   @Option(
       names = "--snapshot-interval",
       paramLabel = "uint",
-      description = "Number of log entries between Raft snapshots; kept without effect")
+      description = "Number of log entries between Raft snapshots (stored, but has no effect)")
   @Nullable Long snapshotInterval;
 
   @Option(
       names = "--max-snapshots",
       paramLabel = "uint",
-      description = "Number of additional Raft snapshots to retain; kept without effect")
+      description = "Number of additional Raft snapshots to retain (stored, but has no effect)")
   @Nullable Long maxSnapshots;
 
   @Option(

@@ -11,14 +11,14 @@ import picocli.CommandLine.Option;
 
 /**
  * Writes the file atomically. Only its owner can read it. With autolock the daemon locks the backup
- * with the unlock key; a passphrase takes the key's place, for the day on which the key is lost.
+ * with the unlock key; a passphrase takes the key's place, in case the key is lost.
  */
-@Command(description = "Write what a manager needs to begin again into a file")
+@Command(description = "Back up the swarm's state and keys to a file")
 public final class SwarmBackup extends CliCommand {
   @Option(
       names = "--passphrase-file",
       paramLabel = "file",
-      description = "Encrypt the backup with the first line of this file")
+      description = "Encrypt the backup with the passphrase on the first line of this file")
   String passphraseFile = "";
 
   @Override
@@ -44,10 +44,10 @@ public final class SwarmBackup extends CliCommand {
 
   private String advice(boolean passphrase) {
     if (passphrase) {
-      return "Only who has the passphrase can restore it: keep both, apart.";
+      return "The passphrase is required to restore this backup. Store the two separately.";
     }
     return SwarmSpecEdit.load(api()).hasAutolock()
-        ? "Only who has the swarm's unlock key can restore it: keep both, apart."
-        : "Whoever can read this file can join and change the swarm: keep it safe.";
+        ? "The swarm's unlock key is required to restore this backup. Store the two separately."
+        : "Anyone who can read this file can join and modify the swarm. Store it securely.";
   }
 }

@@ -12,18 +12,18 @@ import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-@Command(description = "Begin again with a swarm from a file")
+@Command(description = "Restore a swarm from a backup file")
 public final class SwarmRestore extends CliCommand {
   @Option(
       names = "--advertise-addr",
       paramLabel = "string",
-      description = "Advertised address of this machine, if it is another one than the manager had")
+      description = "Advertised address of this node, if it differs from the address in the backup")
   String advertiseAddr = "";
 
   @Option(
       names = "--passphrase-file",
       paramLabel = "file",
-      description = "File with the passphrase that the backup was made with")
+      description = "Decrypt the backup with the passphrase on the first line of this file")
   String passphraseFile = "";
 
   @Override
@@ -59,7 +59,7 @@ public final class SwarmRestore extends CliCommand {
       return content;
     }
     if (passphraseFile.isEmpty()) {
-      throw new Failure("%s is encrypted: say --passphrase-file".formatted(file));
+      throw new Failure("%s is encrypted: specify --passphrase-file".formatted(file));
     }
     return SealedBackup.open(content, SealedBackup.passphrase(passphraseFile));
   }

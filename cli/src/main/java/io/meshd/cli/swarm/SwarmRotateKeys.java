@@ -8,13 +8,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** Rotates the keys and waits until all reachable nodes send with the new ones. */
-@Command(description = "Replace the keys of gossip and of encrypted networks")
+@Command(description = "Rotate the encryption keys for gossip and encrypted networks")
 public final class SwarmRotateKeys extends CliCommand {
   private static final long POLL_MILLIS = 200;
 
   @Option(
       names = {"-d", "--detach"},
-      description = "Exit immediately instead of waiting for the keys to be in use")
+      description = "Exit immediately instead of waiting for the rotation to complete")
   boolean detach;
 
   @Override
@@ -39,7 +39,7 @@ public final class SwarmRotateKeys extends CliCommand {
       keys = api().get(Paths.KEYS, Mesh.Keys.class);
     }
     out().printf("Gossip is encrypted with key %s.%n", keys.gossip().getFirst());
-    out().printf("Encrypted networks are sealed with key %s.%n", keys.data().getFirst());
+    out().printf("Encrypted networks use key %s.%n", keys.data().getFirst());
     return 0;
   }
 }

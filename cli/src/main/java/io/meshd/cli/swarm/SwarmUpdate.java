@@ -27,7 +27,7 @@ public final class SwarmUpdate extends CliCommand {
   @Option(
       names = "--state-limit",
       paramLabel = "bytes",
-      description = "Size that the cluster's state may grow to, from 1m to 1g (default 256m)")
+      description = "Maximum size of the cluster state, from 1m to 1g (default 256m)")
   @Nullable String stateLimit;
 
   @Override
@@ -44,7 +44,7 @@ public final class SwarmUpdate extends CliCommand {
   public int run() {
     Map<String, Map<String, Object>> changes = settings.bySection();
     if (autolock == null && stateLimit == null && changes.isEmpty()) {
-      throw new Failure("nothing to update: give at least one flag");
+      throw new Failure("nothing to update: specify at least one flag");
     }
     SwarmSpecEdit spec = SwarmSpecEdit.load(api());
     boolean hadAutolock = spec.hasAutolock();
@@ -70,7 +70,7 @@ public final class SwarmUpdate extends CliCommand {
       long bytes = ByteSize.parse(limit);
       if (bytes <= 0) {
         // The daemon would take 0 for "unchanged".
-        throw new IllegalArgumentException("it must be between 1 MiB and 1 GiB");
+        throw new IllegalArgumentException("must be between 1 MiB and 1 GiB");
       }
       return bytes;
     } catch (IllegalArgumentException e) {

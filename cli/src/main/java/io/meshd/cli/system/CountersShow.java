@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-@Command(description = "Show the data plane's counters")
+@Command(description = "Show this node's counters")
 public final class CountersShow extends CliCommand {
   private static final Listing LISTING =
       new Listing("{{.Name}}\t{{.Value}}", "Name=COUNTER, Value");

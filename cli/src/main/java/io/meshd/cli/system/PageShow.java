@@ -8,7 +8,8 @@ import picocli.CommandLine.Command;
 
 @Command(
     description =
-        "Show where this node serves the page of the cluster, with the token that a browser needs")
+        "Print the URL of this node's web dashboard, including the access token if one is"
+            + " required")
 public final class PageShow extends CliCommand {
 
   @Override

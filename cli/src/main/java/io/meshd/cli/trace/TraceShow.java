@@ -16,34 +16,35 @@ import picocli.CommandLine.Option;
 
 @Command(
     description = {
-      "Show what becomes of a packet, node by node, and why",
+      "Trace the path of a packet through the cluster",
       "",
-      "SOURCE is a task, an endpoint or a container by name or ID, an address, a node,"
-          + " or client for somebody outside. DESTINATION is a name, an address or, for a client,"
-          + " a node; with :PORT the first packet of a TCP connection is followed, with :PORT/udp a"
-          + " datagram, without a port a ping. No packet is sent. The exit code is 1 where the way"
-          + " ends.",
+      "Shows what each node would do with the packet, and why. No packet is sent. SOURCE is"
+          + " a task, endpoint or container (name or ID), an IP address, a node, or \"client\""
+          + " for an external client. DESTINATION is a name or an IP address, or a node if SOURCE"
+          + " is \"client\". Add :PORT to trace the first packet of a TCP connection, or"
+          + " :PORT/udp for a UDP datagram; without a port, a ping is traced. The exit code is 1"
+          + " if the packet would be dropped or rejected.",
       "",
-      "With --live, real packets between the two are shown instead, as they pass the nodes, in both"
-          + " directions; without a port all of them. That ends after --count packets, after"
-          + " --timeout, or with Ctrl-C."
+      "With --live, captures real packets between SOURCE and DESTINATION instead, in both"
+          + " directions and on each node they pass. Without a port, all their traffic is"
+          + " captured. The capture stops after --count packets, after --timeout, or on Ctrl-C."
     })
 public final class TraceShow extends CliCommand {
   @Mixin InspectFlags flags = new InspectFlags();
 
-  @Option(names = "--live", description = "Show real packets of the two as they pass")
+  @Option(names = "--live", description = "Capture real packets between SOURCE and DESTINATION")
   boolean live;
 
   @Option(
       names = {"-n", "--count"},
       paramLabel = "int",
-      description = "With --live, end after this many packets (default 20)")
+      description = "With --live, stop after this many packets (default 20)")
   int count = 20;
 
   @Option(
       names = "--timeout",
       paramLabel = "duration",
-      description = "With --live, end after this time, 10m at most (default 30s)")
+      description = "With --live, stop after this duration, at most 10m (default 30s)")
   GoDuration timeout = GoDuration.parse("30s");
 
   @Override

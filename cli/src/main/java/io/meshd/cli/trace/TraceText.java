@@ -47,7 +47,7 @@ final class TraceText {
               + (backend.weightNow() == 100 ? "" : " at " + backend.weightNow() + " %"));
       notes.add(backend.open() + " open");
       if (backend.local()) {
-        notes.add("on that node");
+        notes.add("local");
       }
       if (backend.draining()) {
         notes.add("draining");

@@ -26,12 +26,14 @@ import picocli.CommandLine.Option;
 
 @Command(
     description = {
-      "Show what flows to services, or what was dropped",
+      "List connections to services, or dropped frames",
       "",
-      "Flows to virtual IPs, and connections and UDP sessions through published ports, each on the"
-          + " node that chose its backend. With --dropped the frames that the nodes dropped last,"
-          + " each with the reason's word as meshctl counters has it: 16 for each reason, and no"
-          + " more than that in a second; FRAMES counts those that are not shown."
+      "Lists flows to virtual IPs, and TCP connections and UDP sessions through published"
+          + " ports. NODE is the node that selected the backend, and ASKED is the address that"
+          + " the client connected to. With --dropped, lists the most recently dropped frames"
+          + " instead, with the same reason names as meshctl counters. For each reason, the last"
+          + " 16 frames are kept and at most 16 are recorded per second; FRAMES also counts the"
+          + " drops that are not listed."
     })
 public final class FlowsShow extends CliCommand {
   private static final Listing FLOWS =
@@ -46,17 +48,17 @@ public final class FlowsShow extends CliCommand {
               + "\t{{.Frames}}",
           "Time, Node, Reason, Network, From, To, Packet, Frames");
 
-  @Option(names = "--dropped", description = "Show frames that were dropped")
+  @Option(names = "--dropped", description = "Show recently dropped frames")
   boolean dropped;
 
   @Option(
       names = "--follow",
-      description = "Go on with what begins, ends or is dropped, until Ctrl-C")
+      description = "Stream new and closed flows, or new drops, until Ctrl-C")
   boolean follow;
 
   @Mixin TableFlags table = new TableFlags();
 
-  @Option(names = "--local", description = "Ask this node alone, which needs no manager")
+  @Option(names = "--local", description = "Query only this node (works without a manager)")
   boolean local;
 
   @Option(names = "--no-trunc", description = "Do not truncate output")
@@ -65,7 +67,7 @@ public final class FlowsShow extends CliCommand {
   @Option(
       names = "--service",
       paramLabel = "string",
-      description = "Show only what has to do with this service")
+      description = "Only show flows or drops of this service")
   @Nullable String service;
 
   @Override

@@ -13,12 +13,12 @@ import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.util.function.Predicate;
 
-/** Reads an answer with a JSON document on each line. Notes of nodes go to standard error. */
+/** Reads a response with one JSON document per line. Notes from nodes go to standard error. */
 final class JsonLines {
   private JsonLines() {}
 
   /**
-   * Reads until the answer ends or the visitor has enough.
+   * Reads until the response ends or the visitor returns false.
    *
    * @param visitor returns whether it wants more
    */
@@ -37,9 +37,9 @@ final class JsonLines {
         }
       }
     } catch (JsonProcessingException e) {
-      throw new Failure("the daemon's answer cannot be read: " + e.getOriginalMessage());
+      throw new Failure("error reading response from daemon: " + e.getOriginalMessage());
     } catch (IOException e) {
-      throw new Failure("the daemon's answer ended early: " + e.getMessage());
+      throw new Failure("incomplete response from daemon: " + e.getMessage());
     }
   }
 }

@@ -90,7 +90,7 @@ public final class LivePackets {
       throw failed;
     }
     if (sent == 0) {
-      session.err().println("no packet between them was seen in " + seconds + " s");
+      session.err().println("no matching packets captured in " + seconds + " s");
       return 1;
     }
     return 0;
@@ -160,18 +160,18 @@ public final class LivePackets {
           time,
           node,
           "virtual-ip",
-          "%s gives %s"
+          "%s selects %s"
               .formatted(
                   TrafficText.name(before.destination().name(), false),
                   TrafficText.named(after.destination(), false)));
     } else if (sameDestination && !sameSource) {
-      line(time, node, "answer", "its source becomes " + TrafficText.named(after.source(), false));
+      line(time, node, "answer", "source rewritten to " + TrafficText.named(after.source(), false));
     } else {
       line(
           time,
           node,
           "answer",
-          "the switch answers: " + (after.protocol() + " " + after.detail()).strip());
+          "the switch replies: " + (after.protocol() + " " + after.detail()).strip());
     }
   }
 

@@ -31,7 +31,7 @@ final class EnvSpecTest {
   void errorNamesLine() throws IOException {
     byte[] latin1 = "A=1\r\n\r\nB=\u00e4\r\n".getBytes(StandardCharsets.ISO_8859_1);
     Path file = Files.write(folder.resolve("env"), latin1);
-    assertEquals("invalid env file (" + file + "), line 3: not text in UTF-8", error(file));
+    assertEquals("invalid env file (" + file + "), line 3: not valid UTF-8", error(file));
     Path blank = Files.writeString(folder.resolve("blank"), "A=1\nB =2\n");
     assertEquals(
         "invalid env file (" + blank + "), line 2: variable 'B ' contains whitespaces",
@@ -41,7 +41,7 @@ final class EnvSpecTest {
   @Test
   void errorSaysWhyFileCannotBeRead() throws IOException {
     assertEquals(
-        "open key: not text in UTF-8", FileErrors.text("key", new MalformedInputException(1)));
+        "open key: not valid UTF-8", FileErrors.text("key", new MalformedInputException(1)));
     Path missing = folder.resolve("missing");
     assertEquals("open " + missing + ": no such file or directory", error(missing));
     Path inFile = Files.createFile(folder.resolve("file")).resolve("env");

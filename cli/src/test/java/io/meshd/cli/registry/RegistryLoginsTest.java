@@ -132,7 +132,8 @@ final class RegistryLoginsTest {
             + " found in $PATH, out: ``",
         failure("b.test/web"));
     assertEquals(
-        "error getting credentials - err: its answer is no JSON, out: ``", failure("c.test/web"));
+        "error getting credentials - err: the credential helper's output is not valid JSON,"
+            + " out: ``", failure("c.test/web"));
     assertEquals("invalid auth configuration file", failure("d.test/web"));
   }
 

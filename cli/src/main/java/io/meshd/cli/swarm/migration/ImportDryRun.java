@@ -10,12 +10,12 @@ import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 
-/** Says what would become of a plan. The daemon judges it as it would the real calls. */
+/** Prints a dry run of a plan. The daemon validates the requests as it would real ones. */
 final class ImportDryRun {
   /** Stands for the content of secrets and configs, in base64. */
   private static final String CONTENT = "eA==";
 
-  private static final String REFUSED = "would be refused";
+  private static final String REFUSED = "would be rejected";
 
   private final Session session;
   private final ImportPlan plan;
@@ -46,13 +46,13 @@ final class ImportDryRun {
       switch (step) {
         case ImportStep.Present present -> report.present(present);
         case ImportStep.LeftOut leftOut -> report.leftOut(leftOut);
-        case ImportStep.Update update -> report.changed(update, "would be changed", update.notes());
+        case ImportStep.Update update -> report.changed(update, "would be updated", update.notes());
         case ImportStep.Create create when lacksContent(create) ->
             report.refused(create, REFUSED, secrets.reason());
         case ImportStep.Create create -> show(report, create, answers.next());
       }
     }
-    return report.end("Nothing was changed: %d would be made or changed.");
+    return report.end("Nothing was changed: %d would be created or updated.");
   }
 
   private static boolean isSecret(ImportStep.Create step) {
@@ -90,12 +90,12 @@ final class ImportDryRun {
     } else {
       List<String> notes = new ArrayList<>(step.notes());
       if (isSecret(step) && secrets.asked()) {
-        notes.add("its content will be asked for");
+        notes.add("you will be prompted for its content");
       }
       if (answer.warnings() != null) {
         notes.addAll(answer.warnings());
       }
-      report.changed(step, "would be made", notes);
+      report.changed(step, "would be created", notes);
     }
   }
 }

@@ -14,14 +14,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The steps that take a Docker Swarm over: one for each of its objects, in the order in which they
- * are made. An object whose name is taken here stays as it is, so that a second import changes
+ * The steps that import a Docker Swarm: one per object, in the order in which they
+ * are created. An existing object with the same name is left unchanged, so that a second import changes
  * nothing.
  */
 final class ImportPlan {
   private static final String OVERLAY = "overlay";
 
-  /** Driver of Docker Swarm networks that meshd carries ({@code meshctl plugin install}). */
+  /** Driver of Docker Swarm networks that meshd forwards ({@code meshctl plugin install}). */
   private static final String CARRIED = "meshd-swarm:latest";
 
   /** The VNIs that the Swarm's driver has chosen. */
@@ -62,13 +62,13 @@ final class ImportPlan {
     if (network.path("Ingress").asBoolean()) {
       steps.add(
           new ImportStep.Present(
-              "network", name, "every swarm has it", ingressNotes(network, existing)));
+              "network", name, "exists in every swarm", ingressNotes(network, existing)));
     } else if (!driver.equals(OVERLAY) && !driver.equals(CARRIED)) {
       steps.add(
           new ImportStep.LeftOut(
               "network",
               name,
-              "its driver is %s, and networks here are overlays".formatted(driver)));
+              "driver %s is not supported, only overlay networks are imported".formatted(driver)));
     } else if (!existing.isMissingNode()) {
       steps.add(new ImportStep.Present("network", name, subnetNotes(network, existing)));
     } else {
@@ -121,10 +121,10 @@ final class ImportPlan {
   private static List<String> subnetNotes(JsonNode network, JsonNode existing) {
     return subnets(network).equals(subnets(existing))
         ? List.of()
-        : List.of("its subnet is %s there, %s here".formatted(subnets(network), subnets(existing)));
+        : List.of("subnet is %s in Docker Swarm, %s in meshd".formatted(subnets(network), subnets(existing)));
   }
 
-  /** The ingress network is made by {@code swarm init}: only its differences can be told. */
+  /** The ingress network is created by {@code swarm init}, so its differences are only reported. */
   private List<String> ingressNotes(JsonNode network, JsonNode existing) {
     List<String> notes = new ArrayList<>();
     if (!existing.isMissingNode()) {
@@ -132,10 +132,10 @@ final class ImportPlan {
     } else if (!start(subnets(network))
         .equals(start(SettingDifferences.firstPool(swarm.swarm())))) {
       notes.add(
-          "its subnet is %s there, and here the first one of the pool".formatted(subnets(network)));
+          "subnet is %s in Docker Swarm; meshd uses the first subnet of the address pool".formatted(subnets(network)));
     }
     for (Map.Entry<String, JsonNode> option : request(network).path("Options").properties()) {
-      notes.add("its option %s is not taken over".formatted(option.getKey()));
+      notes.add("option %s is not imported".formatted(option.getKey()));
     }
     return notes;
   }
@@ -156,13 +156,13 @@ final class ImportPlan {
       boolean same = spec.path("Data").equals(existing.path("Spec").path("Data"));
       steps.add(
           new ImportStep.Present(
-              kind, name, same ? List.of() : List.of("its content is another one there")));
+              kind, name, same ? List.of() : List.of("content differs from Docker Swarm's")));
     } else if (!driver.isEmpty()) {
       steps.add(
           new ImportStep.LeftOut(
               kind,
               name,
-              "the driver %s supplies it, which only Docker can use".formatted(driver)));
+              "provided by driver %s, which only Docker can use".formatted(driver)));
     } else {
       steps.add(
           new ImportStep.Create(kind, name, id, path + "/create", spec.deepCopy(), List.of()));
@@ -184,13 +184,13 @@ final class ImportPlan {
               "node",
               name,
               same.isEmpty()
-                  ? "it is not here yet, and was %s there: import again when it has joined"
+                  ? "has not joined yet (%s in Docker Swarm): import again after it joins"
                       .formatted(String.join(", ", traits(spec, Json.MAPPER.createObjectNode())))
-                  : "several nodes have this name: label them by their IDs"));
+                  : "multiple nodes have this hostname: set their labels by node ID"));
     }
   }
 
-  /** Adds what the node does not have here. What was chosen here stays. */
+  /** Adds missing labels and availability to the node. Values already set in meshd are kept. */
   private static ImportStep change(String name, JsonNode old, JsonNode node) {
     ObjectNode spec = node.path("Spec").deepCopy();
     List<String> changes = traits(old, spec);
@@ -209,13 +209,13 @@ final class ImportPlan {
       String value = node.path("Spec").path("Labels").path(label.getKey()).asText(null);
       if (value != null && !value.equals(label.getValue().asText())) {
         notes.add(
-            "label %s is %s there, %s here"
+            "label %s is %s in Docker Swarm, %s in meshd"
                 .formatted(label.getKey(), label.getValue().asText(), value));
       }
     }
     if (old.path("Role").asText().equals("manager")
         && !spec.path("Role").asText().equals("manager")) {
-      notes.add("a manager there, a worker here: meshctl node promote " + name);
+      notes.add("manager in Docker Swarm, worker in meshd: run meshctl node promote " + name);
     }
     return changes.isEmpty()
         ? new ImportStep.Present("node", name, notes)
@@ -269,13 +269,13 @@ final class ImportPlan {
     } else if (mode.has("ReplicatedJob") || mode.has("GlobalJob")) {
       steps.add(
           new ImportStep.LeftOut(
-              "service", name, "it is a job, which would run again: create it when it is to run"));
+              "service", name, "importing a job would run it again: create it when you want it to run"));
     } else {
       steps.add(creation(name, service, translation));
     }
   }
 
-  /** A service whose tasks must not start is made without replicas, or left out if it is global. */
+  /** A service whose tasks must not start is created with 0 replicas, or skipped if it is global. */
   private ImportStep creation(String name, JsonNode service, ServiceTranslation translation) {
     ServiceProgress progress = ServiceProgress.of(service, swarm);
     ServiceTranslation.Translated translated = translation.translate(service, progress.spec());
@@ -283,10 +283,10 @@ final class ImportPlan {
     if (progress.hold() != null) {
       if (!(translated.spec().at("/Mode/Replicated") instanceof ObjectNode replicated)) {
         return new ImportStep.LeftOut(
-            "service", name, progress.hold() + ": create it when it is to run");
+            "service", name, progress.hold() + ": create it when you want it to run");
       }
       notes.add(
-          "with 0 replicas, because %s; to run it: meshctl service scale %s=%d"
+          "scaled to 0 replicas because %s; to start it: meshctl service scale %s=%d"
               .formatted(progress.hold(), name, replicated.path("Replicas").asLong(1)));
       replicated.put("Replicas", 0);
     }

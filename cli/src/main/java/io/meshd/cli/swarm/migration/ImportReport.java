@@ -4,7 +4,7 @@ import io.meshd.cli.command.Session;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Prints a line for each object of a plan, and at the end the names of what is not here. */
+/** Prints a line for each object of a plan, and at the end the objects that were not imported. */
 final class ImportReport {
   private final Session session;
   private final String layout;
@@ -22,16 +22,16 @@ final class ImportReport {
   }
 
   void leftOut(ImportStep.LeftOut step) {
-    missing(step, "left out: " + step.reason());
+    missing(step, "skipped: " + step.reason());
   }
 
-  /** {@code word}: made, changed. */
+  /** Prints a created or updated object; {@code word} says which. */
   void changed(ImportStep step, String word, List<String> notes) {
     changed++;
     print(step, word, notes);
   }
 
-  /** Prints a refusal without the words that every answer of the daemon begins with. */
+  /** Prints a rejected object, without the prefix that all daemon errors have. */
   void refused(ImportStep step, String word, String reason) {
     missing(
         step,
@@ -56,7 +56,7 @@ final class ImportReport {
    * Prints the last lines.
    *
    * @param some printed where something has changed, with the number of changes
-   * @return the exit code: 1 if anything is missing here
+   * @return the exit code: 1 if any object was not imported
    */
   int end(String some) {
     session.out().println(changed == 0 ? "Nothing was changed." : some.formatted(changed));
@@ -64,7 +64,7 @@ final class ImportReport {
       return 0;
     }
     session.out().flush();
-    session.err().println("Not taken over: " + String.join(", ", missing));
+    session.err().println("Not imported: " + String.join(", ", missing));
     return 1;
   }
 }

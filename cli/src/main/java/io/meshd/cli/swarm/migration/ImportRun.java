@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Makes what a plan says. A refusal does not stop the others. */
+/** Executes an import plan. A rejected object does not stop the remaining steps. */
 final class ImportRun {
   private final Session session;
   private final SecretContents secrets;
@@ -42,18 +42,18 @@ final class ImportRun {
           case ImportStep.LeftOut leftOut -> report.leftOut(leftOut);
           case ImportStep.Update update -> {
             session.api().call("POST", update.path(), update.body());
-            report.changed(update, "changed", update.notes());
+            report.changed(update, "updated", update.notes());
           }
-          case ImportStep.Create create -> report.changed(create, "made", create(create));
+          case ImportStep.Create create -> report.changed(create, "created", create(create));
         }
       } catch (Failure e) {
-        report.refused(step, "refused", e.text());
+        report.refused(step, "rejected", e.text());
       }
     }
-    return report.end("%d made or changed. meshctl service ls shows how far the services are.");
+    return report.end("%d created or updated. Run 'meshctl service ls' to check the services.");
   }
 
-  /** Returns what the user has to know of the new object. */
+  /** Creates the object and returns the notes and warnings to print for it. */
   private List<String> create(ImportStep.Create step) {
     ObjectNode body = step.body().deepCopy();
     if (step.kind().equals("secret")) {
@@ -61,7 +61,7 @@ final class ImportRun {
     }
     ServiceTranslation.identify(body, ids);
     JsonNode answer = session.api().post(step.path(), login(body), body, JsonNode.class);
-    // Networks have their ID in another field than all else.
+    // Networks return "Id", all other objects "ID".
     ids.put(step.id(), answer.path("ID").asText(answer.path("Id").asText()));
     List<String> notes = new ArrayList<>(step.notes());
     answer.path("Warnings").forEach(warning -> notes.add(warning.asText()));

@@ -19,7 +19,7 @@ sealed interface ImportStep {
       implements ImportStep {
     /** An object whose name is taken here. */
     Present(String kind, String name, List<String> notes) {
-      this(kind, name, "is here already", notes);
+      this(kind, name, "already exists", notes);
     }
   }
 

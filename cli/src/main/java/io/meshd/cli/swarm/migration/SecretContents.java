@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The contents of secrets, which no Swarm tells: from a folder with a file for each name, or typed
+ * The contents of secrets, which Docker does not export: read from a directory with one file per secret, or typed
  * at a terminal.
  */
 final class SecretContents {
@@ -19,25 +19,26 @@ final class SecretContents {
   /** {@code folder}: null to ask. */
   SecretContents(@Nullable Path folder) {
     if (folder != null && !Files.isDirectory(folder)) {
-      throw new Failure("--secrets %s: no such folder".formatted(folder));
+      throw new Failure("--secrets %s: no such directory".formatted(folder));
     }
     this.folder = folder;
   }
 
-  /** Whether somebody will be asked for them. */
+  /** Whether the user will be prompted for the contents. */
   boolean asked() {
     return folder == null;
   }
 
-  /** Whether the folder lacks this one. The name may come from a file that others have written. */
+  /** Whether the directory has no file for this secret. The name may come from an untrusted file. */
   boolean missing(String name) {
     return folder != null && (name.contains("/") || !Files.isRegularFile(folder.resolve(name)));
   }
 
   String reason() {
     return folder == null
-        ? "its content is needed: --secrets FOLDER, with a file of that name"
-        : "%s has no file of that name".formatted(folder);
+        ? "content required: use --secrets with a directory that has a file named after"
+            + " the secret"
+        : "no file named after the secret in %s".formatted(folder);
   }
 
   /**

@@ -29,11 +29,11 @@ record ServiceProgress(JsonNode spec, @Nullable String hold, List<String> notes)
           return new ServiceProgress(spec, "its update was paused after failures", notes);
         }
         spec = service.path("PreviousSpec");
-        notes.add("its update was paused after failures, so it gets its previous spec");
+        notes.add("its update was paused after failures, so the previous spec is used");
       }
       case "updating" -> notes.add("its update was in progress: all tasks get the new spec");
       case "rollback_started", "rollback_paused" ->
-          notes.add("its rollback was not complete: all tasks get the spec that it rolled back to");
+          notes.add("its rollback was incomplete: all tasks get the rollback's target spec");
       default -> {}
     }
     return new ServiceProgress(spec, hold(service, spec, swarm, notes), notes);
@@ -53,10 +53,11 @@ record ServiceProgress(JsonNode spec, @Nullable String hold, List<String> notes)
     }
     if (!swarm.hasTasks()) {
       if (condition.equals("none")) {
-        return "its restart condition is none, and the file does not say whether it had finished";
+        return "its restart condition is none, and the file does not record whether its tasks"
+            + " had finished";
       }
       if (condition.equals("on-failure")) {
-        notes.add("the file does not say whether it had finished: if so, it runs again");
+        notes.add("the file does not record whether its tasks had finished: if so, they run again");
       }
       return null;
     }

@@ -82,11 +82,11 @@ final class ServiceTranslation {
     }
     String hostname = hostnames.get(byId.group(2));
     if (hostname == null) {
-      notes.add("no node has the ID of the constraint " + text.strip());
+      notes.add("unknown node ID in constraint " + text.strip());
       return text;
     }
     String renamed = "node.hostname" + byId.group(1) + hostname;
-    notes.add("constraint %s is %s here".formatted(text.strip(), renamed));
+    notes.add("constraint %s becomes %s".formatted(text.strip(), renamed));
     return renamed;
   }
 

@@ -10,8 +10,8 @@ import java.util.stream.Collectors;
 
 /** Names the settings of a Docker Swarm that this one does not have, with the flag for each. */
 final class SettingDifferences {
-  private static final String INIT = "only meshctl swarm init --";
-  private static final String UPDATE = "meshctl swarm update --";
+  private static final String INIT = "can only be set with meshctl swarm init --";
+  private static final String UPDATE = "set it with meshctl swarm update --";
 
   /** {@code at}: JSON pointer (RFC 6901) in the answer of {@code GET /swarm}. */
   private record Setting(String name, String at, String command) {}
@@ -20,14 +20,14 @@ final class SettingDifferences {
       List.of(
           new Setting("default address pool", "/DefaultAddrPool", INIT + "default-addr-pool"),
           new Setting(
-              "length of subnet masks", "/SubnetSize", INIT + "default-addr-pool-mask-length"),
+              "subnet mask length", "/SubnetSize", INIT + "default-addr-pool-mask-length"),
           new Setting("data path port", "/DataPathPort", INIT + "data-path-port"),
           new Setting(
               "task history limit",
               "/Spec/Orchestration/TaskHistoryRetentionLimit",
               UPDATE + "task-history-limit"),
           new Setting(
-              "validity of certificates", "/Spec/CAConfig/NodeCertExpiry", UPDATE + "cert-expiry"),
+              "certificate validity period", "/Spec/CAConfig/NodeCertExpiry", UPDATE + "cert-expiry"),
           new Setting("autolock", "/Spec/EncryptionConfig/AutoLockManagers", UPDATE + "autolock"));
 
   /** Settings of a swarm that was made without flags, in Docker and here. */
@@ -71,18 +71,19 @@ final class SettingDifferences {
       String present = text(value(here, setting.at));
       if (!old.equals(present)) {
         lines.add(
-            "%s: %s there, %s here; %s=%s sets it"
+            "%s: %s in Docker Swarm, %s in meshd; %s=%s"
                 .formatted(setting.name, old, present, setting.command, old));
       }
     }
     String driver = there.at("/Spec/TaskDefaults/LogDriver/Name").asText("");
     if (!driver.isEmpty()) {
       lines.add(
-          "default log driver: %s there; here each service has its own (--log-driver)"
+          "default log driver: %s in Docker Swarm; in meshd, set it per service with --log-driver"
               .formatted(driver));
     }
     if (!there.at("/Spec/CAConfig/ExternalCAs").isEmpty()) {
-      lines.add("external CA: not supported here; meshctl swarm ca --rotate takes a CA of yours");
+      lines.add("external CA: not supported by meshd; use meshctl swarm ca --rotate to install"
+          + " your own CA");
     }
     return lines;
   }

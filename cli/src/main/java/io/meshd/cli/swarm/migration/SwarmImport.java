@@ -20,13 +20,13 @@ import picocli.CommandLine.Option;
  * Reads a running Docker Swarm, or a file that it was saved to. A node cannot be in both swarms, as
  * they need the same ports: where the nodes stay, the file bridges the time between them.
  */
-@Command(description = "Take over the networks, configs, secrets and services of a Docker Swarm")
+@Command(description = "Import networks, configs, secrets and services from a Docker Swarm")
 public final class SwarmImport extends CliCommand {
   @Option(
       names = "--from",
       paramLabel = "string",
       description =
-          "Socket of the Docker Engine of one of its managers (default \""
+          "Docker Engine socket of a Docker Swarm manager (default \""
               + SwarmSource.DEFAULT
               + "\")")
   @Nullable String from;
@@ -34,16 +34,16 @@ public final class SwarmImport extends CliCommand {
   @Option(
       names = "--save",
       paramLabel = "file",
-      description = "Only write the Docker Swarm into a file, to be imported later")
+      description = "Save the Docker Swarm to a file for a later import, without importing")
   @Nullable String save;
 
-  @Option(names = "--dry-run", description = "Only show what would become of each object")
+  @Option(names = "--dry-run", description = "Show what would be imported, without changing anything")
   boolean dryRun;
 
   @Option(
       names = "--secrets",
-      paramLabel = "folder",
-      description = "Folder with the contents of the secrets, a file for each name")
+      paramLabel = "directory",
+      description = "Directory with the contents of the secrets, one file per secret name")
   @Nullable String secrets;
 
   @Option(
@@ -83,7 +83,7 @@ public final class SwarmImport extends CliCommand {
   private SwarmCopy copy() {
     if (!arguments.isEmpty()) {
       if (from != null) {
-        throw new Failure("--from and a file cannot be used together: either is read");
+        throw new Failure("--from and FILE cannot be used together");
       }
       Path file = Path.of(argument(0));
       return SwarmCopy.parse(file, PrivateFile.read(file));
@@ -93,9 +93,9 @@ public final class SwarmImport extends CliCommand {
     if (!dryRun && hostname.equals(info().name())) {
       throw new Failure(
           """
-          %s is still a node of the Docker Swarm, which has the names, ports and volumes that the same
-          services need here. Save it with --save FILE, end it on all nodes, and import FILE:
-          INSTALLING.md has the steps, and the way back.\
+          %s is still a node of the Docker Swarm, which uses the names, ports and volumes that the
+          imported services need. Save the Docker Swarm with --save FILE, stop it on all nodes, then
+          import FILE. See INSTALLING.md for the steps and how to roll back.\
           """
               .formatted(hostname));
     }
@@ -108,7 +108,7 @@ public final class SwarmImport extends CliCommand {
 
   private int save(Path file) {
     if (dryRun || secrets != null || !arguments.isEmpty()) {
-      throw new Failure("--save only reads the Docker Swarm: nothing but --from goes with it");
+      throw new Failure("--save cannot be combined with --dry-run, --secrets or FILE");
     }
     SwarmSource source = source();
     source.requireManager();
@@ -118,12 +118,14 @@ public final class SwarmImport extends CliCommand {
     messages.printf(
         "Docker Swarm saved to %s (%s).%n",
         file, HumanText.counted((int) copy.services().count(), "service"));
-    messages.println("It has the configs and the environment of all services: keep it safe.");
+    messages.println("The file contains all configs and the services' environment variables. Store it"
+        + " securely.");
     List<String> names =
         copy.secrets().map(secret -> secret.path("Spec").path("Name").asText()).toList();
     if (!names.isEmpty()) {
       messages.println(
-          "The contents of secrets cannot be read. Keep them in a folder, a file for each name: "
+          "Docker does not export the contents of secrets. Put them in a directory, one"
+              + " file per secret: "
               + String.join(", ", names));
     }
     return 0;

@@ -24,9 +24,9 @@ final class SwarmSource {
   SwarmSource(String address) {
     if (!address.startsWith(SCHEME + "/")) {
       throw new Failure(
-          "unable to parse --from \"%s\": expected unix:///path; ssh -L brings another machine's"
+          "unable to parse --from \"%s\": expected unix:///path; use ssh -L to forward a remote"
                   .formatted(address)
-              + " socket here");
+              + " socket");
     }
     this.address = address;
     this.http = new UnixHttp(Path.of(address.substring(SCHEME.length())), "meshctl");
@@ -43,16 +43,16 @@ final class SwarmSource {
     String state = swarm.path("LocalNodeState").asText();
     if (info.has("MeshdVersion")) {
       throw new Failure(
-          address + " is meshd's own socket: name that of the Docker Engine with --from");
+          address + " is meshd's own socket: specify the Docker Engine's socket with --from");
     }
     if (!state.equals("active")) {
       throw new Failure(
-          "the Docker Engine at %s is in no Swarm that could be read: its state is %s"
+          "the Docker Engine at %s is not an active Swarm node: its state is %s"
               .formatted(address, state));
     }
     if (!swarm.path("ControlAvailable").asBoolean()) {
       throw new Failure(
-          "the Docker Engine at %s is a worker of its Swarm: ask one of the managers"
+          "the Docker Engine at %s is a Swarm worker: import from a manager"
               .formatted(address));
     }
     return info.path("Name").asText();
@@ -102,13 +102,13 @@ final class SwarmSource {
       byte[] body = answer.body().readAllBytes();
       if (answer.status() != 200) {
         throw new Failure(
-            "the Docker Engine at %s refuses GET %s: %s"
+            "the Docker Engine at %s rejected GET %s: %s"
                 .formatted(address, path, new String(body, StandardCharsets.UTF_8).strip()));
       }
       return Json.MAPPER.readTree(body);
     } catch (IOException e) {
       throw new Failure(
-          "the Docker Engine at %s cannot be read: %s".formatted(address, e.getMessage()));
+          "error reading from the Docker Engine at %s: %s".formatted(address, e.getMessage()));
     }
   }
 }

@@ -68,19 +68,20 @@ final class ImportPlanTest {
         List.of(
             "network back: create[]",
             "network front: create[]",
-            "network ingress: every swarm has it[]",
-            "network mac: left out, its driver is macvlan, and networks here are overlays",
+            "network ingress: exists in every swarm[]",
+            "network mac: left out, driver macvlan is not supported, only overlay networks"
+                + " are imported",
             "config site.conf: create[]",
             "secret db_password: create[]",
             "secret unused: create[]",
             "node n1: /nodes//update?version=0[zone=a]",
             "node n2: /nodes//update?version=0[zone=b, drain]",
-            "service job: left out, it is a job, which would run again: create it when it is to"
-                + " run",
+            "service job: left out, importing a job would run it again: create it when you"
+                + " want it to run",
             "service onhost: create[]",
             "service sctp: create[]",
-            "service web: create[constraint node.id==h73fo7z4dpgrmzbsnd8kfcvyr is"
-                + " node.hostname==n1 here]"),
+            "service web: create[constraint node.id==h73fo7z4dpgrmzbsnd8kfcvyr becomes"
+                + " node.hostname==n1]"),
         lines(newSwarm()));
   }
 
@@ -97,7 +98,7 @@ final class ImportPlanTest {
   }
 
   @Test
-  void networkThatMeshdHasCarriedBecomesOverlay() throws IOException {
+  void pluginNetworkBecomesOverlay() throws IOException {
     SwarmCopy copy =
         new SwarmCopy(
             json(
@@ -134,7 +135,7 @@ final class ImportPlanTest {
   }
 
   @Test
-  void whatIsHereStaysAndNodesGetWhatTheyLack() throws IOException {
+  void keepsExistingObjectsAndAddsMissingNodeLabels() throws IOException {
     JsonNode nodes =
         json(
             """
@@ -160,12 +161,14 @@ final class ImportPlanTest {
     List<String> lines = lines(plan);
     for (String line :
         List.of(
-            "network front: is here already[its subnet is 10.20.1.0/24 there, 10.0.1.0/24 here]",
-            "config site.conf: is here already[its content is another one there]",
-            "secret db_password: is here already[]",
-            "node n1: is here already[label zone is a there, c here, a manager there, a worker here: meshctl node promote n1]",
+            "network front: already exists[subnet is 10.20.1.0/24 in Docker Swarm,"
+                + " 10.0.1.0/24 in meshd]",
+            "config site.conf: already exists[content differs from Docker Swarm's]",
+            "secret db_password: already exists[]",
+            "node n1: already exists[label zone is a in Docker Swarm, c in meshd, manager"
+                + " in Docker Swarm, worker in meshd: run meshctl node promote n1]",
             "node n2: /nodes/x2/update?version=8[zone=b, drain]",
-            "service web: is here already[]")) {
+            "service web: already exists[]")) {
       assertTrue(lines.contains(line), () -> line + " is not in " + lines);
     }
     assertEquals(
@@ -176,10 +179,10 @@ final class ImportPlanTest {
   void settingsThatDifferNameTheirFlag() throws IOException {
     assertEquals(
         List.of(
-            "default address pool: 10.20.0.0/16 there, 10.0.0.0/8 here; only meshctl swarm init"
-                + " --default-addr-pool=10.20.0.0/16 sets it",
-            "task history limit: 3 there, 5 here; meshctl swarm update --task-history-limit=3 sets"
-                + " it"),
+            "default address pool: 10.20.0.0/16 in Docker Swarm, 10.0.0.0/8 in meshd; can"
+                + " only be set with meshctl swarm init --default-addr-pool=10.20.0.0/16",
+            "task history limit: 3 in Docker Swarm, 5 in meshd; set it with meshctl swarm"
+                + " update --task-history-limit=3"),
         SettingDifferences.differences(saved().swarm(), SettingDifferences.DEFAULTS));
   }
 
@@ -195,12 +198,14 @@ final class ImportPlanTest {
     for (String text : List.of("", "[]", "{\"Format\":1}", "no JSON")) {
       byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
       assertEquals(
-          "saved-swarm-1.json is no saved Swarm: make one with meshctl swarm import --save",
+          "saved-swarm-1.json is not a saved Docker Swarm: create one with meshctl swarm"
+              + " import --save",
           assertThrows(Failure.class, () -> SwarmCopy.parse(FILE, bytes)).text());
     }
     byte[] later = "{\"Format\":2,\"Swarm\":{}}".getBytes(StandardCharsets.UTF_8);
     assertEquals(
-        "saved-swarm-1.json was saved by a later version of meshctl: import it with that one",
+        "saved-swarm-1.json was saved by a newer version of meshctl: use that version to"
+            + " import it",
         assertThrows(Failure.class, () -> SwarmCopy.parse(FILE, later)).text());
   }
 }

@@ -54,7 +54,7 @@ final class ServiceProgressTest {
     assertEquals("[\"OK=1\"]", app.body().at("/TaskTemplate/ContainerSpec/Env").toString());
     assertEquals(3, replicas(app));
     assertEquals(
-        List.of("its update was paused after failures, so it gets its previous spec"), app.notes());
+        List.of("its update was paused after failures, so the previous spec is used"), app.notes());
   }
 
   @Test
@@ -69,8 +69,9 @@ final class ServiceProgressTest {
     assertEquals(0, replicas(seed));
     assertEquals(
         List.of(
-            "with 0 replicas, because its restart condition is none, and the file does not say"
-                + " whether it had finished; to run it: meshctl service scale seed=1"),
+            "scaled to 0 replicas because its restart condition is none, and the file does"
+                + " not record whether its tasks had finished; to start it: meshctl service scale"
+                + " seed=1"),
         seed.notes());
   }
 
@@ -82,7 +83,7 @@ final class ServiceProgressTest {
         new ImportStep.LeftOut(
             "service",
             "seed",
-            "its tasks had finished, and would run again: create it when it is to run"),
+            "its tasks had finished, and would run again: create it when you want it to run"),
         step("seed"));
   }
 
