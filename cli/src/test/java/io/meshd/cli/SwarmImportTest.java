@@ -55,7 +55,9 @@ final class SwarmImportTest {
       assertEquals(1, run.code(), run.err());
       assertTrue(run.out().contains("secret   db_password  created\n"), run.out());
       assertTrue(
-          run.out().contains("unused       rejected: no file named after the secret in " + folder + "\n"),
+          run.out()
+              .contains(
+                  "unused       rejected: no file named after the secret in " + folder + "\n"),
           run.out());
       assertTrue(run.out().contains("service  web          rejected: no such thing\n"), run.out());
       assertTrue(run.out().contains("\n4 created or updated."), run.out());

@@ -37,7 +37,7 @@ final class UsageErrorsTest {
         "service create --name|flag needs an argument: --name",
         "service create -p|flag needs an argument: 'p' in -p",
         "secret create -d vault a|flag -d is not supported by meshd: omit it and pass the secret's"
- + " content in a file, or use - to read it from STDIN",
+            + " content in a file, or use - to read it from STDIN",
         "service create --isolation a b|flag --isolation is not supported by meshd",
         "service create --replicas x a|invalid argument \"x\" for \"--replicas\" flag:"
             + " strconv.ParseUint: parsing \"x\": invalid syntax",

@@ -6,7 +6,8 @@ import io.meshd.cli.grammar.Arguments;
 import picocli.CommandLine.Command;
 
 /** Removes the managed plugin. The Engine refuses while a network uses it. */
-@Command(description = "Remove the meshd-swarm network driver plugin from this node's Docker Engine")
+@Command(
+    description = "Remove the meshd-swarm network driver plugin from this node's Docker Engine")
 public final class PluginRemove extends CliCommand {
   @Override
   public Arguments rule() {

@@ -37,7 +37,7 @@ final class GenericResourceFlags {
       if (one.key().isEmpty() || !one.value().matches("[1-9]\\d{0,17}")) {
         throw new Failure(
             ("invalid generic-resource request `%s=%s`: expected a name and a positive"
-                + " integer, such as gpu=2")
+                    + " integer, such as gpu=2")
                 .formatted(one.key(), one.value()));
       }
       kept.addObject()

@@ -128,7 +128,7 @@ final class JobProgress {
     } else if (System.nanoTime() - givenUpSince > GIVEN_UP_AFTER.toNanos()) {
       throw new Failure(
           ("job failed: %d out of %d tasks did not complete, and the restart policy allows"
-              + " no more attempts")
+                  + " no more attempts")
               .formatted(givenUp, total));
     }
   }

@@ -133,7 +133,8 @@ final class RegistryLoginsTest {
         failure("b.test/web"));
     assertEquals(
         "error getting credentials - err: the credential helper's output is not valid JSON,"
-            + " out: ``", failure("c.test/web"));
+            + " out: ``",
+        failure("c.test/web"));
     assertEquals("invalid auth configuration file", failure("d.test/web"));
   }
 

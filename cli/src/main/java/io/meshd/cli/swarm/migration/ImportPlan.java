@@ -14,9 +14,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The steps that import a Docker Swarm: one per object, in the order in which they
- * are created. An existing object with the same name is left unchanged, so that a second import changes
- * nothing.
+ * The steps that import a Docker Swarm: one per object, in the order in which they are created. An
+ * existing object with the same name is left unchanged, so that a second import changes nothing.
  */
 final class ImportPlan {
   private static final String OVERLAY = "overlay";
@@ -121,7 +120,9 @@ final class ImportPlan {
   private static List<String> subnetNotes(JsonNode network, JsonNode existing) {
     return subnets(network).equals(subnets(existing))
         ? List.of()
-        : List.of("subnet is %s in Docker Swarm, %s in meshd".formatted(subnets(network), subnets(existing)));
+        : List.of(
+            "subnet is %s in Docker Swarm, %s in meshd"
+                .formatted(subnets(network), subnets(existing)));
   }
 
   /** The ingress network is created by {@code swarm init}, so its differences are only reported. */
@@ -132,7 +133,8 @@ final class ImportPlan {
     } else if (!start(subnets(network))
         .equals(start(SettingDifferences.firstPool(swarm.swarm())))) {
       notes.add(
-          "subnet is %s in Docker Swarm; meshd uses the first subnet of the address pool".formatted(subnets(network)));
+          "subnet is %s in Docker Swarm; meshd uses the first subnet of the address pool"
+              .formatted(subnets(network)));
     }
     for (Map.Entry<String, JsonNode> option : request(network).path("Options").properties()) {
       notes.add("option %s is not imported".formatted(option.getKey()));
@@ -160,9 +162,7 @@ final class ImportPlan {
     } else if (!driver.isEmpty()) {
       steps.add(
           new ImportStep.LeftOut(
-              kind,
-              name,
-              "provided by driver %s, which only Docker can use".formatted(driver)));
+              kind, name, "provided by driver %s, which only Docker can use".formatted(driver)));
     } else {
       steps.add(
           new ImportStep.Create(kind, name, id, path + "/create", spec.deepCopy(), List.of()));
@@ -269,13 +269,17 @@ final class ImportPlan {
     } else if (mode.has("ReplicatedJob") || mode.has("GlobalJob")) {
       steps.add(
           new ImportStep.LeftOut(
-              "service", name, "importing a job would run it again: create it when you want it to run"));
+              "service",
+              name,
+              "importing a job would run it again: create it when you want it to run"));
     } else {
       steps.add(creation(name, service, translation));
     }
   }
 
-  /** A service whose tasks must not start is created with 0 replicas, or skipped if it is global. */
+  /**
+   * A service whose tasks must not start is created with 0 replicas, or skipped if it is global.
+   */
   private ImportStep creation(String name, JsonNode service, ServiceTranslation translation) {
     ServiceProgress progress = ServiceProgress.of(service, swarm);
     ServiceTranslation.Translated translated = translation.translate(service, progress.spec());

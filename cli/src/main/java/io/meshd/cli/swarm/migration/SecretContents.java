@@ -10,8 +10,8 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The contents of secrets, which Docker does not export: read from a directory with one file per secret, or typed
- * at a terminal.
+ * The contents of secrets, which Docker does not export: read from a directory with one file per
+ * secret, or typed at a terminal.
  */
 final class SecretContents {
   private final @Nullable Path folder;
@@ -29,7 +29,9 @@ final class SecretContents {
     return folder == null;
   }
 
-  /** Whether the directory has no file for this secret. The name may come from an untrusted file. */
+  /**
+   * Whether the directory has no file for this secret. The name may come from an untrusted file.
+   */
   boolean missing(String name) {
     return folder != null && (name.contains("/") || !Files.isRegularFile(folder.resolve(name)));
   }

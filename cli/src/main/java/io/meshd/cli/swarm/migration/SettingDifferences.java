@@ -19,15 +19,16 @@ final class SettingDifferences {
   private static final List<Setting> SETTINGS =
       List.of(
           new Setting("default address pool", "/DefaultAddrPool", INIT + "default-addr-pool"),
-          new Setting(
-              "subnet mask length", "/SubnetSize", INIT + "default-addr-pool-mask-length"),
+          new Setting("subnet mask length", "/SubnetSize", INIT + "default-addr-pool-mask-length"),
           new Setting("data path port", "/DataPathPort", INIT + "data-path-port"),
           new Setting(
               "task history limit",
               "/Spec/Orchestration/TaskHistoryRetentionLimit",
               UPDATE + "task-history-limit"),
           new Setting(
-              "certificate validity period", "/Spec/CAConfig/NodeCertExpiry", UPDATE + "cert-expiry"),
+              "certificate validity period",
+              "/Spec/CAConfig/NodeCertExpiry",
+              UPDATE + "cert-expiry"),
           new Setting("autolock", "/Spec/EncryptionConfig/AutoLockManagers", UPDATE + "autolock"));
 
   /** Settings of a swarm that was made without flags, in Docker and here. */
@@ -82,8 +83,9 @@ final class SettingDifferences {
               .formatted(driver));
     }
     if (!there.at("/Spec/CAConfig/ExternalCAs").isEmpty()) {
-      lines.add("external CA: not supported by meshd; use meshctl swarm ca --rotate to install"
-          + " your own CA");
+      lines.add(
+          "external CA: not supported by meshd; use meshctl swarm ca --rotate to install"
+              + " your own CA");
     }
     return lines;
   }

@@ -35,14 +35,16 @@ record SwarmCopy(JsonNode root) {
     }
     if (format > FORMAT) {
       throw new Failure(
-          "%s was saved by a newer version of meshctl: use that version to import it".formatted(file));
+          "%s was saved by a newer version of meshctl: use that version to import it"
+              .formatted(file));
     }
     return new SwarmCopy(root);
   }
 
   private static Failure unusable(Path file) {
     return new Failure(
-        "%s is not a saved Docker Swarm: create one with meshctl swarm import --save".formatted(file));
+        "%s is not a saved Docker Swarm: create one with meshctl swarm import --save"
+            .formatted(file));
   }
 
   byte[] bytes() {

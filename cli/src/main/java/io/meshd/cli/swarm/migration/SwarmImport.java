@@ -37,7 +37,9 @@ public final class SwarmImport extends CliCommand {
       description = "Save the Docker Swarm to a file for a later import, without importing")
   @Nullable String save;
 
-  @Option(names = "--dry-run", description = "Show what would be imported, without changing anything")
+  @Option(
+      names = "--dry-run",
+      description = "Show what would be imported, without changing anything")
   boolean dryRun;
 
   @Option(
@@ -118,8 +120,9 @@ public final class SwarmImport extends CliCommand {
     messages.printf(
         "Docker Swarm saved to %s (%s).%n",
         file, HumanText.counted((int) copy.services().count(), "service"));
-    messages.println("The file contains all configs and the services' environment variables. Store it"
-        + " securely.");
+    messages.println(
+        "The file contains all configs and the services' environment variables. Store it"
+            + " securely.");
     List<String> names =
         copy.secrets().map(secret -> secret.path("Spec").path("Name").asText()).toList();
     if (!names.isEmpty()) {

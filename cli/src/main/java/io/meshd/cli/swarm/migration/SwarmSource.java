@@ -52,8 +52,7 @@ final class SwarmSource {
     }
     if (!swarm.path("ControlAvailable").asBoolean()) {
       throw new Failure(
-          "the Docker Engine at %s is a Swarm worker: import from a manager"
-              .formatted(address));
+          "the Docker Engine at %s is a Swarm worker: import from a manager".formatted(address));
     }
     return info.path("Name").asText();
   }
