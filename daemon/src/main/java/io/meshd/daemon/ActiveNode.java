@@ -270,7 +270,7 @@ final class ActiveNode implements AutoCloseable {
     try {
       components.leave();
     } catch (LinuxException e) {
-      LOG.warn("left, but not everything could be removed: {}", e.getMessage());
+      LOG.warn("left the swarm, but cleanup was incomplete: {}", e.getMessage());
     }
     close();
   }

@@ -46,7 +46,10 @@ record Forwarding(SocketKeeper keeper, Dataplane dataplane) implements AutoClose
     String local =
         identity.translated() ? AdvertiseAddress.behind(identity.vtep()) : identity.vtep();
     if (!local.equals(identity.vtep())) {
-      LOG.info("VXLAN to {} is expected at {}, by address translation", identity.vtep(), local);
+      LOG.info(
+          "data path address {} is behind NAT: receiving VXLAN on local address {}",
+          identity.vtep(),
+          local);
     }
     Dataplane dataplane;
     try {
@@ -72,7 +75,7 @@ record Forwarding(SocketKeeper keeper, Dataplane dataplane) implements AutoClose
     ClusterState state = last.join();
     if (state.version() > 0) {
       dataplane.apply(ForwardingCompiler.compile(state, identity.nodeId(), TaskRecord::reachable));
-      LOG.info("forwarding resumed with the state on disk, version {}", state.version());
+      LOG.info("forwarding resumed from the cached cluster state, version {}", state.version());
     }
     return new Forwarding(keeper, dataplane);
   }

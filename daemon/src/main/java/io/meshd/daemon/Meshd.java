@@ -119,7 +119,7 @@ public final class Meshd {
                       ended.countDown();
                     }));
     LOG.info("ready in {} ms", (System.nanoTime() - begun) / 1_000_000);
-    manager.ready("answers on " + config.socket());
+    manager.ready("API listening on " + config.socket());
     ended.await();
   }
 
@@ -128,7 +128,7 @@ public final class Meshd {
     try {
       MissingPrivilege.all().forEach(missing -> LOG.info("{}", missing));
     } catch (IOException e) {
-      LOG.warn("the daemon's privileges cannot be read: {}", e.getMessage());
+      LOG.warn("cannot check the daemon's privileges: {}", e.getMessage());
     }
   }
 
@@ -137,7 +137,7 @@ public final class Meshd {
     try {
       Files.writeString(Path.of("/proc/self/comm"), "meshd");
     } catch (IOException e) {
-      LOG.debug("the process cannot be renamed", e);
+      LOG.debug("cannot set the process name", e);
     }
   }
 
@@ -152,7 +152,7 @@ public final class Meshd {
     try {
       lock.close();
     } catch (IOException e) {
-      LOG.debug("the lock file was not closed; the kernel drops its lock", e);
+      LOG.debug("cannot close the lock file; the kernel releases the lock on exit", e);
     }
   }
 }

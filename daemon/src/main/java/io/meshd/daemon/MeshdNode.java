@@ -269,13 +269,13 @@ final class MeshdNode implements AutoCloseable {
       plainServers.close();
       server.close();
     } catch (IOException e) {
-      LOG.warn("the API was not closed cleanly: {}", e.getMessage());
+      LOG.warn("cannot close the API socket: {}", e.getMessage());
     }
     membership.close();
     try {
       swarmSocket.close();
     } catch (IOException e) {
-      LOG.warn("the tasks' socket was not closed cleanly: {}", e.getMessage());
+      LOG.warn("cannot close the API socket that tasks mount: {}", e.getMessage());
     }
   }
 }

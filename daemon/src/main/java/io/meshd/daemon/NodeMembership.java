@@ -133,7 +133,7 @@ final class NodeMembership implements SwarmControl, AutoCloseable {
     if (!identity.manager() || identity.locked() || AtomixLog.holds(logFolder())) {
       return identity;
     }
-    LOG.warn("this node has not become a manager yet and starts as a worker");
+    LOG.warn("promotion to manager is incomplete (no Raft log): starting as a worker");
     return identity.withRole(NodeRole.WORKER);
   }
 
@@ -235,7 +235,7 @@ final class NodeMembership implements SwarmControl, AutoCloseable {
     if (lock != null) {
       entries.add(new Command.SetUnlockKey(bootstrap.init().at(), lock.toString()));
     }
-    return withApiErrors(() -> startFirstManager(identity, lock, entries, "began"));
+    return withApiErrors(() -> startFirstManager(identity, lock, entries, "created"));
   }
 
   /** Notes in a new identity whether the node has its address only by translation. */
@@ -375,10 +375,11 @@ final class NodeMembership implements SwarmControl, AutoCloseable {
       if (!AdvertiseAddress.isHere(address)) {
         throw new ApiException(
             400,
-            "the backup is of a manager at "
+            "the backup was taken on a manager at "
                 + address
-                + ", which is no address of this machine: give it that address first, or say"
-                + " --advertise-addr with one that it has or that is translated to it (NAT)");
+                + ", which is not an address of this machine: assign that address first, or set"
+                + " --advertise-addr to a local address or one that NAT forwards to this"
+                + " machine");
       }
     }
   }
@@ -393,7 +394,7 @@ final class NodeMembership implements SwarmControl, AutoCloseable {
                 located(backup.identity()).withListenAddress(listen),
                 backup.unlockKey(),
                 restoreCommands(backup),
-                "took up again"));
+                "restored"));
   }
 
   /** The backup's commands. All other managers of the backup become workers. */
@@ -517,7 +518,7 @@ final class NodeMembership implements SwarmControl, AutoCloseable {
     NodeIdentity identity = RoleCertificate.ask(before);
     NodeRole given = identity.role();
     if (given == before.identity().role() && !(before instanceof ManagerMember m && m.removed())) {
-      throw new IOException("the managers gave no certificate for that role");
+      throw new IOException("the managers did not issue a certificate for the new role");
     }
     if (before instanceof ManagerMember) {
       // If it was promoted again before the demotion took effect, it joins the log as any worker.
@@ -566,13 +567,13 @@ final class NodeMembership implements SwarmControl, AutoCloseable {
     try {
       now.reopen(this::member);
       if (problems.end()) {
-        LOG.info("The managers' log is open again");
+        LOG.info("reopened the Raft log");
       }
       return true;
     } catch (IOException e) {
       String problem = String.valueOf(e.getMessage());
       if (problems.isNew("log", problem)) {
-        LOG.error("The managers' log cannot be opened: {}", problem);
+        LOG.error("cannot open the Raft log: {}", problem);
       }
       return false;
     }

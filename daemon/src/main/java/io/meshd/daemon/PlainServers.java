@@ -36,7 +36,7 @@ final class PlainServers implements AutoCloseable {
     try {
       server.openPlain(address);
     } catch (IOException e) {
-      LOG.error("{}; trying again every second", e.getMessage());
+      LOG.error("{}; retrying every second", e.getMessage());
       retries.add(Thread.ofVirtual().name("listen-retry").start(() -> retry(server, address)));
     }
   }
@@ -46,7 +46,7 @@ final class PlainServers implements AutoCloseable {
       while (true) {
         AlignedSleep.await(RETRY);
         try {
-          LOG.info("listening on {} now", server.openPlain(address));
+          LOG.info("now listening on {}", server.openPlain(address));
           return;
         } catch (IOException _) {
           // still in use

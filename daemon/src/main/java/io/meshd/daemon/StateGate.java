@@ -61,7 +61,9 @@ final class StateGate implements StateListener {
         Thread.sleep(POLL_INTERVAL);
       }
       if (!open()) {
-        LOG.info("no manager sends the state; only tasks that ran since the boot may restart");
+        LOG.info(
+            "no cluster state received from a manager yet: only tasks that have run since boot"
+                + " may restart");
         do {
           PeriodicCheck.awaitTrue(() -> closed || upToDate.getAsBoolean());
         } while (!open());

@@ -179,7 +179,7 @@ record TaskPayloads(Supplier<ClusterState> state) implements PayloadFolders.Sour
     try {
       return id == null || id.isEmpty() ? 0 : Integer.parseInt(id);
     } catch (NumberFormatException e) {
-      throw new IOException("the owner of %s must be a number: %s".formatted(target, id), e);
+      throw new IOException("the owner of %s must be a numeric ID: %s".formatted(target, id), e);
     }
   }
 }

@@ -24,7 +24,8 @@ public final class AddressPool {
    */
   public AddressPool(Cidr subnet, @Nullable Cidr range, long next) {
     if (subnet.prefix() < MIN_PREFIX || subnet.prefix() > MAX_PREFIX) {
-      throw new IllegalArgumentException("no usable size for a network: " + subnet);
+      throw new IllegalArgumentException(
+          "subnet is too large or too small for a network: " + subnet);
     }
     Cidr from = range == null ? subnet : range;
     if (!subnet.contains(from)) {

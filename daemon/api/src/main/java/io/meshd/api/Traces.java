@@ -42,16 +42,20 @@ public final class Traces {
 
   /** Reasons without a counter, because no packet gets that far. */
   public enum End {
-    NOT_ATTACHED("not_attached", "the source is on no network with that address"),
-    NOT_RUNNING("not_running", "it does not run, so no switch has a port for it"),
-    NO_WAY_OUT("no_way_out", "the source is only on internal networks, which lead nowhere else"),
-    NO_NETWORK("no_network", "the source is on no network of the swarm"),
+    NOT_ATTACHED(
+        "not_attached", "the source is not attached to a network that contains that address"),
+    NOT_RUNNING("not_running", "the task or endpoint is not running, so it has no switch port"),
+    NO_WAY_OUT(
+        "no_way_out", "the source is attached only to internal networks, which have no egress"),
+    NO_NETWORK("no_network", "the source is not attached to any swarm network"),
     PORT_NOT_PUBLISHED("port_not_published", "no service publishes that port"),
-    NODE_SILENT("node_silent", "a node on the way does not answer the manager"),
-    NO_ADDRESS("no_address", "the node has no address on the network of the tasks"),
-    NOT_LISTENING("not_listening", "nobody listens on that port in the task"),
-    PATH_SILENT("path_silent", "nothing passes between the two nodes on VXLAN's UDP port"),
-    UNKNOWN_NODE("unknown_node", "no node of the swarm has the VTEP that the frame goes to");
+    NODE_SILENT("node_silent", "a node on the path does not respond to the manager"),
+    NO_ADDRESS("no_address", "the node has no address on the tasks' network"),
+    NOT_LISTENING("not_listening", "nothing is listening on that port in the task"),
+    PATH_SILENT(
+        "path_silent", "no traffic gets through between the two nodes on the VXLAN UDP port"),
+    UNKNOWN_NODE(
+        "unknown_node", "the frame's destination VTEP does not belong to any node of the swarm");
 
     private final String word;
     private final String meaning;

@@ -143,12 +143,12 @@ public record Backup(Head head, ClusterState state) {
       ClusterState state = StateCodec.decode(content);
       ClusterRecord cluster = state.cluster();
       if (cluster == null || !cluster.id().equals(head.clusterId())) {
-        throw new IOException("the backup holds the state of another swarm");
+        throw new IOException("the backup is inconsistent: its state belongs to a different swarm");
       }
       var _ = ca(cluster);
       return new Backup(head, state);
     } catch (JsonProcessingException e) {
-      throw new IOException("the backup holds what this meshd cannot read", e);
+      throw new IOException("the backup contains data that this meshd version cannot read", e);
     }
   }
 
@@ -156,7 +156,7 @@ public record Backup(Head head, ClusterState state) {
     ByteArrayOutputStream line = new ByteArrayOutputStream();
     for (int next = content.read(); next != '\n'; next = content.read()) {
       if (next < 0 || line.size() > MAX_HEAD_BYTES) {
-        throw new IOException("the backup holds no state");
+        throw new IOException("the backup contains no cluster state");
       }
       line.write(next);
     }
@@ -168,7 +168,7 @@ public record Backup(Head head, ClusterState state) {
     Authority.Next next = authority.next();
     String key = next == null ? authority.key() : next.key();
     if (key == null) {
-      throw new IOException("the backup holds no key of the swarm's CA");
+      throw new IOException("the backup does not contain the swarm's CA key");
     }
     return ClusterCa.of(next == null ? authority.root() : next.root(), key);
   }
@@ -176,7 +176,7 @@ public record Backup(Head head, ClusterState state) {
   private static Authority authority(ClusterRecord cluster) throws IOException {
     Authority authority = cluster.authority();
     if (authority == null) {
-      throw new IOException("the backup holds no key of the swarm's CA");
+      throw new IOException("the backup does not contain the swarm's CA key");
     }
     return authority;
   }

@@ -96,26 +96,27 @@ final class BackupFile {
   static InputStream read(byte[] file, @Nullable UnlockKey lock) throws IOException {
     ByteBuffer header = ByteBuffer.wrap(file);
     if (file.length < MAGIC.length || !Arrays.equals(file, 0, MAGIC.length, MAGIC, 0, 8)) {
-      throw new IOException("the file is no backup of a swarm");
+      throw new IOException("the file is not a swarm backup");
     }
     if (file.length < HEADER_BYTES) {
-      throw new IOException("the backup is cut short: it ends in its header");
+      throw new IOException("the backup is truncated: its header is incomplete");
     }
     int format = header.getInt(MAGIC.length);
     if (format > FORMAT) {
       throw new IOException(
-          "the backup has format %s and this meshd reads %s: restore it with a newer meshd"
+          ("the backup has format %s, but this meshd supports format %s: restore it with a newer"
+                  + " meshd")
               .formatted(format, FORMAT));
     }
     int length = header.getInt(12);
     int present = file.length - HEADER_BYTES;
     if (present < length) {
       throw new IOException(
-          "the backup is cut short: it holds " + present + " of " + length + " bytes");
+          "the backup is truncated: it has " + present + " of " + length + " bytes");
     }
     byte[] expected = Arrays.copyOfRange(file, DIGEST, HEADER_BYTES);
     if (present > length || !MessageDigest.isEqual(expected, digest(file))) {
-      throw new IOException("the backup is damaged: its checksum does not match");
+      throw new IOException("the backup is corrupt: its checksum does not match");
     }
     InputStream packed =
         format == 1
@@ -129,13 +130,14 @@ final class BackupFile {
     int start = HEADER_BYTES + 1;
     int end = start + (file.length < start ? 0 : file[HEADER_BYTES]);
     if (end - start < KEY_BYTES || end > file.length) {
-      throw new IOException("the backup holds no data key");
+      throw new IOException("the backup contains no data key");
     }
     byte[] key = Arrays.copyOfRange(file, start, end);
     if (key.length > KEY_BYTES) {
       if (lock == null) {
         throw new LockedBackupException(
-            "the backup is locked: it opens with the unlock key that the swarm had then");
+            "the backup is locked: provide the unlock key that the swarm had when the backup was"
+                + " taken");
       }
       try {
         key = lock.sealing().open(KEY, key);
@@ -146,7 +148,7 @@ final class BackupFile {
     try {
       return DataKeys.of(key).open(CONTENT, file, end);
     } catch (DataKeys.UnknownKeyException | IllegalArgumentException e) {
-      throw new IOException("the backup does not open with its own data key", e);
+      throw new IOException("the backup cannot be decrypted with its own data key", e);
     }
   }
 
@@ -157,7 +159,7 @@ final class BackupFile {
       digest.update(file, HEADER_BYTES, file.length - HEADER_BYTES);
       return digest.digest();
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("this JVM has no SHA-256", e);
+      throw new IllegalStateException("this JVM does not support SHA-256", e);
     }
   }
 }

@@ -36,7 +36,7 @@ final class BlockBuffer extends OutputStream {
 
   private static void requireRoom(int bytes) {
     if (!Heap.hasRoom(bytes)) {
-      throw new Heap.TooSmallException("a backup beside the swarm's state");
+      throw new Heap.TooSmallException("a backup in addition to the cluster state");
     }
   }
 }

@@ -19,14 +19,14 @@ final class LargeChange {
       case Command.CreateService create -> service(create.spec(), bytes, limit);
       case Command.UpdateService update -> service(update.spec(), bytes, limit);
       default ->
-          "the change has %,d bytes, and at most %,d fit: make it in smaller parts"
+          "the change is too large (%,d bytes, limit %,d): split it into smaller changes"
               .formatted(bytes, limit);
     };
   }
 
   private static String service(Services.ServiceSpec spec, int bytes, int limit) {
     String size =
-        "the spec of service %s has %,d bytes, and at most %,d fit: "
+        "the spec of service %s is too large (%,d bytes, limit %,d): "
             .formatted(spec.name(), bytes, limit);
     Services.EndpointSpec endpoint = spec.endpointSpec();
     List<PortConfig> ports =
@@ -37,7 +37,7 @@ final class LargeChange {
       return size + "move long values into a config (--config)";
     }
     return size
-        + "it publishes %,d ports, and there is room for some %,d; divide them among services"
+        + "it publishes %,d ports, but only about %,d fit; split them across several services"
             .formatted(ports.size(), (long) left * ports.size() / ofPorts / 100 * 100);
   }
 }

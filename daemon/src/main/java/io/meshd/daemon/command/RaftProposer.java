@@ -19,7 +19,7 @@ public final class RaftProposer implements Proposer {
 
   /** The message for a change that was sent to a leader and not confirmed in time. */
   public static final String UNKNOWN_OUTCOME =
-      NO_LEADER + " It is not known whether this change was made: look before you repeat it.";
+      NO_LEADER + " The change may or may not have been applied: check before you retry.";
 
   private final ReplicatedLog log;
   private final Supplier<ClusterState> state;

@@ -34,7 +34,7 @@ public final class Authorities {
     String root = next == null ? authority.root() : next.root();
     String key = next == null ? authority.key() : next.key();
     if (key == null) {
-      throw new ApiException(500, "this node does not have the key of the cluster's CA");
+      throw new ApiException(500, "this node does not have the cluster's CA key");
     }
     try {
       return ClusterCa.of(root, key);
@@ -52,7 +52,7 @@ public final class Authorities {
     ClusterRecord cluster = state.cluster();
     Authority authority = cluster == null ? null : cluster.authority();
     if (authority == null) {
-      throw new ApiException(500, "this node does not have the key of the cluster's CA");
+      throw new ApiException(500, "this node does not have the cluster's CA key");
     }
     return authority;
   }
@@ -77,7 +77,7 @@ public final class Authorities {
     try {
       return info(trusted, Pem.certificate(issuer));
     } catch (IOException e) {
-      throw new IllegalArgumentException("the CA's certificate in the state cannot be read", e);
+      throw new IllegalArgumentException("cannot parse the CA certificate in the cluster state", e);
     }
   }
 

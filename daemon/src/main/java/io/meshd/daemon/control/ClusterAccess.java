@@ -96,7 +96,8 @@ public final class ClusterAccess {
       }
       case Caller.Remote remote -> {
         if (!isManager(remote.nodeId())) {
-          throw new ApiException(403, "node " + remote.nodeId() + " is no manager of this swarm");
+          throw new ApiException(
+              403, "node " + remote.nodeId() + " is not a manager of this swarm");
         }
       }
     }

@@ -136,7 +136,7 @@ public final class ClusterClient implements AutoCloseable {
     } finally {
       answer.cancel(true);
     }
-    throw new IOException("given up, as another manager leads now");
+    throw new IOException("request abandoned because the leader changed");
   }
 
   /** A request with the parameters of {@link #send}. */

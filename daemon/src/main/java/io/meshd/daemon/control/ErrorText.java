@@ -34,7 +34,7 @@ public final class ErrorText {
       cause = cause.getCause();
     }
     if (error instanceof HttpConnectTimeoutException || error instanceof SocketTimeoutException) {
-      return "no answer";
+      return "no response";
     }
     if (cause instanceof ClosedChannelException || cause instanceof ConnectException) {
       return "connection refused";

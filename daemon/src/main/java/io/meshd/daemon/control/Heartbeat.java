@@ -79,7 +79,7 @@ public final class Heartbeat implements AutoCloseable {
         managers.relayHeartbeats(workers);
       }
     } catch (IOException e) {
-      LOG.debug("no leader receives the heartbeats of {}: {}", workers, ErrorText.of(e));
+      LOG.debug("cannot relay the heartbeats of {} to the leader: {}", workers, ErrorText.of(e));
     }
   }
 
@@ -91,7 +91,7 @@ public final class Heartbeat implements AutoCloseable {
       line.beat();
       return true;
     } catch (IOException e) {
-      LOG.debug("the line for beats has ended: {}", ErrorText.of(e));
+      LOG.debug("heartbeat connection lost: {}", ErrorText.of(e));
       closeLine();
       return false;
     }
@@ -101,7 +101,7 @@ public final class Heartbeat implements AutoCloseable {
     try {
       managers.send(List.of());
     } catch (IOException e) {
-      LOG.debug("no manager receives the heartbeat: {}", ErrorText.of(e));
+      LOG.debug("cannot send a heartbeat to any manager: {}", ErrorText.of(e));
       return;
     }
     if (System.nanoTime() - nextLine < 0) {
@@ -110,7 +110,7 @@ public final class Heartbeat implements AutoCloseable {
     try {
       line = managers.openBeatLine();
     } catch (IOException e) {
-      LOG.debug("no line for beats: {}", ErrorText.of(e));
+      LOG.debug("cannot open a heartbeat connection: {}", ErrorText.of(e));
     }
     if (line == null) {
       nextLine = System.nanoTime() + NEXT_LINE.toNanos();
@@ -123,7 +123,7 @@ public final class Heartbeat implements AutoCloseable {
         line.close();
       }
     } catch (IOException e) {
-      LOG.debug("closing the line for beats failed: {}", ErrorText.of(e));
+      LOG.debug("cannot close the heartbeat connection: {}", ErrorText.of(e));
     }
     line = null;
   }

@@ -43,7 +43,7 @@ public final class HeartbeatConnection implements AutoCloseable {
   void beat() throws IOException {
     if (unanswered) {
       if (socket.getInputStream().read() != BEAT) {
-        throw new IOException("the manager has closed the line");
+        throw new IOException("the manager closed the heartbeat connection");
       }
       answered.run();
     }

@@ -94,7 +94,7 @@ public final class HeartbeatReceiver extends SimpleChannelInboundHandler<ByteBuf
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
     if (!(cause instanceof IOException) && !(cause instanceof ReadTimeoutException)) {
-      LOG.warn("a node's line for beats is closed", cause);
+      LOG.warn("closing a node's heartbeat connection after an error", cause);
     }
     var _ = context.close();
   }

@@ -144,7 +144,7 @@ public final class LeaderForwarder {
       } catch (ConnectException | HttpConnectTimeoutException | NoRouteToHostException e) {
         LOG.debug("manager {}: {}", manager, ErrorText.of(e));
       } catch (IOException e) {
-        LOG.info("a call forwarded to manager {} has no answer: {}", manager, ErrorText.of(e));
+        LOG.info("no response to a request forwarded to manager {}: {}", manager, ErrorText.of(e));
         if (exchange.method().equals("GET") || exchange.method().equals("HEAD")) {
           continue;
         }
@@ -236,7 +236,7 @@ public final class LeaderForwarder {
       }
     }
     rest.cancel(true);
-    throw new IOException("the response did not end in time");
+    throw new IOException("timed out reading the response");
   }
 
   /** Passes on a streamed response. Once it has begun, a failure can only end it. */
@@ -248,7 +248,7 @@ public final class LeaderForwarder {
       out.close();
     } catch (IOException e) {
       // The response breaks off too: a listing that lacks its end must not look whole.
-      throw new ApiException(503, "the leader's response broke off: " + ErrorText.of(e));
+      throw new ApiException(503, "the leader's response was interrupted: " + ErrorText.of(e));
     }
   }
 

@@ -69,13 +69,12 @@ final class LivenessRule {
 
   static final String NO_CONTROL =
       FAILURE
-          + ": the node gossips, but does not reach the leader's control port (TCP 2377), or its"
-          + " certificate has expired";
+          + ": the node responds to gossip, but cannot reach the leader's control port (TCP"
+          + " 2377), or its certificate has expired";
   static final String NO_GOSSIP =
-      FAILURE + ": the node reaches the leader, but does not answer gossip (TCP and UDP 7946)";
+      FAILURE + ": the node reaches the leader, but does not respond to gossip (TCP and UDP 7946)";
   static final String LOCKED =
-      "the manager is locked, or does not reach the leader: it keeps its tasks and gets no new"
-          + " ones";
+      "the manager is locked, or cannot reach the leader: it keeps its tasks and gets no new ones";
 
   /** The status that a node should have. */
   record Verdict(String nodeId, NodeState status, @Nullable String message) {}

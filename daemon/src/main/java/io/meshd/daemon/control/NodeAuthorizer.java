@@ -88,7 +88,7 @@ public final class NodeAuthorizer implements PeerAuthorizer {
       return new Verdict.Refused(
           RefusalReason.NOT_A_MEMBER,
           UNAVAILABLE,
-          "node %s is not in the answering node's state, which may be outdated"
+          "node %s is not in the responding node's cluster state, which may be outdated"
               .formatted(certified.nodeId()));
     }
     if (node == null) {

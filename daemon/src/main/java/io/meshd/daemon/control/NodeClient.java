@@ -34,7 +34,7 @@ public final class NodeClient {
     try {
       answer = client.send(address, "GET", target, Map.of(), new byte[0], limit);
     } catch (IOException e) {
-      String message = "node " + nodeId + " does not answer: " + ErrorText.of(e);
+      String message = "node " + nodeId + " does not respond: " + ErrorText.of(e);
       throw BusyNodeException.isLikely(e)
           ? new BusyNodeException(message)
           : new IOException(message);
@@ -42,7 +42,8 @@ public final class NodeClient {
     String id = answer.sslSession().map(TlsContexts::peerId).orElse(null);
     if (!nodeId.equals(id)) {
       answer.body().close();
-      throw new IOException("at " + address + " is node " + id + " instead of " + nodeId);
+      throw new IOException(
+          "expected node " + nodeId + " at " + address + ", but found node " + id);
     }
     if (answer.statusCode() != 200) {
       throw new ApiException(answer.statusCode(), ErrorText.of(answer));

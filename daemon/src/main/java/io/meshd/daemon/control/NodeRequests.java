@@ -65,7 +65,7 @@ public record NodeRequests(SwarmControl control, NodeReader reader) {
     try {
       return Json.MAPPER.readValue(Base64.getUrlDecoder().decode(text == null ? "" : text), type);
     } catch (IllegalArgumentException | JacksonException e) {
-      throw new ApiException(400, "invalid question: " + e.getMessage());
+      throw new ApiException(400, "invalid request: " + e.getMessage());
     }
   }
 
@@ -118,7 +118,7 @@ public record NodeRequests(SwarmControl control, NodeReader reader) {
           false);
     } catch (TimeoutException e) {
       task.cancel(true);
-      return new Answer<>(target, null, "no answer within " + limit.toSeconds() + " s", true);
+      return new Answer<>(target, null, "no response within " + limit.toSeconds() + " s", true);
     } catch (ExecutionException e) {
       Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
       return new Answer<>(

@@ -163,7 +163,7 @@ public final class RemoteReports {
 
   private byte[] call(String method, String path, byte[] body, Duration limit)
       throws IOException, InterruptedException {
-    IOException failure = new IOException("no manager is known");
+    IOException failure = new IOException("no manager address is known");
     boolean leaderless = false;
     RemovedNodeException removal = null;
     for (String manager : managers.list()) {

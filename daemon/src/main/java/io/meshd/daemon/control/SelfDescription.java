@@ -106,7 +106,7 @@ public final class SelfDescription implements AutoCloseable {
       try {
         sink.send(now);
       } catch (IOException e) {
-        LOG.debug("no manager accepts this node's description: {}", ErrorText.of(e));
+        LOG.debug("cannot send this node's description to any manager: {}", ErrorText.of(e));
       }
     }
   }

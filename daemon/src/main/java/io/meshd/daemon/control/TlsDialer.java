@@ -74,7 +74,7 @@ public record TlsDialer(
       socket.startHandshake();
     } catch (IOException e) {
       throw BusyNodeException.isLikely(e)
-          ? new BusyNodeException("the TLS handshake was broken off: " + ErrorText.of(e))
+          ? new BusyNodeException("the TLS handshake was aborted: " + ErrorText.of(e))
           : e;
     }
   }
@@ -83,7 +83,7 @@ public record TlsDialer(
     try {
       return URI.create("https://" + address + target);
     } catch (IllegalArgumentException e) {
-      throw new IOException("not an address: " + address);
+      throw new IOException("invalid address: " + address);
     }
   }
 }

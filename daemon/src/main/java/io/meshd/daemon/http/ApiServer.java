@@ -153,7 +153,7 @@ public final class ApiServer implements AutoCloseable {
   /** Listens on a unix socket for root and the given group. */
   public synchronized void openUnix(Path path, String group) throws IOException {
     if (unix != null) {
-      throw new IllegalStateException("the unix socket is open already");
+      throw new IllegalStateException("the unix socket is already open");
     }
     UnixSocketFile file = new UnixSocketFile(path, group);
     unix = bind(file, false);
@@ -171,7 +171,7 @@ public final class ApiServer implements AutoCloseable {
   public synchronized int openLasting(Path path, String group, OptionalInt earlier)
       throws IOException {
     if (lasting != null) {
-      throw new IllegalStateException("the lasting unix socket is open already");
+      throw new IllegalStateException("the persistent unix socket is already open");
     }
     UnixSocketFile file = new UnixSocketFile(path, group);
     Listener listener = earlier.isPresent() ? adopt(file, earlier.getAsInt()) : bind(file, true);
@@ -278,7 +278,7 @@ public final class ApiServer implements AutoCloseable {
       ConnectionLimits limits)
       throws IOException {
     if (tls != null) {
-      throw new IllegalStateException("the TLS listener is open already");
+      throw new IllegalStateException("the TLS listener is already open");
     }
     String name = address.getHostString() + ":" + address.getPort();
     ConnectionLimiter limiter = new ConnectionLimiter(controlRefusals, limits, authorizer);
@@ -299,7 +299,7 @@ public final class ApiServer implements AutoCloseable {
    */
   public synchronized InetSocketAddress openPlain(InetSocketAddress address) throws IOException {
     if (plain != null) {
-      throw new IllegalStateException("the plain listener is open already");
+      throw new IllegalStateException("the plain listener is already open");
     }
     String name = address.getHostString() + ":" + address.getPort();
     Listener listener =

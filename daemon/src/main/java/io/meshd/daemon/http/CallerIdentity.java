@@ -19,7 +19,7 @@ final class CallerIdentity {
       return new Caller.Local(
           credentials.uid(), gids.length == 0 ? -1 : gids[0], credentials.pid(), task);
     } catch (IOException e) {
-      throw new ApiException(403, "the caller's credentials cannot be read");
+      throw new ApiException(403, "cannot read the client's credentials");
     }
   }
 

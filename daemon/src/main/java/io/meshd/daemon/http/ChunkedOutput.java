@@ -32,7 +32,7 @@ final class ChunkedOutput extends OutputStream {
   @Override
   public void write(byte[] bytes, int offset, int length) throws IOException {
     if (closed) {
-      throw new IOException("the response is complete already");
+      throw new IOException("the response is already complete");
     }
     if (disconnected) {
       throw new IOException("the peer has closed the connection");

@@ -191,7 +191,9 @@ final class ConnectionLimiter {
   private PeerAuthorizer.Verdict authorize(X509Certificate certificate) {
     return authorizer == null
         ? new PeerAuthorizer.Verdict.Refused(
-            RefusalReason.CERTIFICATE_FOREIGN, 403, "certificates are not looked at here")
+            RefusalReason.CERTIFICATE_FOREIGN,
+            403,
+            "this listener does not accept client certificates")
         : authorizer.authorize(certificate);
   }
 

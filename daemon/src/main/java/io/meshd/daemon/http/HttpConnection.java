@@ -82,7 +82,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         queued.add(request);
         queuedBytes += request.body().length;
         if (queued.size() > MAX_QUEUED || queuedBytes > RequestReader.MAX_BODY) {
-          LOG.warn("closing a connection with {} requests waiting for one response", queued.size());
+          LOG.warn("closing a connection with too many pipelined requests ({})", queued.size());
           gate.end();
         }
       }
@@ -151,12 +151,12 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     } catch (IOException e) {
       // Either a message of this daemon (tasks, files), or the peer has disconnected and reads no
       // response.
-      exchange.fail(500, e.getMessage() == null ? "input or output failed" : e.getMessage());
+      exchange.fail(500, e.getMessage() == null ? "I/O error" : e.getMessage());
     } catch (InterruptedException _) {
       exchange.fail(503, "the daemon is stopping");
     } catch (Exception | Error e) {
       LOG.error("{} {} failed", exchange.method(), exchange.path(), e);
-      exchange.fail(500, "internal error, see the log of meshd");
+      exchange.fail(500, "internal error, see the meshd log");
     }
   }
 
@@ -265,7 +265,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    LOG.debug("closing the connection of {}", context.channel().remoteAddress(), cause);
+    LOG.debug("closing the connection from {}", context.channel().remoteAddress(), cause);
     gate.end();
   }
 }

@@ -169,7 +169,7 @@ public final class JsonBody {
     String place = place(e.getPath());
     if (e instanceof UnrecognizedPropertyException) {
       return new ApiException(
-          400, place.replaceAll(": $", "") + " is not supported by meshd: leave it out");
+          400, place.replaceAll(": $", "") + " is not supported by meshd: omit it");
     }
     return new ApiException(
         400, INVALID + "%s%s".formatted(place, allowed(e, place.isEmpty() ? "the body " : "")));
@@ -201,14 +201,14 @@ public final class JsonBody {
     }
     String kind =
         switch (target.getName()) {
-          case "int", "long", "java.lang.Integer", "java.lang.Long" -> "a whole number";
+          case "int", "long", "java.lang.Integer", "java.lang.Long" -> "an integer";
           case "double", "java.lang.Double" -> "a number";
           case "boolean", "java.lang.Boolean" -> "true or false";
           case "java.lang.String" -> "a string";
           default ->
               List.class.isAssignableFrom(target)
                   ? "a list"
-                  : target.isEnum() ? "one of its words" : "an object";
+                  : target.isEnum() ? "one of the allowed values" : "an object";
         };
     return subject + "must be " + kind;
   }

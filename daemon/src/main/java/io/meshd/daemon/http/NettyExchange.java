@@ -364,7 +364,7 @@ final class NettyExchange implements Exchange {
       CompletableFuture<@Nullable Void> done) {
     if (!channel.isActive() || connection.hasQueued()) {
       done.completeExceptionally(
-          new ApiException(400, "nothing may be sent before the answer to an upgrade"));
+          new ApiException(400, "the client sent data before the response to its upgrade request"));
       connection.gate().end();
       return;
     }
@@ -431,7 +431,7 @@ final class NettyExchange implements Exchange {
 
   private void markAnswered() {
     if (!answered.compareAndSet(false, true)) {
-      throw new IllegalStateException("answered already");
+      throw new IllegalStateException("the response was already sent");
     }
   }
 

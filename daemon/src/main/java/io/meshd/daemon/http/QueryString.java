@@ -44,7 +44,7 @@ record QueryString(Map<String, String> first) {
     try {
       return URLDecoder.decode(text, StandardCharsets.UTF_8);
     } catch (IllegalArgumentException e) {
-      throw new ApiException(400, "bad escape in the query: " + text);
+      throw new ApiException(400, "invalid percent-encoding in the query: " + text);
     }
   }
 }

@@ -59,11 +59,11 @@ final class RefusalLog {
     if (now - logged >= LOG_INTERVAL.toNanos() && entry.loggedAt.compareAndSet(logged, now)) {
       long since = entry.unlogged.sumThenReset();
       LOG.info(
-          "{}: connection from {} turned away: {}{}",
+          "{}: connection from {} refused: {}{}",
           listener,
           address,
           reason.description(),
-          since > 1 ? " (" + since + " times since the last such line)" : "");
+          since > 1 ? " (" + since + " times since this was last logged)" : "");
     }
   }
 

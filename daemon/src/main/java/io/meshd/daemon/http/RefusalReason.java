@@ -5,21 +5,21 @@ package io.meshd.daemon.http;
  * the log line. Counter names are released: add new ones, never change one.
  */
 public enum RefusalReason {
-  CROWD("crowd", "too many unauthenticated connections, most of them from its address"),
-  SOURCE_CROWD("source-crowd", "too many unauthenticated connections from its address"),
-  SOURCE_RATE("source-rate", "too many new connections from its address in a short time"),
-  HANDSHAKE_SLOW("handshake-slow", "the TLS handshake took too long"),
-  HANDSHAKE_BROKEN("handshake-broken", "the TLS handshake was broken off"),
-  NOT_TLS("not-tls", "the peer does not speak TLS"),
+  CROWD("crowd", "too many unauthenticated connections, most of them from this address"),
+  SOURCE_CROWD("source-crowd", "too many unauthenticated connections from this address"),
+  SOURCE_RATE("source-rate", "too many new connections from this address in a short time"),
+  HANDSHAKE_SLOW("handshake-slow", "the TLS handshake timed out"),
+  HANDSHAKE_BROKEN("handshake-broken", "the TLS handshake was aborted"),
+  NOT_TLS("not-tls", "the peer does not use TLS"),
   TLS_MALFORMED("tls-malformed", "the peer sent malformed TLS"),
-  TLS_VERSION("tls-version", "the peer does not speak TLS 1.3"),
-  CERTIFICATE_FOREIGN("certificate-foreign", "the certificate is not one of this cluster"),
+  TLS_VERSION("tls-version", "the peer does not support TLS 1.3"),
+  CERTIFICATE_FOREIGN("certificate-foreign", "the certificate was not issued by this cluster"),
   CERTIFICATE_EXPIRED("certificate-expired", "the certificate has expired or is not valid yet"),
   NOT_A_MEMBER("not-a-member", "the node is not, or no longer, part of this cluster"),
-  ROLE("role", "the call needs a certificate, or another role than the peer has"),
+  ROLE("role", "the request needs a client certificate or a different node role"),
   REQUEST_SLOW("request-slow", "the request's headers did not arrive in time"),
   BODY_SLOW("body-slow", "the request's body did not arrive in time"),
-  STRANGER_SLOW("stranger-slow", "the call of an unauthenticated peer took too long"),
+  STRANGER_SLOW("stranger-slow", "the request of an unauthenticated client timed out"),
   REQUEST_MALFORMED("request-malformed", "the request was malformed or too large");
 
   private final String counterName;

@@ -177,7 +177,7 @@ final class RequestReader extends ChannelInboundHandlerAdapter {
             "the request's body is larger than "
                 + (maxBody >= 1 << 20 ? (maxBody >> 20) + " MiB" : (maxBody >> 10) + " KiB")
                 + (maxBody > MAX_BODY
-                    ? ", a fifth of meshd's heap: set a larger -Xmx in MESHD_OPTS to restore it"
+                    ? ", one fifth of meshd's heap: set a larger -Xmx in MESHD_OPTS to restore it"
                     : "")));
   }
 

@@ -114,15 +114,19 @@ final class RouteTable implements Routes {
       case Caller.Local _ ->
           access.local()
               ? null
-              : "this call is for the nodes of the cluster only, not for the local socket";
+              : "this endpoint is available only to cluster nodes, not on the local socket";
       case Caller.Remote remote ->
           switch (access) {
             case ANYONE -> null;
-            case LOCAL -> "this call is answered on the node's local socket only";
+            case LOCAL -> "this endpoint is available only on the node's local socket";
             case LOCAL_AND_NODES, NODES ->
-                remote.nodeId() == null ? "this call needs a certificate of the cluster" : null;
+                remote.nodeId() == null
+                    ? "this endpoint requires a node certificate of this cluster"
+                    : null;
             case MANAGERS ->
-                "manager".equals(remote.role()) ? null : "this call is for managers only";
+                "manager".equals(remote.role())
+                    ? null
+                    : "this endpoint is available only to managers";
           };
     };
   }
@@ -166,7 +170,7 @@ final class RouteTable implements Routes {
     try {
       return URLDecoder.decode(text.replace("+", "%2B"), StandardCharsets.UTF_8);
     } catch (IllegalArgumentException e) {
-      throw new ApiException(400, "bad escape in the path: " + text);
+      throw new ApiException(400, "invalid percent-encoding in the path: " + text);
     }
   }
 }

@@ -64,7 +64,9 @@ final class SocketUsers {
                 path,
                 uid < 0 ? "an unknown user" : "uid " + uid,
                 group == null
-                    ? "not root, and there was no group " + UnixSocketFile.GROUP + " at its start"
+                    ? "not root, and there was no group "
+                        + UnixSocketFile.GROUP
+                        + " when meshd started"
                     : "neither root nor in the group " + group.name()));
   }
 

@@ -74,7 +74,7 @@ final class UnixSocketFile {
       throw new IOException(path + " exists and is not a socket");
     }
     if (served()) {
-      throw new IOException("another process serves " + path + " already");
+      throw new IOException("another process is already listening on " + path);
     }
   }
 
@@ -108,7 +108,7 @@ final class UnixSocketFile {
     } catch (IOException e) {
       // For example in a user namespace, where the machine's groups do not exist.
       LOG.warn(
-          "only root can use {}: it cannot be given to the group {}: {}",
+          "only root can use {}: cannot change its group to {}: {}",
           path,
           groupName,
           e.getMessage());

@@ -132,7 +132,7 @@ public abstract sealed class ClusterMember implements AutoCloseable
     try {
       message.send();
     } catch (IOException e) {
-      LOG.info("no manager was told that {}: {}", what, e.getMessage());
+      LOG.info("cannot notify a manager that {}: {}", what, e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

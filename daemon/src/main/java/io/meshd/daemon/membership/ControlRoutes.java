@@ -165,7 +165,7 @@ public final class ControlRoutes {
     ClusterState state = feed.current();
     NodeRecord caller = state.nodes().get(member(exchange));
     if (caller == null || !caller.manager()) {
-      throw new ApiException(403, "this node is no manager of the swarm any more");
+      throw new ApiException(403, "this node is no longer a manager of the swarm");
     }
     Map<String, String> addresses = new TreeMap<>();
     for (NodeRecord node : state.nodes().values()) {
@@ -197,8 +197,9 @@ public final class ControlRoutes {
         state.nodes().values().stream().filter(NodeRecord::manager).map(NodeRecord::id).toList();
     if (leading != null && known > state.version() && all.size() == 1) {
       LOG.warn(
-          "a node has version {} of the state, and this manager only version {}: this manager's"
-              + " disk was set back to an older copy, and changes made after that copy are lost",
+          "a node has cluster state version {}, but this manager has only version {}: this"
+              + " manager's disk was rolled back to an older copy, and changes made after that"
+              + " copy are lost",
           known,
           state.version());
       // Nodes that followed earlier returns to the same copy are several gaps ahead of it.

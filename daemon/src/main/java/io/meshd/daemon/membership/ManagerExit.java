@@ -51,14 +51,14 @@ final class ManagerExit {
   /** Announces a pause, as {@link RemoteReports#pause} does. */
   void pause(boolean followed) {
     if (handOver()) {
-      ClusterMember.sendOrLog(() -> remote.pause(followed), "this daemon stops");
+      ClusterMember.sendOrLog(() -> remote.pause(followed), "this daemon is stopping");
       return;
     }
     Outcome outcome =
         proposer.propose(
             new Command.SetNodeStatus(
                 Instant.now().toString(), nodeId, NodeRecord.NodeState.DISCONNECTED, null));
-    LOG.info("this node is DISCONNECTED: {}", outcome);
+    LOG.info("marking this node as disconnected: {}", outcome);
   }
 
   /** Announces that this node leaves. The last manager is silent: the cluster ends with it. */
@@ -69,7 +69,7 @@ final class ManagerExit {
             remote.leave();
             awaitRemoved();
           },
-          "this node leaves");
+          "this node is leaving");
     }
   }
 
@@ -83,7 +83,7 @@ final class ManagerExit {
         log.stepDown().get(HAND_OVER_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         return true;
       } catch (ExecutionException | TimeoutException e) {
-        LOG.info("no other manager takes over the lead: {}", e.getMessage());
+        LOG.info("cannot transfer leadership to another manager: {}", e.getMessage());
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }

@@ -162,7 +162,7 @@ public final class ManagerMember extends ClusterMember {
     probe = new RoleProbe(this, log, context.onRole());
     log.onBroken(
         words -> {
-          LOG.error("The managers' log failed and is opened again: {}", words);
+          LOG.error("reopening the Raft log after a failure: {}", words);
           context.reopenLog().run();
         });
     log.onHalted(words -> halted = words);
@@ -374,7 +374,7 @@ public final class ManagerMember extends ClusterMember {
   @Override
   public String error() {
     if (!halted.isEmpty()) {
-      return "this manager takes no part: " + halted;
+      return "this manager has stopped participating in Raft: " + halted;
     }
     if (hasLeader()) {
       return "";

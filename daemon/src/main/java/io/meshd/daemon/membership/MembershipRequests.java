@@ -77,9 +77,9 @@ public final class MembershipRequests {
     return seen == null || isGiven(request.advertiseAddr())
         ? List.of()
         : List.of(
-            ("this node advertises %s, but the manager sees it at %s. If that is address translation"
-                    + " (NAT), the other nodes cannot send to this one: leave (swarm leave), then"
-                    + " join with --advertise-addr %2$s")
+            ("this node advertises %s, but the manager sees it at %s. If that is address"
+                    + " translation (NAT), the other nodes cannot reach this one: run swarm leave,"
+                    + " then join again with --advertise-addr %2$s")
                 .formatted(advertised, seen));
   }
 
@@ -138,7 +138,7 @@ public final class MembershipRequests {
     if (otherListenAddress(asked, own) != null) {
       throw new ApiException(
           400,
-          "--listen-addr %s: --force-new-cluster goes on listening on %s; leave the flag out"
+          "--listen-addr %s: --force-new-cluster keeps listening on %s; omit the flag"
               .formatted(asked, text(own)));
     }
   }
@@ -182,7 +182,9 @@ public final class MembershipRequests {
     if (!asked.equals(kept)) {
       throw new ApiException(
           400,
-          "%s: --force-new-cluster keeps %s, by which the cluster knows this node; leave the flag out. To take the cluster to another address: meshctl swarm backup FILE, swarm leave --force, swarm restore --advertise-addr NEW FILE"
+          ("%s: --force-new-cluster keeps %s, which the cluster uses to reach this node; omit"
+                  + " the flag. To move the cluster to another address: meshctl swarm backup FILE,"
+                  + " swarm leave --force, swarm restore --advertise-addr NEW FILE")
               .formatted(flag, kept));
     }
   }

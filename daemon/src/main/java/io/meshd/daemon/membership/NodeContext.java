@@ -46,7 +46,7 @@ public record NodeContext(
     try {
       store.saveManagers(known);
     } catch (IOException e) {
-      LOG.warn("the managers' addresses cannot be kept: {}", e.getMessage());
+      LOG.warn("cannot save the managers' addresses: {}", e.getMessage());
     }
   }
 }

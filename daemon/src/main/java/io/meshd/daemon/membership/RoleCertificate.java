@@ -38,7 +38,7 @@ public final class RoleCertificate {
     credentials.check(keys, certificate);
     NodeRole role = NodeCredentials.roleOf(certificate);
     if (role == null) {
-      throw new IOException("the managers gave a certificate without a role");
+      throw new IOException("the managers issued a certificate without a role");
     }
     credentials.renew(keys.getPrivate(), certificate);
     return member

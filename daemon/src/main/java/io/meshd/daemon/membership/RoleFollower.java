@@ -73,17 +73,17 @@ public final class RoleFollower implements StateListener, AutoCloseable {
         try {
           change.to(next);
         } catch (RemovedNodeException e) {
-          LOG.info("this node does not become a {}: {}", next.word(), ErrorText.of(e));
+          LOG.info("giving up changing this node's role to {}: {}", next.word(), ErrorText.of(e));
           giveUp(next);
         } catch (IOException e) {
           String problem = ErrorText.of(e);
           if (problems.isNew(next.word(), problem)) {
-            LOG.warn("this node should be a {} and cannot yet: {}", next.word(), problem);
+            LOG.warn("cannot change this node's role to {}, will retry: {}", next.word(), problem);
           }
           Thread.sleep(RETRY_INTERVAL);
         } catch (RuntimeException e) {
           if (problems.isNew(next.word(), e.toString())) {
-            LOG.error("this node should be a {} and cannot yet", next.word(), e);
+            LOG.error("cannot change this node's role to {}, will retry", next.word(), e);
           }
           Thread.sleep(RETRY_INTERVAL);
         }
@@ -104,7 +104,7 @@ public final class RoleFollower implements StateListener, AutoCloseable {
     if (wanted == null || wanted == role || closed) {
       running = false;
       if (problems.end() && wanted == role) {
-        LOG.info("this node is a {}, as it should be", role.word());
+        LOG.info("this node now has its desired role, {}", role.word());
       }
       return null;
     }

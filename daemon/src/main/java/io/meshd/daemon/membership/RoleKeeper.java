@@ -101,14 +101,16 @@ final class RoleKeeper implements StateListener, AutoCloseable {
   private boolean remove(String member) {
     try {
       log.remove(member).join();
-      LOG.info("{} is no longer a manager and was removed from the log", member);
+      LOG.info("{} is no longer a manager and was removed from the Raft cluster", member);
       return true;
     } catch (CompletionException e) {
       String problem =
           String.valueOf(e.getCause() == null ? e.getMessage() : e.getCause().getMessage());
       if (problems.isNew(member, problem)) {
         LOG.warn(
-            "{} is no longer a manager, but cannot be removed from the log: {}", member, problem);
+            "{} is no longer a manager, but cannot be removed from the Raft cluster: {}",
+            member,
+            problem);
       }
       return false;
     }

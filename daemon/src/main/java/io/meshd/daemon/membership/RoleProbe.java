@@ -118,7 +118,7 @@ final class RoleProbe implements AutoCloseable {
       return true;
     } catch (IOException e) {
       refusal = ErrorText.of(e);
-      LOG.debug("no manager tells this node's role: {}", refusal);
+      LOG.debug("cannot get this node's role from a manager: {}", refusal);
       return false;
     }
   }

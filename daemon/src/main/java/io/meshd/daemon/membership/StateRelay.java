@@ -71,7 +71,7 @@ final class StateRelay implements StateListener, AutoCloseable {
     newest = state;
     keep(state);
     for (StateListener listener : listeners) {
-      Failures.isolate("a listener to the cluster state", () -> listener.onState(state));
+      Failures.isolate("a cluster state listener", () -> listener.onState(state));
     }
   }
 

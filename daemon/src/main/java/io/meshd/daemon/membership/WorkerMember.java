@@ -139,12 +139,12 @@ public final class WorkerMember extends ClusterMember {
     heartbeat.close();
     // Closed first: a stream that is opened after the pause would look like the next daemon's.
     watch.close();
-    sendOrLog(() -> remote.pause(followed), "this daemon stops");
+    sendOrLog(() -> remote.pause(followed), "this daemon is stopping");
   }
 
   @Override
   public void announceLeave() {
-    sendOrLog(remote::leave, "this node leaves");
+    sendOrLog(remote::leave, "this node is leaving");
   }
 
   @Override

@@ -25,9 +25,9 @@ enum Obstacle {
       case CONSTRAINTS -> "scheduling constraints not satisfied on " + on;
       case PLATFORM -> "unsupported platform on " + on;
       case NO_ENGINE -> "no Docker Engine on " + on;
-      case NO_PAYLOADS -> "a meshd that knows no secrets and configs on " + on;
-      case NO_HOST_NETWORK -> "a meshd that knows no services on network host on " + on;
-      case NO_SUBNETS -> "a meshd that knows no networks with several subnets on " + on;
+      case NO_PAYLOADS -> "meshd too old for secrets and configs on " + on;
+      case NO_HOST_NETWORK -> "meshd too old for services on the host network on " + on;
+      case NO_SUBNETS -> "meshd too old for networks with multiple subnets on " + on;
       case HOST_PORT -> "host-mode port already in use on " + on;
       case MAX_REPLICAS -> "max replicas per node limit exceed";
       case ERROR -> "internal error on " + on + ", see meshctl doctor";

@@ -137,7 +137,7 @@ public final class Orchestrator {
         }
       }
     } catch (InterruptedException e) {
-      LOG.debug("the orchestrator stops");
+      LOG.debug("orchestrator stopping");
     } finally {
       problems.clear();
     }

@@ -210,7 +210,7 @@ final class Plan {
         at,
         service.id(),
         new Services.UpdateStatus(
-            "paused", started, null, "update paused, as it cannot be rolled back: " + refusal));
+            "paused", started, null, "update paused because it cannot be rolled back: " + refusal));
   }
 
   void rollBack(ServiceRecord service, Services.ServiceSpec previous, String why) {

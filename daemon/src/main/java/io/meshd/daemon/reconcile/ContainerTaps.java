@@ -126,7 +126,10 @@ public final class ContainerTaps {
                   Thread.sleep(MOVE_POLL);
                 }
               } catch (IOException e) {
-                LOG.debug("the device of port {} was not followed: {}", port, e.getMessage());
+                LOG.debug(
+                    "cannot reattach the veth of port {} after Docker moved it: {}",
+                    port,
+                    e.getMessage());
               } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
               }

@@ -157,6 +157,6 @@ final class DesiredTasks {
     String runtime = task.spec().runtime();
     return DesiredContainers.wanted(task) || Services.TaskSpec.PROCESS.equals(runtime)
         ? null
-        : "this node has no runtime for tasks of kind \"" + runtime + "\"";
+        : "this node does not support the task runtime \"" + runtime + "\"";
   }
 }

@@ -113,7 +113,7 @@ final class EndpointTaps {
       forget(endpoint.id());
       endpoints.namespaceIsGone(endpoint);
       throw new IOException(
-          "endpoint " + endpoint.name() + ": the network namespace " + netns + " is gone");
+          "endpoint " + endpoint.name() + ": the network namespace " + netns + " no longer exists");
     }
     String device = place(endpoint, netns).device();
     endpoints.namespaceExists(endpoint.id());
@@ -172,7 +172,7 @@ final class EndpointTaps {
       if (before != null && netns.startsWith("/proc")) {
         endpoints.namespaceIsGone(endpoint);
         throw new IOException(
-            "endpoint %s: the process of %s has ended; another one has its number"
+            "endpoint %s: the process of %s has exited and its PID was reused"
                 .formatted(endpoint.name(), netns));
       }
     }

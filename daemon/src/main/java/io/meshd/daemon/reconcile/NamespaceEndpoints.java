@@ -35,7 +35,7 @@ public final class NamespaceEndpoints {
     /** Empty while the endpoint has no working interface. */
     String device = "";
 
-    String problem = "this node has not received it from the managers";
+    String problem = "this node has not received the endpoint from the managers";
     int failures;
     boolean namespaceSeen;
     @Nullable Long goneSinceNanos;
@@ -124,7 +124,10 @@ public final class NamespaceEndpoints {
     String path = Paths.ENDPOINTS + "/" + endpoint.id();
     try (UnixHttp.Answer answer = http.send("DELETE", path, null, false)) {
       if (answer.status() == 204) {
-        LOG.info("endpoint {} detached: namespace {} is gone", endpoint.name(), endpoint.netns());
+        LOG.info(
+            "endpoint {} detached: namespace {} no longer exists",
+            endpoint.name(),
+            endpoint.netns());
       } else if (answer.status() != 404) {
         LOG.warn(
             "cannot detach endpoint {}, will retry: HTTP {}", endpoint.name(), answer.status());

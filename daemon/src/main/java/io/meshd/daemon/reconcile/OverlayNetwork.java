@@ -57,11 +57,16 @@ public final class OverlayNetwork {
     String missing = network.encrypted() ? Dataplane.missingForEncryption() : null;
     if (missing != null) {
       throw new IOException(
-          "network " + network.name() + " is encrypted, and this node cannot: " + missing);
+          "network "
+              + network.name()
+              + " is encrypted, but this node does not support encryption: "
+              + missing);
     }
     if (network.ipv6() != null && !Ipv6Interface.possible()) {
       throw new IOException(
-          "network " + network.name() + " has IPv6, and the kernel of this node has none");
+          "network "
+              + network.name()
+              + " uses IPv6, but IPv6 is not available in this node's kernel");
     }
   }
 

@@ -171,11 +171,12 @@ public final class Reconciler implements StateListener, AutoCloseable {
   /** Why this node does not match the state; empty if it does, or has failed only briefly. */
   public String problem() {
     if (seen.awaitsCurrent()) {
-      return "this node has had no state from a manager since it booted, and starts no tasks";
+      return "this node has not received the cluster state from a manager since boot, and will"
+          + " not start tasks until it does";
     }
     String last = lastProblem;
     return !last.isEmpty() && System.nanoTime() - failingSince > PERSISTENT_NANOS
-        ? "the cluster's state is not fully applied: " + last
+        ? "the cluster state is not fully applied: " + last
         : "";
   }
 
@@ -431,13 +432,13 @@ public final class Reconciler implements StateListener, AutoCloseable {
     long until = System.nanoTime() + tasks.longestGraceNanos() + LEAVE_NANOS;
     while (!taskPass.notEnded().isEmpty()) {
       if (System.nanoTime() > until) {
-        throw new IOException("tasks that do not end: " + String.join(", ", taskPass.notEnded()));
+        throw new IOException("tasks that did not stop: " + String.join(", ", taskPass.notEnded()));
       }
       try {
         Thread.sleep(20);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        throw new IOException("interrupted while tasks were ending", e);
+        throw new IOException("interrupted while stopping tasks", e);
       }
     }
   }

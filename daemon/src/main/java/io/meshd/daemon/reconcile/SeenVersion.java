@@ -96,7 +96,7 @@ final class SeenVersion {
       written = true;
     } catch (IOException e) {
       if (written) {
-        LOG.warn("cannot write the state's version to disk, will retry: {}", e.toString());
+        LOG.warn("cannot write the cluster state version to disk, will retry: {}", e.toString());
       }
       written = false;
     }

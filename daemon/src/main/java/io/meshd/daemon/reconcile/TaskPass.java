@@ -226,7 +226,7 @@ final class TaskPass {
       step.run();
     } catch (RuntimeException e) {
       Failures.record("a task of service " + record.serviceName(), e);
-      String why = "internal error, see the log of meshd: " + e;
+      String why = "internal error, see the meshd log: " + e;
       if (tasks.task(record.id()) == null) {
         refuse(record, why);
       } else {
@@ -343,7 +343,8 @@ final class TaskPass {
   private void reportNeverStarted(TaskRecord record) {
     reports.repeat(
         record.id(),
-        new TaskStatus(TaskStatus.Phase.SHUTDOWN, Instant.now(), "never begun", null, null, null));
+        new TaskStatus(
+            TaskStatus.Phase.SHUTDOWN, Instant.now(), "never started", null, null, null));
   }
 
   /**

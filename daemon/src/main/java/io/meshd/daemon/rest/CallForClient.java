@@ -147,16 +147,16 @@ final class CallForClient implements Exchange {
 
   @Override
   public OutputStream stream(int status, String contentType) {
-    throw new IllegalStateException("this call has no stream");
+    throw new IllegalStateException("this internal request has no stream");
   }
 
   @Override
   public Upgraded upgrade(String contentType) {
-    throw new IllegalStateException("this call has no stream");
+    throw new IllegalStateException("this internal request has no stream");
   }
 
   @Override
   public RawConnection takeOver() {
-    throw new IllegalStateException("this call has no connection");
+    throw new IllegalStateException("this internal request has no connection");
   }
 }

@@ -69,7 +69,7 @@ final class ContainerEndpointRoutes {
       if (endpoint.container() == null
           || !endpoint.nodeId().equals(cluster.requestingNode(exchange))) {
         throw new ApiException(
-            403, "endpoint " + endpoint.name() + " is no container of this node");
+            403, "endpoint " + endpoint.name() + " does not belong to a container on this node");
       }
       var _ =
           EndpointRoutes.propose(

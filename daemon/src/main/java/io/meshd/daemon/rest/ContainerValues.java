@@ -67,13 +67,13 @@ final class ContainerValues {
   private static void checkMountType(Containers.Mount mount) {
     String why =
         switch (Objects.requireNonNullElse(mount.type(), "")) {
-          case "cluster" -> "meshd has no cluster (CSI) volumes";
-          case "npipe" -> "named pipes are for Windows";
+          case "cluster" -> "meshd does not support cluster (CSI) volumes";
+          case "npipe" -> "named pipes exist only on Windows";
           default -> null;
         };
     if (why != null) {
       throw new IllegalArgumentException(
-          "ContainerSpec: mount %s has type %s, and %s: use volume, bind or tmpfs"
+          "ContainerSpec: mount %s has type %s, but %s: use volume, bind or tmpfs"
               .formatted(mount.target(), mount.type(), why));
     }
   }

@@ -88,7 +88,7 @@ final class DryRunRoutes {
             ? handlers.get(path.substring(0, path.length() - CREATE.length()))
             : null;
     if (handler == null) {
-      throw new ApiException(400, "POST " + path + " cannot be rehearsed");
+      throw new ApiException(400, "POST " + path + " is not supported in a dry run");
     }
     CallForClient made = CallForClient.post(exchange, path, Json.bytes(call.body()));
     try {

@@ -64,7 +64,7 @@ final class EndpointRoutes {
     Integer pid = request.pid();
     String netns = request.netns();
     if ((pid == null) == (netns == null)) {
-      throw new ApiException(400, "exactly one of Netns and Pid is needed");
+      throw new ApiException(400, "exactly one of Netns and Pid is required");
     }
     if (netns != null) {
       if (!netns.startsWith("/")) {
@@ -73,7 +73,7 @@ final class EndpointRoutes {
       return netns;
     }
     if (pid == null || pid < 1) {
-      throw new ApiException(400, "Pid must be a process, not " + pid);
+      throw new ApiException(400, "Pid must be a process ID, not " + pid);
     }
     return "/proc/" + pid + "/ns/net";
   }
@@ -86,7 +86,7 @@ final class EndpointRoutes {
     // All namespaces are files of one file system, nsfs.
     if (!Files.getAttribute(path, "unix:dev").equals(Files.getAttribute(OWN_NETNS, "unix:dev"))) {
       throw new ApiException(
-          400, namespace + " is no network namespace: use /run/netns/NAME or /proc/PID/ns/net");
+          400, namespace + " is not a network namespace: use /run/netns/NAME or /proc/PID/ns/net");
     }
   }
 
@@ -116,12 +116,15 @@ final class EndpointRoutes {
     String requestingNode = cluster.requestingNode(exchange);
     if (!endpoint.nodeId().equals(requestingNode) && !cluster.isManager(requestingNode)) {
       throw new ApiException(
-          403, "endpoint " + endpoint.name() + " is on another node: ask there, or a manager");
+          403,
+          "endpoint "
+              + endpoint.name()
+              + " is on another node: run the command on that node or on a manager");
     }
     if (endpoint.container() != null) {
       throw new ApiException(
           409,
-          "endpoint %s is a container's: take it off with docker network disconnect"
+          "endpoint %s belongs to a container: detach it with docker network disconnect"
               .formatted(endpoint.name()));
     }
     propose(proposer, new Command.DetachEndpoint(cluster.now(), endpoint.id()));

@@ -128,7 +128,8 @@ final class EngineNetworkMirror {
       if (!isOfPlugin(existing)) {
         throw new ApiException(
             409,
-            "the Docker Engine of this node has a network of its own with the name %s: remove one of the two"
+            ("the Docker Engine on this node already has a different network named %s: remove"
+                    + " one of the two")
                 .formatted(network.name()));
       }
       if (existing.path("Options").path(OPTION).asText().equals(network.id())) {
@@ -181,7 +182,10 @@ final class EngineNetworkMirror {
         remove(network.name());
       }
     } catch (IOException | ApiException e) {
-      LOG.info("the Docker Engine keeps network {} for now: {}", network.name(), e.getMessage());
+      LOG.info(
+          "cannot remove network {} from the Docker Engine yet: {}",
+          network.name(),
+          e.getMessage());
     }
   }
 
@@ -201,7 +205,7 @@ final class EngineNetworkMirror {
     try {
       remove(name);
     } catch (ApiException e) {
-      LOG.info("the Docker Engine keeps network {} for now: {}", name, e.text());
+      LOG.info("cannot remove network {} from the Docker Engine yet: {}", name, e.text());
     }
   }
 

@@ -61,7 +61,8 @@ final class EngineRoutes {
     if (task != null) {
       throw new ApiException(
           501,
-          "%s is a process task of service %s: this is not possible with it, its service is what can be scaled, updated and removed"
+          ("%s is a process task of service %s: this operation is not supported for process"
+                  + " tasks; scale, update or remove the service instead")
               .formatted(task.name(), task.serviceName()));
     }
   }

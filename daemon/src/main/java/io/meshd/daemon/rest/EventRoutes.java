@@ -184,7 +184,8 @@ final class EventRoutes {
       return null;
     }
     if (!text.matches("[0-9]{1,12}(\\.[0-9]{1,9})?")) {
-      throw new ApiException(400, "invalid %s '%s': seconds since 1970".formatted(name, text));
+      throw new ApiException(
+          400, "invalid %s '%s': expected a Unix timestamp in seconds".formatted(name, text));
     }
     BigDecimal seconds = new BigDecimal(text);
     return Instant.ofEpochSecond(

@@ -52,7 +52,7 @@ final class ExecRoutes {
       throw new ApiException(400, "No exec command specified");
     }
     if (request.user() != null && !request.user().isEmpty()) {
-      throw new ApiException(400, "exec as another user is not possible in a process task");
+      throw new ApiException(400, "exec as another user is not supported for process tasks");
     }
     if (!task.state().equals("running")) {
       throw new ApiException(409, "container %s is not running".formatted(task.id()));
@@ -72,7 +72,7 @@ final class ExecRoutes {
         }
       }
       if (sessions.size() >= MAX_KEPT) {
-        throw new ApiException(503, "too many execs run on this node");
+        throw new ApiException(503, "too many exec sessions are running on this node");
       }
       sessions.put(id, session);
     }
@@ -105,7 +105,7 @@ final class ExecRoutes {
     session.size(request.consoleSize());
     if (!session.start(containers.runtime())) {
       throw new ApiException(
-          409, "exec %s has been started already".formatted(exchange.param("id")));
+          409, "exec %s has already been started".formatted(exchange.param("id")));
     }
     if (Boolean.TRUE.equals(request.detach())) {
       exchange.respond(200, null);
@@ -145,7 +145,7 @@ final class ExecRoutes {
       return Integer.parseInt(text == null ? "" : text);
     } catch (NumberFormatException _) {
       throw new ApiException(
-          400, "invalid %s '%s': a number is wanted".formatted(name, text == null ? "" : text));
+          400, "invalid %s '%s': expected a number".formatted(name, text == null ? "" : text));
     }
   }
 }

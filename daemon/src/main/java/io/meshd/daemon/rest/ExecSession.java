@@ -157,7 +157,7 @@ final class ExecSession {
         to.flush();
       }
     } catch (IOException e) {
-      LOG.debug("input of an exec ends: {}", e.getMessage());
+      LOG.debug("exec input stream closed: {}", e.getMessage());
     } finally {
       close(to);
     }
@@ -179,7 +179,7 @@ final class ExecSession {
                   target = write(target, buffer, count);
                 }
               } catch (IOException e) {
-                LOG.debug("output of an exec ends: {}", e.getMessage());
+                LOG.debug("exec output stream closed: {}", e.getMessage());
               }
             });
   }
@@ -218,7 +218,7 @@ final class ExecSession {
     try {
       stream.close();
     } catch (IOException e) {
-      LOG.debug("input of an exec was closed: {}", e.getMessage());
+      LOG.debug("cannot close the exec input stream: {}", e.getMessage());
     }
   }
 }

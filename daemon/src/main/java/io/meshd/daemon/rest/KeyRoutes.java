@@ -59,7 +59,7 @@ final class KeyRoutes {
     Requester requester = cluster.requester(exchange);
     Change read = new Change("show", "gossip-keys", "", record.id());
     if (!exchange.peer().isRoot()) {
-      String reason = "permission denied: only root may see the keys of the gossip";
+      String reason = "permission denied: only root may see the gossip keys";
       AuditLog.refused(requester, read, state.version(), reason);
       throw new ApiException(403, reason);
     }

@@ -68,15 +68,15 @@ final class LineFrames {
       return null;
     }
     if (header.length < HEADER) {
-      throw new EOFException("the log of node " + node + " broke off");
+      throw new EOFException("the log stream from node " + node + " was interrupted");
     }
     int length = ByteBuffer.wrap(header).getInt(4);
     if ((header[0] != STDOUT && header[0] != STDERR) || length < 0 || length > MAX_PAYLOAD) {
-      throw new IOException("the answer of node " + node + " is no log");
+      throw new IOException("the response from node " + node + " is not a log stream");
     }
     byte[] payload = in.readNBytes(length);
     if (payload.length < length) {
-      throw new EOFException("the log of node " + node + " broke off");
+      throw new EOFException("the log stream from node " + node + " was interrupted");
     }
     boolean stderr = header[0] == STDERR;
     if (header[1] == 1) {
@@ -84,7 +84,7 @@ final class LineFrames {
     }
     if (asked.needsTimes()) {
       throw new IOException(
-          "node " + node + " has an earlier version of meshd, which knows no times of log lines");
+          "node " + node + " runs an older meshd version that does not support log timestamps");
     }
     return new Line(stderr, payload, null, "");
   }

@@ -72,7 +72,9 @@ final class LocalContainers {
     boolean slot = reference.contains("."); // service.slot, not an ID
     if (!slot && containerOf(reference) != null) {
       throw new ApiException(
-          404, "No such container: %s, which is a task: inspect it as one".formatted(reference));
+          404,
+          "No such container: %s, which is a task: inspect it with --type task"
+              .formatted(reference));
     }
     try {
       return findProcess(reference);
@@ -187,7 +189,7 @@ final class LocalContainers {
   private static ApiException runsOn(TaskRecord task, @Nullable NodeRecord node, String reference) {
     return new ApiException(
         409,
-        "task %s runs on node %s: run it there"
+        "task %s runs on node %s: run the command on that node"
             .formatted(reference, node == null ? task.nodeId() : node.hostname()));
   }
 }

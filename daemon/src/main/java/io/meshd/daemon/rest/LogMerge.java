@@ -56,7 +56,7 @@ final class LogMerge {
         () -> source.copyTo(line -> write(context, line)),
         // The other tasks' logs go on.
         e -> {
-          LOG.info("log of task {}: {}", task.name(), e.getMessage());
+          LOG.info("cannot read the log of task {}: {}", task.name(), e.getMessage());
           missing(String.valueOf(e.getMessage()));
         });
   }

@@ -64,7 +64,8 @@ record LogRequest(boolean stdout, boolean stderr, TaskLogs.Selection selection) 
     try {
       return Integer.parseInt(text);
     } catch (NumberFormatException _) {
-      throw new ApiException(400, "invalid tail '%s': all or a number".formatted(text));
+      throw new ApiException(
+          400, "invalid tail '%s': expected \"all\" or a number".formatted(text));
     }
   }
 

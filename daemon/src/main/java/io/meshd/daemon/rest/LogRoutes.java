@@ -112,7 +112,7 @@ final class LogRoutes {
               } else if (down.add(node.id())) {
                 merge.warn(
                     task,
-                    "warning: incomplete log stream: %s, its logs follow when it is"
+                    "warning: incomplete log stream: %s, its logs will resume when it is back"
                         .formatted(RemoteLogs.unavailable(node)));
               }
             });

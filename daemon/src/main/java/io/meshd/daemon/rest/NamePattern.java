@@ -46,7 +46,9 @@ final class NamePattern {
     public char charAt(int index) {
       if (++steps > MAX_STEPS) {
         throw new ApiException(
-            400, "invalid filter '%s': the expression takes too long".formatted(value));
+            400,
+            "invalid filter '%s': the regular expression takes too long to evaluate"
+                .formatted(value));
       }
       return text.charAt(index);
     }

@@ -110,7 +110,10 @@ final class NetworkPruneRoutes {
       var _ = answer.json();
       return true;
     } catch (ApiException e) {
-      LOG.info("the Docker Engine keeps network {}: {}", network.path("Name").asText(), e.text());
+      LOG.info(
+          "cannot prune network {} from the Docker Engine: {}",
+          network.path("Name").asText(),
+          e.text());
       return false;
     }
   }

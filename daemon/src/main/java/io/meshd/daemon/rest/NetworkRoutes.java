@@ -292,7 +292,8 @@ final class NetworkRoutes {
     if (!driver.equals("overlay")) {
       throw new ApiException(
           400,
-          "network driver \"%s\" is not served here: create the network with --driver overlay"
+          ("network driver \"%s\" is not supported by meshd: create the network with --driver"
+                  + " overlay")
               .formatted(driver));
     }
     if (localNetworks.own().stream().anyMatch(network -> network.name().equals(request.name()))) {
@@ -307,7 +308,7 @@ final class NetworkRoutes {
     }
     Networks.Ipam ipam = request.ipam();
     if (ipam != null && ipam.options() != null && !ipam.options().isEmpty()) {
-      throw new ApiException(400, "IPAM.Options is not supported by meshd: leave it out");
+      throw new ApiException(400, "IPAM.Options is not supported by meshd: omit it");
     }
     switch (propose(request, proposer)) {
       case Outcome.Done done -> exchange.respond(201, new Networks.CreateResponse(done.id(), ""));
@@ -343,7 +344,7 @@ final class NetworkRoutes {
     }
     if (network.swarm() != null && mayHaveDockerSwarm(proposer.state())) {
       throw new ApiException(
-          403, "network %s is the Docker Swarm's: remove it there".formatted(network.name()));
+          403, "network %s belongs to the Docker Swarm: remove it there".formatted(network.name()));
     }
     ClusterAccess.propose(
         proposer,

@@ -30,7 +30,7 @@ final class NewSwarmSpec {
 
   /** Explanations for fields that cannot be set, by the first part of their path. */
   private static final Map<String, String> EXPLANATIONS =
-      Map.of("CAConfig", "once there is the swarm, \"swarm ca --rotate\" changes its CA");
+      Map.of("CAConfig", "change the CA with \"swarm ca --rotate\" after the swarm is created");
 
   private final JsonNode requested;
 
@@ -64,7 +64,7 @@ final class NewSwarmSpec {
       String explanation = EXPLANATIONS.get(path.replaceFirst("\\..*", ""));
       throw new ApiException(
           400,
-          "%s cannot be set: leave it out%s"
+          "%s cannot be set: omit it%s"
               .formatted(
                   known.isMissingNode() ? path : "%s other than %s".formatted(path, known.asText()),
                   explanation == null ? "" : "; " + explanation));

@@ -144,7 +144,8 @@ final class PayloadRoutes {
     if (!driver.isEmpty()) {
       throw new ApiException(
           400,
-          "secret driver \"%s\" is not supported by meshd, which stores secrets itself: leave the driver out and give the secret's content"
+          ("secret driver \"%s\" is not supported by meshd, which stores secrets itself: omit"
+                  + " the driver and provide the secret's content")
               .formatted(driver));
     }
     return JsonBody.readStrictly(exchange.body(), Secrets.Spec.class);

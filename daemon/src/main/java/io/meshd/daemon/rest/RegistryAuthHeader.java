@@ -45,7 +45,8 @@ final class RegistryAuthHeader {
     } catch (IllegalArgumentException | IOException _) {
       // Warned of below, without the cause: it may quote the header, which is secret.
     }
-    LOG.warn("a service's login for its registry is ignored: X-Registry-Auth is no JSON in base64");
+    LOG.warn(
+        "ignoring a service's registry credentials: X-Registry-Auth is not base64-encoded JSON");
     return RegistryAuth.NONE;
   }
 

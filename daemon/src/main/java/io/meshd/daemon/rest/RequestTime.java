@@ -50,7 +50,8 @@ final class RequestTime {
           : LocalDateTime.parse(text).atZone(localZone).toInstant();
     } catch (DateTimeException _) {
       throw new ApiException(
-          400, "invalid %s '%s': a duration such as 24h, or a time".formatted(name, text));
+          400,
+          "invalid %s '%s': expected a duration such as 24h, or a timestamp".formatted(name, text));
     }
   }
 

@@ -47,7 +47,7 @@ final class ServiceFields {
     String isolation = task.containerSpec().isolation();
     if (isolation != null && !isolation.isEmpty() && !isolation.equals("default")) {
       throw new ApiException(
-          400, CONTAINER + "Isolation: " + isolation + " is for Windows: leave it out");
+          400, CONTAINER + "Isolation: " + isolation + " is supported only on Windows: omit it");
     }
     seccomp(task.containerSpec().privileges());
     mounts(task.containerSpec().mounts());
@@ -57,7 +57,7 @@ final class ServiceFields {
               (field, value) -> {
                 if (isSet(value)) {
                   throw new ApiException(
-                      400, field + " is for containers: a process task cannot have it");
+                      400, field + " is supported only for containers, not for process tasks");
                 }
               });
     }
@@ -77,7 +77,8 @@ final class ServiceFields {
         throw new ApiException(
             400,
             TASK
-                + "Resources.Reservations.GenericResources: a service reserves a number of a kind, as gpu=2, in DiscreteResourceSpec");
+                + "Resources.Reservations.GenericResources: a service can reserve only a count"
+                + " of a resource kind (DiscreteResourceSpec), such as gpu=2");
       }
     }
   }
@@ -90,7 +91,7 @@ final class ServiceFields {
     try {
       var _ = Base64.getDecoder().decode(seccomp.profile().replaceAll("[\\r\\n]", ""));
     } catch (IllegalArgumentException _) {
-      throw new ApiException(400, CONTAINER + "Privileges.Seccomp.Profile is no base64");
+      throw new ApiException(400, CONTAINER + "Privileges.Seccomp.Profile is not valid base64");
     }
   }
 

@@ -153,8 +153,8 @@ final class ServiceRoutes {
         && state.nodes().values().stream().noneMatch(NodeRecord::runsContainers)) {
       throw refused(
           Outcome.Reason.FAILED_PRECONDITION,
-          "no node of this swarm has a Docker Engine, which an image needs: start one, or use"
-              + " --runtime process with a command");
+          "no node of this swarm has a Docker Engine, which is required to run an image: start"
+              + " one, or use --runtime process with a command");
     }
   }
 
@@ -236,8 +236,8 @@ final class ServiceRoutes {
         ? List.of(
             "the tasks of service "
                 + old.name()
-                + " are on no network that a published port could reach: they are replaced, one"
-                + " after the other, by tasks on the network ingress")
+                + " are not on a network that a published port can reach: a rolling update"
+                + " replaces them with tasks on the ingress network")
         : List.of();
   }
 

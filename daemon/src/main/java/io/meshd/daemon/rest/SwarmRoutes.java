@@ -116,8 +116,9 @@ final class SwarmRoutes {
     if (unlocked && !root && record != null && record.unlockKey() != null) {
       throw new ApiException(
           403,
-          "permission denied: with autolock only root gets a backup that opens without the unlock"
-              + " key: run this as root, or leave out --passphrase-file (locked=true in the API)");
+          "permission denied: with autolock enabled, only root may take a backup that can be"
+              + " restored without the unlock key: run this as root, or omit --passphrase-file"
+              + " (locked=true in the API)");
     }
     try {
       // Locking has no effect without autolock, and covers autolock that was just turned on.
@@ -260,10 +261,10 @@ final class SwarmRoutes {
     }
     Authority authority = record.authority();
     if (authority == null) {
-      throw new ApiException(400, "the swarm has no CA that could be replaced");
+      throw new ApiException(400, "the swarm has no CA to rotate");
     }
     if (certificate.isEmpty() && !key.isEmpty()) {
-      throw new ApiException(400, "a CA key needs the CA's certificate: --ca-cert");
+      throw new ApiException(400, "a CA key requires the matching certificate: add --ca-cert");
     }
     return AuthorityRotation.next(
         authority, certificate.isEmpty() ? null : certificate, key.isEmpty() ? null : key);

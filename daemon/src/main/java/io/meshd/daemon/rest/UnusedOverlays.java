@@ -59,7 +59,7 @@ final class UnusedOverlays {
         if (e.status() == NO_LEADER) {
           throw e;
         }
-        LOG.info("network {} is kept: {}", network.name(), e.text()); // somebody uses it now
+        LOG.info("cannot prune network {}: {}", network.name(), e.text()); // somebody uses it now
       }
     }
     return removed;

@@ -16,7 +16,7 @@ public record CertifiedNode(String nodeId, NodeRole role, String clusterId) {
     NodeRole role = NodeRole.ofUnit(ClusterTrust.subjectPart(certificate, "OU"));
     String clusterId = ClusterTrust.subjectPart(certificate, "O");
     if (nodeId == null || role == null || clusterId == null) {
-      throw new CertificateException("the certificate is not one of a node");
+      throw new CertificateException("the certificate is not a node certificate");
     }
     return new CertifiedNode(nodeId, role, clusterId);
   }

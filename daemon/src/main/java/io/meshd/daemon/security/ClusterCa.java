@@ -71,7 +71,7 @@ public final class ClusterCa {
               keys.getPublic());
       return new ClusterCa(signed(builder, keys.getPrivate()), keys.getPrivate());
     } catch (GeneralSecurityException | CertIOException e) {
-      throw new IllegalStateException("the cluster's CA cannot be made", e);
+      throw new IllegalStateException("cannot create the cluster's CA", e);
     }
   }
 
@@ -94,7 +94,7 @@ public final class ClusterCa {
     } catch (GeneralSecurityException _) {
       // thrown below
     }
-    throw new IOException("the key of the cluster's CA does not belong to its certificate");
+    throw new IOException("the CA key does not match the CA certificate");
   }
 
   /**
@@ -108,10 +108,10 @@ public final class ClusterCa {
     try {
       ca.root.checkValidity();
     } catch (CertificateException e) {
-      throw new IOException("the CA certificate is not valid now: " + e.getMessage(), e);
+      throw new IOException("the CA certificate is not currently valid: " + e.getMessage(), e);
     }
     if (ca.root.getBasicConstraints() < 0) {
-      throw new IOException("the certificate is not that of a CA");
+      throw new IOException("the certificate is not a CA certificate");
     }
     return ca;
   }
@@ -124,7 +124,7 @@ public final class ClusterCa {
           authority(
               builder(Instant.now(), root.getNotAfter(), subject(other.root), holder), 0, holder));
     } catch (GeneralSecurityException | CertIOException e) {
-      throw new IllegalStateException("the new CA cannot be signed by the old one", e);
+      throw new IllegalStateException("cannot cross-sign the new CA with the old one", e);
     }
   }
 
@@ -185,7 +185,7 @@ public final class ClusterCa {
         | OperatorCreationException
         | PKCSException
         | IllegalArgumentException e) {
-      throw new IOException("the certificate request cannot be read: " + e.getMessage());
+      throw new IOException("cannot parse the certificate request: " + e.getMessage());
     }
   }
 
@@ -220,7 +220,7 @@ public final class ClusterCa {
                         new GeneralName(GeneralName.dNSName, nodeId)
                       })));
     } catch (GeneralSecurityException | CertIOException e) {
-      throw new IllegalStateException("the certificate cannot be made", e);
+      throw new IllegalStateException("cannot issue the certificate", e);
     }
   }
 

@@ -29,7 +29,8 @@ final class ClusterTrust extends ChainTrust {
     roots.get().requireIssued(chain);
     NodeRole role = NodeRole.ofUnit(subjectPart(leaf, "OU"));
     if (role == null || (required != null && role != required)) {
-      throw new CertificateException("the certificate is not one of a " + required);
+      throw new CertificateException(
+          "the certificate does not have the required node role: " + required);
     }
   }
 
@@ -43,7 +44,7 @@ final class ClusterTrust extends ChainTrust {
       }
       return null;
     } catch (InvalidNameException e) {
-      throw new CertificateException("the certificate's subject cannot be read", e);
+      throw new CertificateException("cannot parse the certificate's subject", e);
     }
   }
 

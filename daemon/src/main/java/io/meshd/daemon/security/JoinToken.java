@@ -41,7 +41,7 @@ public record JoinToken(String digest, String secret) {
     try {
       return base36(MessageDigest.getInstance("SHA-256").digest(root.getEncoded()), 50);
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("the root's digest cannot be computed", e);
+      throw new IllegalStateException("cannot compute the digest of the root CA certificate", e);
     }
   }
 

@@ -30,7 +30,7 @@ final class JoinTrust extends ChainTrust {
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String authType)
       throws CertificateException {
-    throw new CertificateException("a joining node serves nobody");
+    throw new CertificateException("a joining node does not accept client connections");
   }
 
   @Override

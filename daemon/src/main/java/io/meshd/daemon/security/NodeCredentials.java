@@ -86,11 +86,11 @@ public final class NodeCredentials {
       for (String part : new String[] {"CN", "O"}) {
         if (!Objects.equals(
             ClusterTrust.subjectPart(certificate, part), ClusterTrust.subjectPart(mine, part))) {
-          throw new CertificateException("the new certificate is that of another node");
+          throw new CertificateException("the new certificate was issued to another node");
         }
       }
       if (!certificate.getPublicKey().equals(keys.getPublic())) {
-        throw new CertificateException("the new certificate is not for this node's new key");
+        throw new CertificateException("the new certificate does not match this node's new key");
       }
     } catch (CertificateException e) {
       throw new IOException(e.getMessage(), e);

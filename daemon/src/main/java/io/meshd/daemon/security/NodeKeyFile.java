@@ -73,7 +73,7 @@ final class NodeKeyFile {
       in.get(second);
       return new Keys(Pem.ecPrivateKey(first), DataKeys.of(second));
     } catch (BufferUnderflowException | NegativeArraySizeException e) {
-      throw new IOException("the locked keys cannot be read", e);
+      throw new IOException("cannot read the locked node keys", e);
     }
   }
 }

@@ -31,7 +31,7 @@ public final class NodeKeys {
       generator.initialize(new ECGenParameterSpec("secp256r1"));
       return generator.generateKeyPair();
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this JVM has no P-256", e);
+      throw new IllegalStateException("this JVM does not support P-256", e);
     }
   }
 
@@ -50,7 +50,7 @@ public final class NodeKeys {
       return Pem.request(
           der(SEQUENCE, content, ALGORITHM, der(BIT_STRING, allBitsUsed, signature.sign())));
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("the certificate request cannot be made", e);
+      throw new IllegalStateException("cannot create the certificate request", e);
     }
   }
 

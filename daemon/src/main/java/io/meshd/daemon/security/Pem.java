@@ -105,7 +105,7 @@ public final class Pem {
     try {
       return Base64.getMimeDecoder().decode(text.substring(from + begin.length(), to));
     } catch (IllegalArgumentException e) {
-      throw new IOException("the " + label + " block is not base 64");
+      throw new IOException("the " + label + " block is not valid base64");
     }
   }
 }

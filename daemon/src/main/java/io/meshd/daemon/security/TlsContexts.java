@@ -97,7 +97,7 @@ public final class TlsContexts {
     try {
       return context(new KeyManager[0], new JoinTrust(token));
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this JVM has no TLS 1.3", e);
+      throw new IllegalStateException("this JVM does not support TLS 1.3", e);
     }
   }
 

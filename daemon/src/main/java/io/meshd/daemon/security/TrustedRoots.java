@@ -71,7 +71,7 @@ public record TrustedRoots(
     X509Certificate leaf = chain[0];
     Validity.require(leaf, Instant.now());
     if (leaf.getBasicConstraints() >= 0) {
-      throw new CertificateException("the certificate is an authority's and not a node's");
+      throw new CertificateException("the certificate is a CA certificate, not a node certificate");
     }
     List<X509Certificate> trusted = new ArrayList<>(List.of(root));
     if (next != null) {

@@ -58,7 +58,7 @@ public final class UnlockKey {
                       .addIKM(bytes)
                       .thenExpand("meshd node keys".getBytes(StandardCharsets.US_ASCII), BYTES)));
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this JVM has no HKDF", e);
+      throw new IllegalStateException("this JVM does not support HKDF", e);
     }
   }
 

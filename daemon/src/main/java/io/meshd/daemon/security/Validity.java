@@ -32,7 +32,7 @@ final class Validity {
     }
     if (now.isAfter(end)) {
       throw new CertificateExpiredException(
-          "the certificate ended %s ago, or this node's clock is ahead"
+          "the certificate expired %s ago, or this node's clock is ahead"
               .formatted(words(Duration.between(end, now))));
     }
   }

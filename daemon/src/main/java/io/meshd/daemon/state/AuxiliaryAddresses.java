@@ -66,7 +66,7 @@ final class AuxiliaryAddresses {
       try {
         address = Ipv4.format(Ipv4.parse(each.getValue()));
       } catch (IllegalArgumentException _) {
-        throw Refusal.invalid("ipam configuration: " + named + " is no IPv4 address");
+        throw Refusal.invalid("ipam configuration: " + named + " is not an IPv4 address");
       }
       Ipv4Subnet subnet =
           subnets.stream()

@@ -19,7 +19,7 @@ final class ClusterTransitions {
 
   static String init(Draft draft, Command.InitCluster command) {
     if (draft.cluster != null) {
-      throw Refusal.alreadyExists("the cluster exists already");
+      throw Refusal.alreadyExists("the cluster already exists");
     }
     List<String> pools =
         command.addressPools().isEmpty()
@@ -138,12 +138,12 @@ final class ClusterTransitions {
       throw Refusal.outOfSequence();
     }
     if (authority == null) {
-      throw Refusal.precondition("the swarm has no CA that could be replaced");
+      throw Refusal.precondition("the swarm has no CA to rotate");
     }
     if (authority.next() != null) {
       throw Refusal.precondition(
-          "the swarm's CA is being replaced already: that ends when every node has a new"
-              + " certificate or is removed");
+          "a CA rotation is already in progress: it finishes when every node has a new"
+              + " certificate or has been removed");
     }
     ClusterRecord.Edit edit = old.new Edit();
     edit.authority = new Authority(authority.root(), authority.key(), command.next());

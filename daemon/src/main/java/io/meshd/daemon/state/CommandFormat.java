@@ -122,8 +122,8 @@ public final class CommandFormat {
   public static Outcome.Refused tooNew(int format, int agreed) {
     return new Outcome.Refused(
         Outcome.Reason.FAILED_PRECONDITION,
-        ("this change needs managers that know log format %s, and some of this swarm know no more"
-                + " than %s: upgrade all managers first")
+        ("this change requires Raft log format %s, but some managers support only formats up to"
+                + " %s: upgrade all managers first")
             .formatted(format, agreed));
   }
 
@@ -135,8 +135,8 @@ public final class CommandFormat {
   static void requireKnown(String what, int format) {
     if (format > CURRENT) {
       throw new ReplicatedLog.LaterFormatException(
-          ("%s has format %s, and this meshd knows formats up to %s: install the version of the"
-                  + " other managers, or a later one")
+          ("%s has format %s, but this meshd supports only formats up to %s: install the version"
+                  + " that the other managers run, or a later one")
               .formatted(what, format, CURRENT));
     }
   }
@@ -147,8 +147,8 @@ public final class CommandFormat {
     int own = of(description);
     if (agreed != Integer.MAX_VALUE && own < agreed) {
       throw Refusal.precondition(
-          ("the managers of this swarm use log format %s, and the meshd of %s knows no more than"
-                  + " %s: upgrade it first")
+          ("the managers of this swarm use Raft log format %s, but meshd on %s supports only"
+                  + " formats up to %s: upgrade it first")
               .formatted(agreed, description.hostname(), own));
     }
   }

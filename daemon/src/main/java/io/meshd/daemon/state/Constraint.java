@@ -150,7 +150,8 @@ public record Constraint(String key, boolean equal, String value) {
         throw new IllegalArgumentException(
             "invalid constraint '"
                 + text
-                + "': node.ip is compared with an address, 192.0.2.7, or a subnet, 192.0.2.0/24",
+                + "': node.ip must be compared with an address (192.0.2.7) or a subnet"
+                + " (192.0.2.0/24)",
             e);
       }
     }

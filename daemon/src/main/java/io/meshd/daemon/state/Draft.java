@@ -90,7 +90,8 @@ final class Draft {
   ClusterRecord requireCluster() {
     if (cluster == null) {
       throw new Refusal(
-          Outcome.Reason.UNAVAILABLE, "This node is not a swarm manager: the cluster is not made");
+          Outcome.Reason.UNAVAILABLE,
+          "This node is not a swarm manager: the cluster is not initialized");
     }
     return cluster;
   }

@@ -120,8 +120,8 @@ final class EndpointSpecCheck {
     }
     if (asked.equals("proxy-v2") && !protocol.equals("tcp")) {
       throw Refusal.invalid(
-          "EndpointSpec: client address mode proxy-v2 is for tcp: a datagram has no first byte of a"
-              + " connection to put a header before");
+          "EndpointSpec: client address mode proxy-v2 requires tcp: the PROXY header is sent at"
+              + " the start of a connection, and udp has no connections");
     }
     return asked;
   }

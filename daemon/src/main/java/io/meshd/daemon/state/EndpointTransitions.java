@@ -17,7 +17,7 @@ final class EndpointTransitions {
     requireAttachable(network);
     requireSupport(node, network);
     if (command.netns().isEmpty()) {
-      throw Refusal.invalid("the network namespace to attach must be given");
+      throw Refusal.invalid("the network namespace to attach is required");
     }
     String name = name(draft, command.name(), command.id());
     String serviceId = serviceId(draft, command.service(), network);
@@ -56,7 +56,7 @@ final class EndpointTransitions {
   private static void requireSupport(NodeRecord node, NetworkRecord network) {
     if (!node.supports(network)) {
       throw Refusal.precondition(
-          "network %s has several subnets, which the meshd of %s does not know: upgrade it first"
+          "network %s has multiple subnets, which meshd on %s does not support: upgrade it first"
               .formatted(network.name(), node.hostname()));
     }
   }

@@ -24,8 +24,8 @@ public final class Heap {
   }
 
   static String tooSmallFor(String what) {
-    return ("the heap of %s is too small for %s: give this machine more memory or set a larger -Xmx"
-            + " in MESHD_OPTS, and restart meshd")
+    return ("the Java heap of %s is too small for %s: give this machine more memory or set a"
+            + " larger -Xmx in MESHD_OPTS, and restart meshd")
         .formatted(StateSize.text(ceiling()), what);
   }
 

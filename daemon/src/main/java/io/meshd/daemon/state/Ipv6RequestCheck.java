@@ -37,7 +37,9 @@ final class Ipv6RequestCheck {
     }
     if (UNUSABLE.stream().anyMatch(subnet::overlaps)) {
       throw Refusal.invalid(
-          "ipam configuration: invalid subnet " + text + ": hosts cannot have addresses of it");
+          "ipam configuration: invalid subnet "
+              + text
+              + ": it is a reserved range that cannot be assigned to hosts");
     }
     return subnet;
   }
@@ -59,7 +61,7 @@ final class Ipv6RequestCheck {
     }
     if (gateway.equals(subnet.network())) {
       throw Refusal.invalid(
-          "ipam configuration: invalid gateway %s: it is the anycast address of the routers of %s"
+          "ipam configuration: invalid gateway %s: it is the subnet-router anycast address of %s"
               .formatted(text, subnet));
     }
     return gateway;
@@ -70,8 +72,8 @@ final class Ipv6RequestCheck {
     int longest = DualStackSubnet.longestPrefix(ipv4);
     if (ipv6.prefix() > longest) {
       throw Refusal.invalid(
-          ("ipam configuration: %s is too small: every address of %s has an IPv6 address beside"
-                  + " it, so the prefix length is %s at most")
+          ("ipam configuration: %s is too small: every address of %s needs a matching IPv6"
+                  + " address, so the prefix length must be at most %s")
               .formatted(ipv6, ipv4, longest));
     }
   }

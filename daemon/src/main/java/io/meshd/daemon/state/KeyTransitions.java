@@ -49,7 +49,7 @@ final class KeyTransitions {
       edit.gossipKeys = cluster.gossipKeys().isEmpty() ? List.of(gossip) : cluster.gossipKeys();
       edit.dataKeys = cluster.dataKeys().isEmpty() ? List.of(data) : cluster.dataKeys();
     } else if (now == null) {
-      throw Refusal.precondition("no key rotation is wanted");
+      throw Refusal.precondition("no key rotation is in progress");
     } else {
       step(edit, now, command);
     }
@@ -85,7 +85,7 @@ final class KeyTransitions {
   /** Inserts the new key after the sending key, and keeps only the newest of the older keys. */
   private static List<String> withReadableKey(List<String> ring, String key) {
     if (ring.contains(key)) {
-      throw Refusal.invalid("invalid key: it is in the ring");
+      throw Refusal.invalid("invalid key: it is already in the keyring");
     }
     List<String> next = new ArrayList<>(ring);
     next.add(1, key);
@@ -105,6 +105,6 @@ final class KeyTransitions {
     } catch (IllegalArgumentException _) {
       // refused below
     }
-    throw Refusal.invalid("invalid key: it takes " + KEY_BYTES + " bytes as base64");
+    throw Refusal.invalid("invalid key: it must be " + KEY_BYTES + " bytes, base64-encoded");
   }
 }

@@ -60,7 +60,8 @@ final class NetworkRequestCheck {
     if (Boolean.TRUE.equals(request.configOnly())
         || (request.configFrom() != null
             && !request.configFrom().getOrDefault("Network", "").isEmpty())) {
-      throw Refusal.invalid("config-only networks are not supported: give the options themselves");
+      throw Refusal.invalid(
+          "config-only networks are not supported: set the options on the network itself");
     }
     if (Boolean.TRUE.equals(request.enableIpv6())) {
       checkIpv6(request);
@@ -72,7 +73,7 @@ final class NetworkRequestCheck {
 
   private static void checkIpv6(Networks.CreateRequest request) {
     if (Boolean.TRUE.equals(request.ingress())) {
-      throw Refusal.invalid("the ingress network has IPv4 only: leave IPv6 out");
+      throw Refusal.invalid("the ingress network supports only IPv4: omit --ipv6");
     }
     String mtu = request.options() == null ? null : request.options().get(NetworkRecord.MTU_OPTION);
     if (mtu != null && mtu.matches("[0-9]{2,5}") && Integer.parseInt(mtu) < MIN_UNDERLAY_MTU) {
@@ -90,13 +91,14 @@ final class NetworkRequestCheck {
       return subnets.isEmpty() ? List.of(Addressing.NONE) : subnets;
     }
     if (subnets.contains(Addressing.NONE)) {
-      throw Refusal.invalid("ipam configuration: a network with several subnets needs them named");
+      throw Refusal.invalid(
+          "ipam configuration: a network with multiple subnets must specify each subnet");
     }
     if (Boolean.TRUE.equals(request.enableIpv6())) {
       throw Refusal.invalid(
-          "an overlay network with IPv6 has one IPv4 subnet, not "
+          "an overlay network with IPv6 can have only one IPv4 subnet, not "
               + subnets.size()
-              + ": use one that is large enough, or leave IPv6 out");
+              + ": use one that is large enough, or omit --ipv6");
     }
     return subnets;
   }
@@ -108,12 +110,13 @@ final class NetworkRequestCheck {
       return Addressing6.NONE;
     }
     if (configs.size() > 1) {
-      throw Refusal.invalid("an overlay network has one IPv6 subnet, not " + configs.size());
+      throw Refusal.invalid(
+          "an overlay network can have only one IPv6 subnet, not " + configs.size());
     }
     Networks.IpamConfig config = configs.getFirst();
     if (!Boolean.TRUE.equals(request.enableIpv6())) {
       throw Refusal.invalid(
-          "subnet " + config.subnet() + " is IPv6, which the network has with --ipv6 only");
+          "subnet " + config.subnet() + " is an IPv6 subnet, which requires --ipv6");
     }
     return Ipv6RequestCheck.addressing(config);
   }
@@ -181,7 +184,9 @@ final class NetworkRequestCheck {
     int first = subnet.network() >>> 24;
     if (first == 0 || first == 127 || first >= 224) {
       throw Refusal.invalid(
-          "ipam configuration: invalid subnet " + text + ": hosts cannot have addresses of it");
+          "ipam configuration: invalid subnet "
+              + text
+              + ": it is a reserved range that cannot be assigned to hosts");
     }
     return subnet;
   }

@@ -224,7 +224,7 @@ final class NetworkTransitions {
         new VniAllocator(networks.stream().map(NetworkRecord::vni).toList(), draft.nextVni);
     OptionalInt vni = allocator.allocate();
     if (vni.isEmpty()) {
-      throw new Refusal(Outcome.Reason.NO_SPACE, "no VXLAN ID is left");
+      throw new Refusal(Outcome.Reason.NO_SPACE, "all VXLAN IDs are in use");
     }
     draft.nextVni = allocator.next();
     return vni.getAsInt();

@@ -28,7 +28,7 @@ final class PayloadTransitions {
           command.kind().noun() + " with ID " + command.id() + " already exists");
     }
     if (command.parts() < 1) {
-      throw Refusal.invalid(command.kind().noun() + " without content");
+      throw Refusal.invalid(command.kind().noun() + " data must not be empty");
     }
     draft.payloads =
         draft
@@ -66,7 +66,8 @@ final class PayloadTransitions {
     PayloadRecord payload = draft.payloads.records().get(command.id());
     if (payload == null || command.number() != payload.parts() - payload.missing()) {
       throw new Refusal(
-          Outcome.Reason.CONFLICT, "another one of this name was made meanwhile: try again");
+          Outcome.Reason.CONFLICT,
+          "another secret or config with this name was created concurrently: try again");
     }
     draft.payloads =
         draft

@@ -126,7 +126,7 @@ public final class RestoredState {
 
   static String apply(Draft draft, Command.RestoreState command) {
     if (draft.cluster != null) {
-      throw Refusal.alreadyExists("the cluster exists already");
+      throw Refusal.alreadyExists("the cluster already exists");
     }
     Integer joined = command.joined();
     StateDelta part = joined == null ? command.part() : join(draft, joined);

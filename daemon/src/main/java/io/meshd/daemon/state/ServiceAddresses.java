@@ -109,13 +109,14 @@ final class ServiceAddresses {
     String words =
         "container cannot be disconnected from host network or connected to host network";
     if (ServiceSpecs.attachments(spec).size() > 1) {
-      throw Refusal.invalid(words + ": a service on network host can be on no other one");
+      throw Refusal.invalid(
+          words + ": a service on the host network cannot be attached to other networks");
     }
     if (ServiceSpecs.publishesIngress(ServiceSpecs.ports(spec))) {
       throw Refusal.invalid(
           words
-              + ": its tasks listen on the nodes' own addresses, so leave the published ports out"
-              + " or publish them with mode=host");
+              + ": its tasks listen on the nodes' own addresses, so omit the published ports or"
+              + " publish them with mode=host");
     }
     return new Services.NetworkAttachmentConfig(ServiceSpecs.HOST, null, null);
   }
@@ -131,7 +132,8 @@ final class ServiceAddresses {
       }
       if (NODE_LOCAL.contains(config.target())) {
         throw Refusal.invalid(
-            "a service cannot be on network %s of its nodes: publish its ports with mode=host"
+            ("a service cannot be attached to the node-local network %s: publish its ports with"
+                    + " mode=host")
                 .formatted(config.target()));
       }
       NetworkRecord network = draft.network(config.target());
@@ -142,7 +144,9 @@ final class ServiceAddresses {
       }
       if (network.swarm() != null) {
         throw Refusal.invalid(
-            "network " + network.name() + " is the Docker Swarm's: its services are made there");
+            "network "
+                + network.name()
+                + " belongs to the Docker Swarm: create its services there");
       }
       if (!seen.add(network.id())) {
         throw Refusal.invalid("service is already attached to network " + network.name());

@@ -57,7 +57,7 @@ final class ServiceSpecCheck {
     switch (runtime) {
       case "process" -> {
         if (container == null || (isEmpty(container.command()) && isEmpty(container.args()))) {
-          throw Refusal.invalid("a task of runtime process needs a command");
+          throw Refusal.invalid("the process runtime requires a command");
         }
         checkEnvironment(container.env());
       }
@@ -72,7 +72,7 @@ final class ServiceSpecCheck {
               Outcome.Reason.UNIMPLEMENTED,
               "RuntimeSpec: unimplemented runtime in service spec: \""
                   + runtime
-                  + "\" (process and container are known)");
+                  + "\" (use process or container)");
     }
   }
 

@@ -43,7 +43,7 @@ final class Snapshot {
         new CountingOutputStream(new CheckedOutputStream(OutputStream.nullOutputStream(), crc));
     StateCodec.encode(state, json);
     if (json.getCount() > Integer.MAX_VALUE) {
-      throw new IOException("the state has more than the 2 GiB that fit into a snapshot");
+      throw new IOException("the cluster state exceeds the snapshot size limit of 2 GiB");
     }
     out.write(
         ByteBuffer.allocate(HEADER_BYTES)
@@ -75,7 +75,7 @@ final class Snapshot {
   static ClusterState read(InputStream in) throws IOException {
     ByteBuffer header = ByteBuffer.wrap(in.readNBytes(HEADER_BYTES));
     if (header.remaining() < HEADER_BYTES || header.getInt() != MAGIC) {
-      throw new SnapshotException("the snapshot is no snapshot of a meshd state");
+      throw new SnapshotException("the data is not a meshd snapshot");
     }
     int format = header.getInt();
     int expectedCrc = header.getInt();
@@ -92,15 +92,15 @@ final class Snapshot {
     json.transferTo(OutputStream.nullOutputStream());
     if (length != json.getCount()) {
       throw new SnapshotException(
-          "the snapshot holds " + json.getCount() + " bytes where " + length + " belong");
+          "the snapshot has " + json.getCount() + " bytes, but " + length + " were expected");
     }
     if ((int) crc.getValue() != expectedCrc) {
-      throw new SnapshotException("the snapshot is damaged: its checksum does not match");
+      throw new SnapshotException("the snapshot is corrupt: its checksum does not match");
     }
-    CommandFormat.requireKnown("the snapshot of the cluster's state", format);
+    CommandFormat.requireKnown("the cluster state snapshot", format);
     if (state == null) {
       throw new SnapshotException(
-          "the snapshot holds no state", Objects.requireNonNull(unreadable));
+          "the snapshot contains no readable cluster state", Objects.requireNonNull(unreadable));
     }
     return state;
   }

@@ -52,7 +52,7 @@ public final class StateGrowth {
       return PASSES;
     }
     return refused(
-        "the swarm's state is limited to %s; it has %s, and this change adds %s: %s"
+        "the cluster state is limited to %s; it uses %s, and this change adds %s: %s"
             .formatted(
                 StateSize.text(limit.bytes()),
                 StateSize.text(size),
@@ -89,7 +89,7 @@ public final class StateGrowth {
     return size <= limit.bytes()
         ? PASSES
         : refused(
-            "the swarm's state has %s, and as a manager %s can hold %s: %s"
+            "the cluster state uses %s, but as a manager %s can hold only %s: %s"
                 .formatted(
                     StateSize.text(size),
                     node.hostname(),

@@ -50,7 +50,7 @@ public record StateLimit(long bytes, String remedy) {
   static StateLimit of(Nodes.NodeDescription node, boolean manager) {
     String remedy =
         isEarlier(node)
-            ? "upgrade or remove node %s, whose earlier meshd cannot hold more"
+            ? "upgrade or remove node %s, whose older meshd version cannot hold more"
             : "give manager %s more memory or a larger heap (-Xmx in MESHD_OPTS)";
     return new StateLimit(capacity(node, manager), remedy.formatted(node.hostname()));
   }

@@ -69,10 +69,10 @@ public final class StateMachine implements ReplicatedLog.Machine {
       if (format > agreed) {
         return StateCodec.encode((Outcome) CommandFormat.tooNew(format, agreed));
       }
-      CommandFormat.requireKnown("an entry of the managers' log", format);
+      CommandFormat.requireKnown("a Raft log entry", format);
       command = StateCodec.decodeCommand(entry);
     } catch (UncheckedIOException e) {
-      LOG.warn("a log entry has a command that this version does not know", e);
+      LOG.warn("a Raft log entry has a command that this meshd version does not support", e);
       return StateCodec.encode((Outcome) Refusal.invalid("unknown command").outcome());
     }
     return StateCodec.encode(apply(command, format));
@@ -115,7 +115,7 @@ public final class StateMachine implements ReplicatedLog.Machine {
         try {
           listener.onState(next);
         } catch (RuntimeException e) {
-          LOG.error("a listener failed on version {}", next.version(), e);
+          LOG.error("a cluster state listener failed on version {}", next.version(), e);
         }
       }
     }
@@ -169,7 +169,7 @@ public final class StateMachine implements ReplicatedLog.Machine {
     long size = StateSize.of(state);
     if (size > Heap.capacity(Heap.ceiling()) && !Heap.hasRoom(0)) {
       throw new ReplicatedLog.HaltException(
-          Heap.tooSmallFor("the swarm's state of more than " + StateSize.text(size)));
+          Heap.tooSmallFor("a cluster state of more than " + StateSize.text(size)));
     }
   }
 }

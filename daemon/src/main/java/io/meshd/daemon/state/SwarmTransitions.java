@@ -20,7 +20,7 @@ final class SwarmTransitions {
       if (swarm != null && swarm.id().equals(command.swarmId())) {
         if (!network.subnet().equals(subnet.toString())) {
           throw Refusal.invalid(
-              "network " + network.name() + " has the subnet " + network.subnet() + " already");
+              "network " + network.name() + " already has the subnet " + network.subnet());
         }
         return network.id();
       }
@@ -68,7 +68,7 @@ final class SwarmTransitions {
     NetworkRecord network = draft.network(command.network());
     SwarmNetwork before = network.swarm();
     if (before == null) {
-      throw Refusal.invalid("network " + network.name() + " is not a Docker Swarm's");
+      throw Refusal.invalid("network " + network.name() + " does not belong to a Docker Swarm");
     }
     Cidr subnet = Cidr.parse(network.subnet());
     for (SwarmNetwork.Service service : command.services()) {

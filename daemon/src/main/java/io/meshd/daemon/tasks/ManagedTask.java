@@ -200,7 +200,7 @@ public abstract class ManagedTask {
     try {
       write(next);
     } catch (IOException e) {
-      LOG.error("task {} cannot be written to disk: {}", next.task().id(), e.toString());
+      LOG.error("cannot save the state of task {} to disk: {}", next.task().id(), e.toString());
     }
   }
 

@@ -113,8 +113,7 @@ public final class PayloadFolders {
       Files.setAttribute(path, "unix:gid", file.gid());
       Files.setAttribute(path, "unix:mode", file.mode());
     } catch (FileSystemException e) {
-      throw new IOException(
-          "the file %s cannot be made: %s".formatted(file.target(), reasonOf(e)), e);
+      throw new IOException("cannot create file %s: %s".formatted(file.target(), reasonOf(e)), e);
     }
   }
 
@@ -133,7 +132,7 @@ public final class PayloadFolders {
     }
     if (run.exit() != 0) {
       throw new IOException(
-          "there is no memory for secrets and configs: " + run.err().strip().replace('\n', ' '));
+          "cannot mount a tmpfs for secrets and configs: " + run.err().strip().replace('\n', ' '));
     }
   }
 
@@ -174,7 +173,7 @@ public final class PayloadFolders {
     if (mounted()) {
       ToolRun run = ToolRun.run(List.of(ToolRun.find("umount"), root.toString()), "");
       if (run.exit() != 0) {
-        LOG.warn("{} stays: {}", root, run.err().strip());
+        LOG.warn("cannot unmount {}: {}", root, run.err().strip());
       }
     }
   }

@@ -33,7 +33,7 @@ public record ProcessIdentity(int pid, String startTicks, String bootId) {
     try {
       return Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
     } catch (IOException e) {
-      throw new UncheckedIOException("the kernel does not tell its boot's ID", e);
+      throw new UncheckedIOException("cannot read the kernel's boot ID", e);
     }
   }
 
@@ -81,7 +81,7 @@ public record ProcessIdentity(int pid, String startTicks, String bootId) {
     ToolRun run =
         ToolRun.run(List.of("/bin/sh", "-c", "kill -s \"$1\" \"$2\"", "sh", bare, "" + pid), "");
     if (run.exit() != 0 && alive()) {
-      LOG.warn("process {}: signal {}: {}", pid, name, run.err().strip());
+      LOG.warn("process {}: cannot send signal {}: {}", pid, name, run.err().strip());
     }
   }
 }

@@ -46,7 +46,8 @@ public record StoredTask(
   private static final int MOST_RUNS = 100;
   private static final String STARTED = "started";
   private static final String OPENING = "started, not listening on all published ports yet";
-  private static final String ENDED_UNSEEN = "ended, the Docker Engine has not said yet how";
+  private static final String ENDED_UNSEEN =
+      "exited, waiting for the exit status from the Docker Engine";
 
   /** Fills in what files of older daemons lack: ports and earlier runs. */
   public StoredTask {

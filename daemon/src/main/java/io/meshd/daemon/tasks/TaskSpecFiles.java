@@ -52,7 +52,7 @@ public final class TaskSpecFiles {
         keep(task);
         disk.write(stored);
       } catch (IOException e) {
-        LOG.warn("task {}: its spec stays on disk: {}", task.id(), e.toString());
+        LOG.warn("task {}: cannot remove its spec from disk: {}", task.id(), e.toString());
       }
       return stored;
     }

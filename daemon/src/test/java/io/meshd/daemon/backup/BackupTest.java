@@ -156,12 +156,12 @@ class BackupTest {
     refusal(Arrays.copyOf(file, file.length + 1));
     byte[] flipped = file.clone();
     flipped[file.length / 2] ^= 1;
-    assertEquals("the backup is damaged: its checksum does not match", refusal(flipped));
+    assertEquals("the backup is corrupt: its checksum does not match", refusal(flipped));
     assertEquals(
-        "the backup is cut short: it holds 100 of %d bytes".formatted(file.length - 48),
+        "the backup is truncated: it has 100 of %d bytes".formatted(file.length - 48),
         refusal(Arrays.copyOf(file, 148)));
     assertEquals(
-        "the backup is cut short: it ends in its header", refusal(Arrays.copyOf(file, 20)));
+        "the backup is truncated: its header is incomplete", refusal(Arrays.copyOf(file, 20)));
   }
 
   @Test
@@ -169,20 +169,21 @@ class BackupTest {
     byte[] newer = file.clone();
     ByteBuffer.wrap(newer).putInt(8, 3);
     assertEquals(
-        "the backup has format 3 and this meshd reads 2: restore it with a newer meshd",
+        "the backup has format 3, but this meshd supports format 2: restore it with a newer meshd",
         refusal(newer));
     assertEquals(
-        "the file is no backup of a swarm",
+        "the file is not a swarm backup",
         refusal("not a backup at all".getBytes(StandardCharsets.UTF_8)));
-    assertEquals("the file is no backup of a swarm", refusal(new byte[0]));
+    assertEquals("the file is not a swarm backup", refusal(new byte[0]));
     assertEquals(
-        "the backup holds the state of another swarm", refusal(backup("another").toFile(false)));
+        "the backup is inconsistent: its state belongs to a different swarm",
+        refusal(backup("another").toFile(false)));
     assertTrue(
         refusal(BackupFile.write(out -> out.write("{}".getBytes(StandardCharsets.UTF_8)), null))
-            .contains("no state"));
+            .contains("no cluster state"));
     assertTrue(
         refusal(BackupFile.write(out -> out.write("{}\n{}".getBytes(StandardCharsets.UTF_8)), null))
-            .startsWith("the backup holds "));
+            .startsWith("the backup contains "));
   }
 
   @Test
@@ -193,7 +194,6 @@ class BackupTest {
             () ->
                 ClusterCa.of(
                     io.meshd.daemon.security.Pem.of(ca.root()), ClusterCa.create().keyPem()));
-    assertEquals(
-        "the key of the cluster's CA does not belong to its certificate", mixed.getMessage());
+    assertEquals("the CA key does not match the CA certificate", mixed.getMessage());
   }
 }

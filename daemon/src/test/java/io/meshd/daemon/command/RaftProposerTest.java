@@ -72,9 +72,9 @@ final class RaftProposerTest {
           assertInstanceOf(Outcome.Refused.class, proposer.propose(publishing(5_000))).message();
       Matcher words =
           Pattern.compile(
-                  "the spec of service web has [0-9,]+ bytes, and at most 261,120 fit: it publishes"
-                      + " 5,000 ports, and there is room for some ([0-9,]+); divide them among"
-                      + " services")
+                  "the spec of service web is too large \\([0-9,]+ bytes, limit 261,120\\): it"
+                      + " publishes 5,000 ports, but only about ([0-9,]+) fit; split them across"
+                      + " several services")
               .matcher(refusal);
       assertTrue(words.matches(), refusal);
       int fits = Integer.parseInt(words.group(1).replace(",", ""));
@@ -115,8 +115,8 @@ final class RaftProposerTest {
           new Outcome.Refused(
               Outcome.Reason.UNKNOWN,
               "The swarm does not have a leader. It's possible that too few managers are online."
-                  + " Make sure more than half of the managers are online. It is not known whether"
-                  + " this change was made: look before you repeat it."),
+                  + " Make sure more than half of the managers are online. The change may or may"
+                  + " not have been applied: check before you retry."),
           proposer.propose(COMMAND));
     }
   }

@@ -196,7 +196,7 @@ class ApiServerTest {
     RawHttpClient.Answer remoteOnly = call("GET", "/managers", "");
     assertEquals(403, remoteOnly.status());
     assertEquals(
-        "this call is for the nodes of the cluster only, not for the local socket",
+        "this endpoint is available only to cluster nodes, not on the local socket",
         remoteOnly.message());
   }
 
@@ -221,10 +221,10 @@ class ApiServerTest {
     assertError("{\"Name\":1}", "invalid JSON: Name: must be a string");
     assertError(
         "{\"Name\":\"a\",\"Ports\":[{\"Number\":\"80\"}]}",
-        "invalid JSON: Ports[0].Number: must be a whole number");
+        "invalid JSON: Ports[0].Number: must be an integer");
     assertError(
         "{\"Name\":\"a\",\"Ports\":[{\"Number\":1.5}]}",
-        "invalid JSON: Ports[0].Number: must be a whole number");
+        "invalid JSON: Ports[0].Number: must be an integer");
     assertError(
         "{\"Name\":\"a\",\"Ports\":[{\"Number\":99999999999}]}",
         "invalid JSON: Ports[0].Number: number out of range");
@@ -315,7 +315,7 @@ class ApiServerTest {
   void hidesInternalErrors() throws Exception {
     RawHttpClient.Answer answer = call("GET", "/broken", "");
     assertEquals(500, answer.status());
-    assertEquals("internal error, see the log of meshd", answer.message());
+    assertEquals("internal error, see the meshd log", answer.message());
   }
 
   /** Fails while its answer is made, as it does when a class is missing or the heap is full. */

@@ -77,8 +77,8 @@ class MembershipRequestsTest {
     assertEquals(
         List.of(
             "this node advertises 10.0.0.2, but the manager sees it at 198.51.100.2. If that is"
-                + " address translation (NAT), the other nodes cannot send to this one: leave (swarm"
-                + " leave), then join with --advertise-addr 198.51.100.2"),
+                + " address translation (NAT), the other nodes cannot reach this one: run swarm"
+                + " leave, then join again with --advertise-addr 198.51.100.2"),
         MembershipRequests.warnings(joining(""), "10.0.0.2", "198.51.100.2"));
     assertEquals(List.of(), MembershipRequests.warnings(joining(""), "10.0.0.2", null));
     assertEquals(
@@ -93,8 +93,8 @@ class MembershipRequestsTest {
   void forceNewClusterKeepsListenAddress() {
     assertDoesNotThrow(() -> MembershipRequests.requireListening("127.0.0.1:2399", OWN));
     assertEquals(
-        "--listen-addr lo:2400: --force-new-cluster goes on listening on 127.0.0.1:2399; leave the"
-            + " flag out",
+        "--listen-addr lo:2400: --force-new-cluster keeps listening on 127.0.0.1:2399; omit the"
+            + " flag",
         assertThrows(ApiException.class, () -> MembershipRequests.requireListening("lo:2400", OWN))
             .text());
   }
@@ -128,10 +128,10 @@ class MembershipRequestsTest {
       assertThrows(ApiException.class, () -> keep(other), other.toString());
     }
     assertEquals(
-        "--advertise-addr 127.0.0.1:2378: --force-new-cluster keeps 127.0.0.1:2377, by which the"
-            + " cluster knows this node; leave the flag out. To take the cluster to another address:"
-            + " meshctl swarm backup FILE, swarm leave --force, swarm restore --advertise-addr NEW"
-            + " FILE",
+        "--advertise-addr 127.0.0.1:2378: --force-new-cluster keeps 127.0.0.1:2377, which the"
+            + " cluster uses to reach this node; omit the flag. To move the cluster to another"
+            + " address: meshctl swarm backup FILE, swarm leave --force, swarm restore"
+            + " --advertise-addr NEW FILE",
         assertThrows(ApiException.class, () -> keep(forced("127.0.0.1:2378", "", 0, List.of())))
             .text());
   }

@@ -136,7 +136,7 @@ class OrchestratorTest {
               assertTrue(
                   status != null
                       && String.valueOf(status.message())
-                          .startsWith("update paused, as it cannot be rolled back: port"),
+                          .startsWith("update paused because it cannot be rolled back: port"),
                   String.valueOf(status));
             });
     proposer.propose(createService("u", spec("later", 1)));

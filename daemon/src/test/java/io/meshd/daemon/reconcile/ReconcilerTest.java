@@ -218,7 +218,7 @@ class ReconcilerTest {
         cluster.task(
             "n1", "web", TaskState.RUNNING, LeaderState.spec("unknown", "true"), List.of());
     assertEquals(
-        "this node has no runtime for tasks of kind \"unknown\"",
+        "this node does not support the task runtime \"unknown\"",
         awaitState(task, TaskState.REJECTED).status().err());
   }
 

@@ -192,7 +192,7 @@ class AuditTest {
             .formatted(swarm.state().version(), cluster.id());
     assertEquals(List.of("accepted" + read + REQUESTER), newLines());
 
-    String reason = "permission denied: only root may see the keys of the gossip";
+    String reason = "permission denied: only root may see the gossip keys";
     assertEquals("{\"message\":\"" + reason + "\"}", callAsGroupMember("/mesh/v1/gossip/keys"));
     assertEquals(
         List.of("refused%s reason=\"%s\" uid=65534 user=nobody node=n1".formatted(read, reason)),

@@ -279,7 +279,7 @@ final class BesideEngineTest extends ApiOnSocket {
   private void assertKeptForDockerSwarm() throws IOException {
     assertRefused(
         403,
-        "network swnet is the Docker Swarm's: remove it there",
+        "network swnet belongs to the Docker Swarm: remove it there",
         "DELETE",
         "/networks/swnet",
         "");

@@ -52,13 +52,16 @@ final class ContainerValuesTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"cluster, meshd has no cluster (CSI) volumes", "npipe, named pipes are for Windows"})
+  @CsvSource({
+    "cluster, meshd does not support cluster (CSI) volumes",
+    "npipe, named pipes exist only on Windows"
+  })
   void refusesMountsThatCannotWorkUnlessServiceHasThem(String type, String why)
       throws JsonProcessingException {
     Services.TaskSpec task =
         task("busybox", ",\"Mounts\":[{\"Type\":\"%s\",\"Target\":\"/d\"}]".formatted(type));
     assertEquals(
-        "ContainerSpec: mount /d has type %s, and %s: use volume, bind or tmpfs"
+        "ContainerSpec: mount /d has type %s, but %s: use volume, bind or tmpfs"
             .formatted(type, why),
         assertThrows(IllegalArgumentException.class, () -> ContainerValues.check(task, null))
             .getMessage());

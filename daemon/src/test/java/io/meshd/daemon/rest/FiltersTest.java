@@ -53,7 +53,7 @@ final class FiltersTest extends ApiOnSocket {
     call("POST", "/networks/create", "{\"Name\":\"%s-b\",\"Driver\":\"overlay\"}".formatted(name));
     assertRefused(
         400,
-        "invalid filter '^(a|aa)+\\1$': the expression takes too long",
+        "invalid filter '^(a|aa)+\\1$': the regular expression takes too long to evaluate",
         "GET",
         "/networks?" + filters("{\"name\":[\"^(a|aa)+\\\\1$\"]}"),
         "");

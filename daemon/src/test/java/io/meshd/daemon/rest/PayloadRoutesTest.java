@@ -97,8 +97,8 @@ final class PayloadRoutesTest extends ApiOnSocket {
   void whatCannotWorkInTasksIsRefused() throws IOException {
     assertRefused(
         400,
-        "secret driver \"vault\" is not supported by meshd, which stores secrets itself: leave the"
-            + " driver out and give the secret's content",
+        "secret driver \"vault\" is not supported by meshd, which stores secrets itself: omit"
+            + " the driver and provide the secret's content",
         "POST",
         "/secrets/create",
         "{\"Name\":\"a\",\"Driver\":{\"Name\":\"vault\"}}");

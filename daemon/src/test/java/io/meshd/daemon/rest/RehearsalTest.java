@@ -101,7 +101,7 @@ final class RehearsalTest extends ApiOnSocket {
   void refusesOtherCalls() throws IOException {
     assertRefused(
         400,
-        "POST /swarm/leave cannot be rehearsed",
+        "POST /swarm/leave is not supported in a dry run",
         "POST",
         "/mesh/v1/rehearsal",
         "{\"Calls\":[{\"Path\":\"/swarm/leave\",\"ID\":\"\",\"Body\":{}}]}");

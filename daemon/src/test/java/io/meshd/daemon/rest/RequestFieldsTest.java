@@ -17,20 +17,20 @@ final class RequestFieldsTest extends ApiOnSocket {
     createNetwork();
     assertRefused(
         400,
-        "TaskTemplate.ContainerSpec.CredentialSpec is not supported by meshd: leave it out",
+        "TaskTemplate.ContainerSpec.CredentialSpec is not supported by meshd: omit it",
         "POST",
         "/services/create",
         SERVICE.replace("[\"serve\"]", "[\"serve\"],\"CredentialSpec\":[{\"File\":\"s\"}]"));
     assertRefused(
         400,
-        "TaskTemplate.Resources is for containers: a process task cannot have it",
+        "TaskTemplate.Resources is supported only for containers, not for process tasks",
         "POST",
         "/services/create",
         SERVICE.replace("\"ForceUpdate\":0", "\"Resources\":{\"Limits\":{\"MemoryBytes\":4096}}"));
     assertRefused(
         400,
-        "TaskTemplate.Resources.Reservations.GenericResources: a service reserves a number of a kind,"
-            + " as gpu=2, in DiscreteResourceSpec",
+        "TaskTemplate.Resources.Reservations.GenericResources: a service can reserve only a"
+            + " count of a resource kind (DiscreteResourceSpec), such as gpu=2",
         "POST",
         "/services/create",
         SERVICE.replace(
@@ -38,7 +38,7 @@ final class RequestFieldsTest extends ApiOnSocket {
             "\"Resources\":{\"Reservations\":{\"GenericResources\":[{\"NamedResourceSpec\":{\"Kind\":\"gpu\",\"Value\":\"a\"}}]}}"));
     assertRefused(
         400,
-        "IPAM.Options is not supported by meshd: leave it out",
+        "IPAM.Options is not supported by meshd: omit it",
         "POST",
         "/networks/create",
         "{\"Name\":\"ov2\",\"Driver\":\"overlay\",\"IPAM\":{\"Options\":{\"a\":\"b\"}}}");
@@ -84,7 +84,8 @@ final class RequestFieldsTest extends ApiOnSocket {
     String body = SERVICE.replace("[\"serve\"]", "[\"serve\"],\"Healthcheck\":{\"Test\":[\"%s\"]}");
     assertRefused(
         400,
-        "TaskTemplate.ContainerSpec.Healthcheck is for containers: a process task cannot have it",
+        "TaskTemplate.ContainerSpec.Healthcheck is supported only for containers, not for"
+            + " process tasks",
         "POST",
         "/services/create",
         body.formatted("true"));

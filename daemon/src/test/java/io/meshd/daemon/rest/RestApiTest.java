@@ -187,7 +187,7 @@ final class RestApiTest extends ApiOnSocket {
     assertRefused(404, "service nope not found", "GET", "/services/nope", "");
     assertRefused(
         400,
-        "invalid JSON: EndpointSpec.Ports[0].TargetPort: must be a whole number",
+        "invalid JSON: EndpointSpec.Ports[0].TargetPort: must be an integer",
         "POST",
         "/services/create",
         SERVICE.replace("\"TargetPort\":80", "\"TargetPort\":\"80\""));
@@ -494,7 +494,7 @@ final class RestApiTest extends ApiOnSocket {
     assertEquals(1, get("/mesh/v1/endpoints").size());
     assertRefused(
         400,
-        "exactly one of Netns and Pid is needed",
+        "exactly one of Netns and Pid is required",
         "POST",
         "/mesh/v1/endpoints",
         "{\"Network\":\"att\"}");
@@ -512,7 +512,7 @@ final class RestApiTest extends ApiOnSocket {
     RawHttpClient.Answer answer = call("POST", "/v1.41/containers/create?name=x", "{}");
     assertEquals(503, answer.status());
     assertTrue(
-        answer.message().startsWith("this needs a Docker Engine, and none answers on "),
+        answer.message().startsWith("this needs a Docker Engine, but none is listening on "),
         answer.message());
     assertEquals(503, call("GET", "/images/json", "").status());
     assertRefused(404, "page not found", "GET", "/swarm/nothing", "");

@@ -208,7 +208,8 @@ final class ServiceEditTest extends ApiOnSocket {
     assertRefused(
         400,
         "rpc error: code = FailedPrecondition desc = no node of this swarm has a Docker Engine,"
-            + " which an image needs: start one, or use --runtime process with a command",
+            + " which is required to run an image: start one, or use --runtime process with a"
+            + " command",
         "POST",
         target,
         spec.toString());
@@ -257,8 +258,8 @@ final class ServiceEditTest extends ApiOnSocket {
         SERVICE.replace("[\"serve\"]", "[\"serve\"],\"Env\":[\"A={{if .Task.Slot}}x\"]"));
     assertRefused(
         400,
-        "rpc error: code = InvalidArgument desc = invalid constraint 'node.ip==host1': node.ip is"
-            + " compared with an address, 192.0.2.7, or a subnet, 192.0.2.0/24",
+        "rpc error: code = InvalidArgument desc = invalid constraint 'node.ip==host1': node.ip"
+            + " must be compared with an address (192.0.2.7) or a subnet (192.0.2.0/24)",
         "POST",
         "/services/create",
         SERVICE.replace(

@@ -126,7 +126,7 @@ final class ServiceLogsTest extends ApiOnSocket {
     assertTrue(asked.endsWith("&details=false&until=1767312000.000000000"), asked);
     assertRefused(
         400,
-        "invalid since 'yesterday': a duration such as 24h, or a time",
+        "invalid since 'yesterday': expected a duration such as 24h, or a timestamp",
         "GET",
         LOGS + "&since=yesterday",
         "");
@@ -143,7 +143,7 @@ final class ServiceLogsTest extends ApiOnSocket {
     earlier = true;
     runService(SERVICE);
     assertEquals("1 there is\n", frames(LOGS));
-    String reason = "node host2 has an earlier version of meshd, which knows no times of log lines";
+    String reason = "node host2 runs an older meshd version that does not support log timestamps";
     assertEquals(incomplete(reason), frames(LOGS + "&timestamps=1"));
     assertEquals(incomplete(reason), frames(LOGS + "&since=1"));
   }
@@ -182,8 +182,8 @@ final class ServiceLogsTest extends ApiOnSocket {
       try (Socket connection = dead.accept()) {
         machine.status(2, NodeRecord.NodeState.DOWN);
         assertEquals(
-            "2 warning: incomplete log stream: node host2 is not available,"
-                + " its logs follow when it is\n",
+            "2 warning: incomplete log stream: node host2 is not available, its logs will resume"
+                + " when it is back\n",
             frames(client.chunk()));
         assertEquals(-1, connection.getInputStream().read());
       }
@@ -213,8 +213,8 @@ final class ServiceLogsTest extends ApiOnSocket {
   void reportsNodeThatDoesNotAnswer() throws IOException {
     tasks.run("task1", 1, "here");
     runService(SERVICE);
-    refusal = "node n2 does not answer: timed out";
-    assertEquals("1 here\n" + incomplete("node n2 does not answer: timed out"), frames(LOGS));
+    refusal = "node n2 does not respond: timed out";
+    assertEquals("1 here\n" + incomplete("node n2 does not respond: timed out"), frames(LOGS));
   }
 
   /** The log of a task that was replaced long ago is deleted. */

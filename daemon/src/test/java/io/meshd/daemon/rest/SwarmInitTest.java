@@ -121,9 +121,9 @@ final class SwarmInitTest extends ApiOnSocket {
             + " heartbeat time period cannot be a negative duration",
         "{\"StateLimit\":1000}|invalid state limit of 1000 bytes: it must be between 1 MiB"
             + " and 1 GiB",
-        "{\"CAConfig\":{\"SigningCACert\":\"x\"}}|CAConfig.SigningCACert cannot be set: leave it"
-            + " out; once there is the swarm, \"swarm ca --rotate\" changes its CA",
-        "{\"Name\":\"blue\"}|Name other than default cannot be set: leave it out",
+        "{\"CAConfig\":{\"SigningCACert\":\"x\"}}|CAConfig.SigningCACert cannot be set: omit it;"
+            + " change the CA with \"swarm ca --rotate\" after the swarm is created",
+        "{\"Name\":\"blue\"}|Name other than default cannot be set: omit it",
         "{\"CAConfig\":{\"NodeCertExpiry\":1}}|rpc error: code = InvalidArgument desc = minimum"
             + " certificate expiry time is: 1h0m0s",
       })

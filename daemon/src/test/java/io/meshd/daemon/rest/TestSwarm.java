@@ -97,7 +97,7 @@ public final class TestSwarm implements SwarmControl {
 
   @Override
   public String restore(byte[] file, @Nullable String advertiseAddr, @Nullable String unlockKey) {
-    throw new ApiException(400, "the file is no backup of a swarm");
+    throw new ApiException(400, "the file is not a swarm backup");
   }
 
   @Override

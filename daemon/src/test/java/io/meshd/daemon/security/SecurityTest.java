@@ -86,7 +86,7 @@ final class SecurityTest {
         ca.issue(keys.getPublic(), NODE, NodeRole.WORKER, "cluster1", Duration.ofMinutes(-3));
     NodeIdentity late = valid.withRole(NodeRole.WORKER, keys.getPrivate(), expired);
     assertEquals(
-        "the certificate ended 3 minutes ago, or this node's clock is ahead",
+        "the certificate expired 3 minutes ago, or this node's clock is ahead",
         new NodeCredentials(late).invalidity());
   }
 

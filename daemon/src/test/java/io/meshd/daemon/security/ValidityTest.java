@@ -38,7 +38,7 @@ class ValidityTest {
   @CsvSource({"PT3M, 3 minutes", "PT48H, 2 days"})
   void errorForExpiredCertificateMentionsClock(Duration after, String words) {
     assertSays(
-        "the certificate ended " + words + " ago, or this node's clock is ahead",
+        "the certificate expired " + words + " ago, or this node's clock is ahead",
         made.plus(LIFE).plus(after));
   }
 

@@ -69,7 +69,7 @@ class AuxiliaryAddressesTest {
       value = {
         "10.9.0.0/24|10.8.0.3|subnet 10.9.0.0/24 does not contain auxiliary address a=10.8.0.3",
         "10.9.0.0/24|10.9.0.1|auxiliary address a=10.9.0.1 is the gateway",
-        "10.9.0.0/24|fd00::1|auxiliary address a=fd00::1 is no IPv4 address",
+        "10.9.0.0/24|fd00::1|auxiliary address a=fd00::1 is not an IPv4 address",
         "|10.9.0.1|auxiliary address a=10.9.0.1 needs a subnet that contains it",
       })
   void refusesAddressesThatDoNotFit(@Nullable String subnet, String address, String reason) {

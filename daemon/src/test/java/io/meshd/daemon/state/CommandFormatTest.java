@@ -84,8 +84,8 @@ class CommandFormatTest {
   void managerWithOlderFormatIsRefused() {
     manager("m1", 2);
     assertEquals(
-        "the managers of this swarm use log format 2, and the meshd of m2 knows no more than 1:"
-            + " upgrade it first",
+        "the managers of this swarm use Raft log format 2, but meshd on m2 supports only formats"
+            + " up to 1: upgrade it first",
         assertInstanceOf(Outcome.Refused.class, upsert("m2", "manager", 1)).message());
     assertInstanceOf(Outcome.Done.class, upsert("w1", "worker", 1));
     assertInstanceOf(Outcome.Done.class, upsert("m2", "manager", 2));
@@ -188,8 +188,8 @@ class CommandFormatTest {
                     TestCluster.spec("job", 1),
                     new Services.ServiceMode(new Services.ReplicatedJob(1L, 1L), null))));
     assertEquals(
-        "this change needs managers that know log format 6, and some of this swarm know no more"
-            + " than 5: upgrade all managers first",
+        "this change requires Raft log format 6, but some managers support only formats up to 5:"
+            + " upgrade all managers first",
         assertInstanceOf(Outcome.Refused.class, StateCodec.decodeOutcome(machine.apply(job)))
             .message());
     manager("m1", 6);

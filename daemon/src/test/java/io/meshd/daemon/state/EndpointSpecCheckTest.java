@@ -44,9 +44,9 @@ class EndpointSpecCheckTest {
             + " 10.0.0.300 of a published port: use an IPv4 address",
         "{'Ports':[{'TargetPort':80,'ClientAddress':'x'}]} | EndpointSpec: invalid client address"
             + " mode x: use snat, proxy-v2 or preserve",
-        "{'Ports':[{'TargetPort':53,'Protocol':'udp','ClientAddress':'proxy-v2'}]} | EndpointSpec:"
-            + " client address mode proxy-v2 is for tcp: a datagram has no first byte of a connection"
-            + " to put a header before",
+        "{'Ports':[{'TargetPort':53,'Protocol':'udp','ClientAddress':'proxy-v2'}]} |"
+            + " EndpointSpec: client address mode proxy-v2 requires tcp: the PROXY header is"
+            + " sent at the start of a connection, and udp has no connections",
         "{'Ports':[{'TargetPort':80,'PublishMode':'host','ClientAddress':'preserve'}]} |"
             + " EndpointSpec: client address mode preserve can't be used with a port published in"
             + " host mode",

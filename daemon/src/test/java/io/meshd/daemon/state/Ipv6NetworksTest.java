@@ -106,24 +106,26 @@ class Ipv6NetworksTest {
         "fd00:x::/64 | - | - | ipam configuration: invalid subnet fd00:x::/64",
         "fd00::/15 | - | - | ipam configuration: invalid subnet fd00::/15: its prefix length must"
             + " be at least 16",
-        "fe80::/64 | - | - | ipam configuration: invalid subnet fe80::/64: hosts cannot have"
-            + " addresses of it",
-        "ff05::/64 | - | - | ipam configuration: invalid subnet ff05::/64: hosts cannot have"
-            + " addresses of it",
-        "::/64 | - | - | ipam configuration: invalid subnet ::/64: hosts cannot have addresses of"
-            + " it",
+        "fe80::/64 | - | - | ipam configuration: invalid subnet fe80::/64: it is a reserved"
+            + " range that cannot be assigned to hosts",
+        "ff05::/64 | - | - | ipam configuration: invalid subnet ff05::/64: it is a reserved"
+            + " range that cannot be assigned to hosts",
+        "::/64 | - | - | ipam configuration: invalid subnet ::/64: it is a reserved range that"
+            + " cannot be assigned to hosts",
         "fd00::/121 | - | - | ipam configuration: fd00::/121 is too small: every address of"
-            + " 10.0.1.0/24 has an IPv6 address beside it, so the prefix length is 120 at most",
+            + " 10.0.1.0/24 needs a matching IPv6 address, so the prefix length must be at most"
+            + " 120",
         "fd00::/64 | fd00::/126 | - | ipam configuration: fd00::/126 is too small: every address"
-            + " of 10.0.1.0/24 has an IPv6 address beside it, so the prefix length is 120 at most",
+            + " of 10.0.1.0/24 needs a matching IPv6 address, so the prefix length must be at"
+            + " most 120",
         "fd00::/64 | fd01::/96 | - | ipam configuration: subnet fd00::/64 does not contain range"
             + " fd01::/96",
         "fd00::/64 | 10.0.0.0/8 | - | ipam configuration: invalid range 10.0.0.0/8",
         "fd00::/64 | - | fd01::1 | ipam configuration: subnet fd00::/64 does not contain gateway"
             + " fd01::1",
         "fd00::/64 | - | 10.0.0.1 | ipam configuration: invalid gateway 10.0.0.1",
-        "fd00::/64 | - | fd00:: | ipam configuration: invalid gateway fd00::: it is the anycast"
-            + " address of the routers of fd00::/64",
+        "fd00::/64 | - | fd00:: | ipam configuration: invalid gateway fd00::: it is the"
+            + " subnet-router anycast address of fd00::/64",
       })
   void refusesInvalidIpv6Addressing(String subnet, String range, String gateway, String message) {
     assertEquals(message, cluster.refusal(network("x", true, config(subnet, range, gateway))));
@@ -137,17 +139,17 @@ class Ipv6NetworksTest {
             + " small overlaps with subnet fd00:9::/48 of network big",
         cluster.refusal(network("small", true, config("fd00:9:0:4::/64", null, null))));
     assertEquals(
-        "an overlay network has one IPv6 subnet, not 2",
+        "an overlay network can have only one IPv6 subnet, not 2",
         cluster.refusal(
             network("x", true, config("fd01::/64", null, null), config("fd02::/64", null, null))));
     assertEquals(
-        "an overlay network with IPv6 has one IPv4 subnet, not 2: use one that is large enough, or"
-            + " leave IPv6 out",
+        "an overlay network with IPv6 can have only one IPv4 subnet, not 2: use one that is"
+            + " large enough, or omit --ipv6",
         cluster.refusal(
             network(
                 "x", true, config("10.9.0.0/24", null, null), config("10.8.0.0/24", null, null))));
     assertEquals(
-        "subnet fd01::/64 is IPv6, which the network has with --ipv6 only",
+        "subnet fd01::/64 is an IPv6 subnet, which requires --ipv6",
         cluster.refusal(network("x", false, config("fd01::/64", null, null))));
   }
 

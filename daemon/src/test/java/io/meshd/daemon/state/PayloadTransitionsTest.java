@@ -74,7 +74,7 @@ class PayloadTransitionsTest {
     cluster.done(secret("a", "cert", new PayloadPart(VALUE), 2));
     cluster.done(secret("b", "cert"));
     assertEquals(
-        "another one of this name was made meanwhile: try again",
+        "another secret or config with this name was created concurrently: try again",
         cluster.refusal(
             new Command.AddPayloadPart(TestCluster.AT, "a", 1, new PayloadPart(VALUE))));
     assertEquals(1, cluster.state().payloads().records().size());

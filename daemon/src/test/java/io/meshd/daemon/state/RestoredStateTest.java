@@ -89,7 +89,7 @@ class RestoredStateTest {
   void refusesPiecesInLogWithCluster() {
     TestCluster cluster = used();
     for (Command command : RestoredState.commands(used().state(), LATER, 900)) {
-      assertEquals("the cluster exists already", cluster.refusal(command));
+      assertEquals("the cluster already exists", cluster.refusal(command));
     }
   }
 

@@ -145,8 +145,8 @@ class ServicesTest {
   @Test
   void refusesProxyHeaderForUdp() {
     assertEquals(
-        "EndpointSpec: client address mode proxy-v2 is for tcp: a datagram has no first byte of a"
-            + " connection to put a header before",
+        "EndpointSpec: client address mode proxy-v2 requires tcp: the PROXY header is sent at"
+            + " the start of a connection, and udp has no connections",
         cluster.refusal(createService("x", with(spec("x", 1), null, on(null, "udp", "proxy-v2")))));
     assertEquals(
         "EndpointSpec: invalid client address mode dnat: use snat, proxy-v2 or preserve",
@@ -240,7 +240,7 @@ class ServicesTest {
   void runtimesAreChecked() {
     Services.ContainerSpec nothing = TestCluster.container(null, null);
     assertEquals(
-        "a task of runtime process needs a command",
+        "the process runtime requires a command",
         cluster.refusal(createService("x", with(spec("web", 1), runtime(nothing, "process")))));
     assertEquals(
         "ContainerSpec: image reference must be provided",
@@ -263,7 +263,8 @@ class ServicesTest {
         "network nowhere not found",
         cluster.refusal(createService("x", spec("web", 1, "nowhere"))));
     assertEquals(
-        "a service cannot be on network bridge of its nodes: publish its ports with mode=host",
+        "a service cannot be attached to the node-local network bridge: publish its ports with"
+            + " mode=host",
         cluster.refusal(createService("x", spec("web", 1, "bridge"))));
     assertEquals(
         "Service cannot be explicitly attached to the ingress network \"ingress\"",
@@ -278,11 +279,11 @@ class ServicesTest {
     String words =
         "container cannot be disconnected from host network or connected to host network: ";
     assertEquals(
-        words + "a service on network host can be on no other one",
+        words + "a service on the host network cannot be attached to other networks",
         cluster.refusal(createService("x", spec("web", 1, "host", "net"))));
     assertEquals(
         words
-            + "its tasks listen on the nodes' own addresses, so leave the published ports out or"
+            + "its tasks listen on the nodes' own addresses, so omit the published ports or"
             + " publish them with mode=host",
         cluster.refusal(createService("x", with(spec("web", 1, "host"), null, port(80, 80)))));
     cluster.done(createService("s", with(spec("web", 1, "host"), null, hostPort(53, 53))));

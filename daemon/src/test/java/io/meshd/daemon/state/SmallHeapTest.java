@@ -63,11 +63,11 @@ final class SmallHeapTest {
     assertEquals(0, process.waitFor(), out);
     assertTrue(
         out.matches(
-            "(?s).*restore: the heap of [0-9.]+ MiB is too small for the swarm's state: give this"
-                + " machine more memory or set a larger -Xmx in MESHD_OPTS, and restart meshd\n"
-                + "wrote "
+            "(?s).*restore: the Java heap of [0-9.]+ MiB is too small for the swarm's state:"
+                + " give this machine more memory or set a larger -Xmx in MESHD_OPTS, and"
+                + " restart meshd\nwrote "
                 + Files.size(fits)
-                + "\napply: the heap of .* too small for the swarm's state of more than .*"),
+                + "\napply: the Java heap of .* too small for a cluster state of more than .*"),
         out);
   }
 

@@ -81,7 +81,7 @@ final class StateLimitTest {
       passes(config("c" + i, 1));
     }
     assertEquals(
-        "the swarm's state is limited to 1 MiB; it has 0.9 MiB, and this change adds 1.1 MiB:"
+        "the cluster state is limited to 1 MiB; it uses 0.9 MiB, and this change adds 1.1 MiB:"
             + " remove unused configs, secrets or services, lower --task-history-limit, or raise"
             + " the limit with `meshctl swarm update --state-limit`",
         refusal(config("large", 9)));
@@ -145,7 +145,7 @@ final class StateLimitTest {
     cluster.describe("n3", Map.of("meshd.log-format", "8"));
     assertEquals(
         new StateLimit(
-            8 * MIB, "upgrade or remove node host3, whose earlier meshd cannot hold more"),
+            8 * MIB, "upgrade or remove node host3, whose older meshd version cannot hold more"),
         StateLimit.of(cluster.state()));
     refusal(config("large", 65));
     cluster.describe("n3", CommandFormat.labels());
@@ -159,7 +159,8 @@ final class StateLimitTest {
     passes(config("large", 160));
     assertTrue(
         refusal(nodeSpec("n2", Map.of(), "manager"))
-            .startsWith("the swarm's state has 20 MiB, and as a manager host2 can hold 16 MiB"));
+            .startsWith(
+                "the cluster state uses 20 MiB, but as a manager host2 can hold only 16 MiB"));
     announceHeap("n2", 160 * MIB);
     passes(nodeSpec("n2", Map.of(), "manager"));
     assertEquals(48 * MIB, StateLimit.of(cluster.state()).bytes());

@@ -66,7 +66,7 @@ class StateMachineTest {
             AT, "id", "in", List.of("10.20.0.0/16"), 26, 5789, "w", "m", "g", null, null));
     assertEquals("10.20.0.0/26", cluster.network("ingress").subnet());
     assertEquals(
-        "the cluster exists already",
+        "the cluster already exists",
         cluster.refusal(
             new Command.InitCluster(AT, "id2", "in", List.of(), 0, 0, "w", "m", "g", null, null)));
   }

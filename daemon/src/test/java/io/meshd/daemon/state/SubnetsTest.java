@@ -99,7 +99,7 @@ class SubnetsTest {
     cluster.done(network("net", false, subnet("10.1.0.0/24", null), subnet("10.2.0.0/24", null)));
     cluster.describe("n2", Map.of());
     assertEquals(
-        "network net has several subnets, which the meshd of host2 does not know: upgrade it first",
+        "network net has multiple subnets, which meshd on host2 does not support: upgrade it first",
         cluster.refusal(new Command.AttachContainer(AT, "a", "n2", "net", null)));
   }
 

@@ -80,7 +80,7 @@ class SwarmNetworksTest {
         cluster.refusal(
             new Command.AttachEndpoint(AT, "c", "n1", "a", null, null, "/n", "10.50.0.9")));
     assertEquals(
-        "network swnet is the Docker Swarm's: its services are made there",
+        "network swnet belongs to the Docker Swarm: create its services there",
         cluster.refusal(new Command.CreateService(AT, "x", TestCluster.spec("x", 1, "swnet"))));
     cluster.done(attach("c1", "n1", "10.50.0.3"));
     // The Swarm gives the address to another container before the first node reports its end.
@@ -114,7 +114,7 @@ class SwarmNetworksTest {
                 "a",
                 List.of(new SwarmNetwork.Service("s", "web", "10.51.0.2", List.of(), List.of())))));
     assertEquals(
-        "network ingress is not a Docker Swarm's",
+        "network ingress does not belong to a Docker Swarm",
         cluster.refusal(new Command.FollowServices(AT, "ingress", List.of())));
   }
 }

@@ -45,7 +45,7 @@ final class BodyInput extends InputStream {
     }
     int count = in.read(into, offset, (int) Math.min(length, left));
     if (count < 0) {
-      throw new EOFException("the daemon closed the connection in the middle of an answer");
+      throw new EOFException("the daemon closed the connection in the middle of a response");
     }
     left -= count;
     return count;

@@ -50,18 +50,20 @@ public final class AuthorityFollower implements StateListener {
     try {
       TrustedRoots roots = Authorities.roots(authority);
       if (isReplaced(roots)) {
-        LOG.info("the state has a CA that was replaced: it is older than this node's certificate");
+        LOG.info(
+            "ignoring an outdated CA in the cluster state: it was replaced before this node's"
+                + " certificate was issued");
       } else if (!roots.equals(credentials.roots())) {
         store.keep(roots);
         credentials.trust(roots);
         LOG.info(
             authority.next() == null
                 ? "trusting the cluster's CA"
-                : "the cluster's CA is being replaced: trusting the old and the new one");
+                : "CA rotation in progress: trusting both the old and the new CA");
       }
       followed = authority;
     } catch (IOException e) {
-      LOG.error("the cluster's CA in the state cannot be used: {}", e.getMessage());
+      LOG.error("cannot use the CA in the cluster state: {}", e.getMessage());
     }
   }
 

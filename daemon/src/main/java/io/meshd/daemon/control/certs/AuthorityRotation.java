@@ -64,7 +64,7 @@ public final class AuthorityRotation implements StateListener {
       Authority old, @Nullable String certificate, @Nullable String key) {
     String oldKey = old.key();
     if (oldKey == null) {
-      throw new ApiException(500, "this node does not have the key of the cluster's CA");
+      throw new ApiException(500, "this node does not have the cluster's CA key");
     }
     try {
       ClusterCa signing = ClusterCa.of(old.root(), oldKey);
@@ -72,7 +72,7 @@ public final class AuthorityRotation implements StateListener {
       if (certificate == null) {
         next = ClusterCa.create();
       } else if (key == null) {
-        throw new ApiException(400, "a CA certificate needs the CA's key: --ca-key");
+        throw new ApiException(400, "a CA certificate requires the matching key: add --ca-key");
       } else {
         next = ClusterCa.given(certificate, key);
       }
@@ -131,7 +131,7 @@ public final class AuthorityRotation implements StateListener {
                 cluster.version(),
                 JoinToken.create(ca.root()).toString(),
                 JoinToken.create(ca.root()).toString()));
-    LOG.info("every node has a certificate of the new CA: {}", outcome);
+    LOG.info("finishing CA rotation, all nodes have a certificate from the new CA: {}", outcome);
     return outcome instanceof Outcome.Done;
   }
 

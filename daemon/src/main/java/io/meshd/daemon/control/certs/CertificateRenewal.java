@@ -117,11 +117,10 @@ public final class CertificateRenewal implements StateListener, AutoCloseable {
       store.keep(keys.getPrivate(), certificate);
       credentials.renew(keys.getPrivate(), certificate);
       LOG.info(
-          "the node's certificate is renewed, valid until {}",
-          certificate.getNotAfter().toInstant());
+          "renewed the node certificate, valid until {}", certificate.getNotAfter().toInstant());
     } catch (IOException e) {
       LOG.warn(
-          "the node's certificate, valid until {}, is not renewed yet: {}",
+          "cannot renew the node certificate (valid until {}), will retry: {}",
           credentials.certificate().getNotAfter().toInstant(),
           ErrorText.of(e));
     }

@@ -159,7 +159,7 @@ public final class KeyRotator implements AutoCloseable {
       if (isDue(cluster)) {
         Outcome outcome =
             leading.propose(new Command.RequestKeyRotation(clock.instant().toString()));
-        LOG.info("gossip and data keys are to be rotated: {}", outcome);
+        LOG.info("requested rotation of the gossip and data keys: {}", outcome);
       }
     } else if (rotation.step() == Step.WANTED) {
       advance(leading, cluster, true);
@@ -199,8 +199,8 @@ public final class KeyRotator implements AutoCloseable {
       return false;
     }
     LOG.warn(
-        "new keys are {} though {} have not reported them for {} s",
-        rotation.step() == Step.READABLE ? "used for sending" : "the only ones left",
+        "key rotation: {} although nodes {} have not confirmed the new keys after {} s",
+        rotation.step() == Step.READABLE ? "sending with the new keys" : "removing the old keys",
         missing,
         waited.toSeconds());
     return true;

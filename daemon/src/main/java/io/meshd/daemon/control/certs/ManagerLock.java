@@ -39,12 +39,12 @@ public final class ManagerLock implements StateListener {
       if (store.lock(key == null ? null : UnlockKey.parse(key))) {
         LOG.info(
             key == null
-                ? "this manager starts without an unlock key from now on"
-                : "this manager needs the swarm's present unlock key when it starts again");
+                ? "autolock disabled: this manager no longer needs an unlock key to start"
+                : "autolock enabled: this manager needs the swarm's current unlock key after a"
+                    + " restart");
       }
     } catch (IOException | IllegalArgumentException e) {
-      LOG.error(
-          "the keys of this manager cannot be locked with the new unlock key: {}", e.getMessage());
+      LOG.error("cannot encrypt this manager's keys with the new unlock key: {}", e.getMessage());
     }
   }
 }

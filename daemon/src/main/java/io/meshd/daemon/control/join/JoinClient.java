@@ -96,7 +96,7 @@ public final class JoinClient {
                 applicant.dataPathAddress));
     SSLContext context = TlsContexts.joining(parsed);
     TlsDialer dialer = new TlsDialer(() -> context, limits.connect, limits.handshake);
-    String failure = "no manager's address was given";
+    String failure = "no manager address was given";
     for (String remote : remotes) {
       try {
         AgentMessages.JoinAnswer answer = ask(dialer, remote, call, limits.answer);

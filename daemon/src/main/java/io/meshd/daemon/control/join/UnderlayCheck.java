@@ -30,7 +30,8 @@ final class UnderlayCheck {
         // shares a key.
         throw new ApiException(
             400,
-            "the data path cannot tell %s from %s of node %s: choose another --data-path-addr"
+            ("data path address %s has the same forwarding key as address %s of node %s: choose"
+                    + " a different --data-path-addr")
                 .formatted(data, other, node.hostname()));
       }
     }

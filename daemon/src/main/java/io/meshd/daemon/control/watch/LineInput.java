@@ -32,7 +32,7 @@ final class LineInput extends InputStream {
     source.mark(length);
     int count = source.read(into, offset, length);
     if (count < 0) {
-      throw new EOFException("a line of the watch is cut short");
+      throw new EOFException("truncated message in the cluster state stream");
     }
     for (int i = 0; i < count; i++) {
       if (into[offset + i] == '\n') {

@@ -55,7 +55,7 @@ public final class StateCache implements AutoCloseable {
     try {
       return files.load(keys, nodeId);
     } catch (IOException | RuntimeException e) {
-      LOG.warn("The state in {} cannot be read: {}", files.state(), e.getMessage());
+      LOG.warn("cannot read the cached cluster state in {}: {}", files.state(), e.getMessage());
       return ClusterState.empty();
     }
   }
@@ -125,7 +125,7 @@ public final class StateCache implements AutoCloseable {
         files.keep(state);
       }
     } catch (IOException e) {
-      LOG.warn("The state could not be written to {}: {}", files.state(), e.getMessage());
+      LOG.warn("cannot write the cluster state to {}: {}", files.state(), e.getMessage());
     } catch (RuntimeException e) {
       // The next state may be better, and needs this thread.
       Failures.record("thread state-cache", e);
@@ -145,7 +145,7 @@ public final class StateCache implements AutoCloseable {
         tasks = ownTasks;
       }
     } catch (IOException e) {
-      LOG.warn("The tasks' specs could not be written to {}: {}", files.runDir(), e.getMessage());
+      LOG.warn("cannot write the task specs to {}: {}", files.runDir(), e.getMessage());
       payloads = null;
       tasks = null;
       files.dropTasks();

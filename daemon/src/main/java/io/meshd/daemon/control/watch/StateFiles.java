@@ -94,7 +94,7 @@ public record StateFiles(Path dataDir, Path runDir) {
       }
       writeOutlines(whole);
     } catch (IOException e) {
-      LOG.warn("{} still holds the specs of services: {}", state(), e.getMessage());
+      LOG.warn("cannot remove the service specs from {}: {}", state(), e.getMessage());
     }
     return NodeSecrets.of(whole, nodeId);
   }
@@ -114,7 +114,7 @@ public record StateFiles(Path dataDir, Path runDir) {
       try {
         return keys.open(kind, Files.readAllBytes(file));
       } catch (DataKeys.UnknownKeyException | IllegalArgumentException | IOException e) {
-        LOG.warn("{} cannot be read: {}", file, e.getMessage());
+        LOG.warn("cannot read {}: {}", file, e.getMessage());
       }
     }
     return null;

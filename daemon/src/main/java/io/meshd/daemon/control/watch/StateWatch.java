@@ -162,7 +162,7 @@ public final class StateWatch implements AutoCloseable {
     } else if (since == null) {
       removedSince = System.nanoTime();
     } else if (!workEnded && System.nanoTime() - since >= removal.toNanos()) {
-      LOG.warn("this node was removed from the cluster; its tasks end");
+      LOG.warn("this node was removed from the cluster; stopping its tasks");
       ClusterState none = ClusterState.empty();
       publish(
           new ClusterState(
@@ -196,17 +196,17 @@ public final class StateWatch implements AutoCloseable {
       if (answer.status() != 200) {
         refusal = ErrorText.of(answer.status(), answer.body());
         if (problems.isNew(manager, refusal)) {
-          LOG.warn("manager {} refuses to send the state: {}", manager, refusal);
+          LOG.warn("manager {} refused to send the cluster state: {}", manager, refusal);
         }
         return RemovedNodeException.isSaidBy(answer.status(), refusal) ? End.REMOVED : End.OTHER;
       }
       managers.prefer(manager);
       read(stream);
-      LOG.info("manager {} has stopped sending the state", manager);
+      LOG.info("manager {} stopped sending the cluster state", manager);
     } catch (IOException e) {
       String problem = ErrorText.of(e);
       if (!closed && problems.isNew(manager, problem)) {
-        LOG.info("the state cannot be followed at manager {}: {}", manager, problem);
+        LOG.info("cannot watch the cluster state on manager {}: {}", manager, problem);
       }
       // A connect timeout is another exception, and its cause may be this node.
       return e instanceof ConnectException ? End.CONNECTION_REFUSED : End.OTHER;
@@ -237,7 +237,7 @@ public final class StateWatch implements AutoCloseable {
         workEnded = false;
         backoff.reset();
         if (problems.end()) {
-          LOG.info("a manager sends the state again");
+          LOG.info("receiving the cluster state from a manager again");
         }
       }
     } finally {
@@ -254,7 +254,7 @@ public final class StateWatch implements AutoCloseable {
       case WatchLine.Full full -> {
         if (wantFull && !tellVersion && full.state().version() < state.version()) {
           tellVersion = true;
-          throw new IOException("the manager has an older state than this node");
+          throw new IOException("the manager has an older cluster state than this node");
         }
         publish(full.state());
       }
@@ -269,7 +269,7 @@ public final class StateWatch implements AutoCloseable {
       case WatchLine.Beat beat -> {
         if (beat.version() != state.version()) {
           wantFull = true;
-          throw new IOException("the manager has another version than this node");
+          throw new IOException("the manager's cluster state version differs from this node's");
         }
       }
     }
@@ -283,7 +283,7 @@ public final class StateWatch implements AutoCloseable {
     synchronized (listeners) {
       state = next;
       for (StateListener listener : listeners) {
-        Failures.isolate("a listener to the cluster state", () -> listener.onState(next));
+        Failures.isolate("a cluster state listener", () -> listener.onState(next));
       }
     }
   }

@@ -80,14 +80,15 @@ public sealed interface WatchLine {
             case "{\"delta\":" -> new Delta(StateCodec.decodeDelta(value(rest)));
             case "{\"beat\":" ->
                 new Beat(Long.parseLong(new String(value(rest), StandardCharsets.US_ASCII)));
-            default -> throw new IOException("a line of the watch is of an unknown kind");
+            default -> throw new IOException("unknown message type in the cluster state stream");
           };
       rest.skipRest();
       return line;
     } catch (Heap.TooSmallException e) {
       throw e;
     } catch (RuntimeException e) {
-      throw new IOException("a line of the watch cannot be read: " + e.getMessage());
+      throw new IOException(
+          "cannot parse a message in the cluster state stream: " + e.getMessage());
     }
   }
 

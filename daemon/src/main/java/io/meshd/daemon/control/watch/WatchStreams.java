@@ -74,7 +74,7 @@ public final class WatchStreams {
         }
       }
     } catch (IOException e) {
-      LOG.debug("the watch of node {} has ended: {}", nodeId, e.getMessage());
+      LOG.debug("cluster state stream to node {} closed: {}", nodeId, e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

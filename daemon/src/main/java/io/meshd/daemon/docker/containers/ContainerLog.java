@@ -83,7 +83,7 @@ final class ContainerLog {
         try {
           time = Instant.parse(new String(bytes, start, end - start, StandardCharsets.US_ASCII));
         } catch (DateTimeParseException e) {
-          throw new IOException("the Docker Engine's log has a line without its time", e);
+          throw new IOException("the Docker Engine returned a log line without a timestamp", e);
         }
         start = end + 1;
       }
@@ -101,7 +101,7 @@ final class ContainerLog {
           return i;
         }
       }
-      throw new IOException("the Docker Engine's answer is no log");
+      throw new IOException("the Docker Engine's response is not a log stream");
     }
 
     private void emit() throws IOException {
@@ -173,7 +173,7 @@ final class ContainerLog {
         header = in.readNBytes(HEADER)) {
       int length = ByteBuffer.wrap(header).getInt(4);
       if (length < 0 || length > MAX_FRAME) {
-        throw new IOException("the Docker Engine's answer is no log");
+        throw new IOException("the Docker Engine's response is not a log stream");
       }
       byte[] payload = in.readNBytes(length);
       if (header[0] == ERROR) {

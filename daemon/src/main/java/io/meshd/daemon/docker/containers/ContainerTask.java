@@ -140,7 +140,7 @@ final class ContainerTask extends ManagedTask {
       Thread.currentThread().interrupt(); // closed, or stopped before it started
     } catch (RuntimeException e) {
       Failures.record("task " + task().name(), e);
-      end(Phase.FAILED, "internal error, see the log of meshd", null);
+      end(Phase.FAILED, "internal error, see the meshd log", null);
     }
   }
 
@@ -282,7 +282,7 @@ final class ContainerTask extends ManagedTask {
         && (pid == null || pid != container.pid())
         && !isStopping()) {
       Thread.ofVirtual().name("container-restarted").start(() -> stopQuietly());
-      end(Phase.FAILED, "task: its container was started again, not by meshd", null);
+      end(Phase.FAILED, "task: container was restarted outside meshd", null);
       return;
     }
     boolean unhealthy = container.health().equals("unhealthy") || stored().isUnhealthy();
@@ -306,7 +306,7 @@ final class ContainerTask extends ManagedTask {
     }
     if (lostNanos != null
         && (!waits || System.nanoTime() - lostNanos >= limits.exitCode().toNanos())) {
-      end(Phase.FAILED, "task: its process is gone", null);
+      end(Phase.FAILED, "task: process no longer exists", null);
     }
   }
 
@@ -361,7 +361,7 @@ final class ContainerTask extends ManagedTask {
     try {
       engine.stop(Objects.requireNonNull(stored().containerId()), Duration.ZERO);
     } catch (IOException e) {
-      LOG.debug("task {} cannot be ended: {}", task().id(), e.toString());
+      LOG.debug("cannot stop task {}: {}", task().id(), e.toString());
     }
   }
 
@@ -376,7 +376,7 @@ final class ContainerTask extends ManagedTask {
           look();
           return;
         } catch (IOException e) {
-          LOG.debug("task {} cannot be ended: {}", task().id(), e.toString());
+          LOG.debug("cannot stop task {}: {}", task().id(), e.toString());
           Thread.sleep(RETRY_MILLIS);
         }
       }

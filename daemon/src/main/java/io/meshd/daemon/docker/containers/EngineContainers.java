@@ -108,7 +108,7 @@ final class EngineContainers {
     List<PayloadFolders.Binding> files = payloads.write(task.id());
     if (files.isEmpty() && asked.hasPayloads()) {
       // After a crash or a change of role, the node's state can be older than the task for a while.
-      throw new IOException("this node does not have the task's secrets and configs yet");
+      throw new IOException("this node has not received the task's secrets and configs yet");
     }
     DesiredContainer container = asked.with(files);
     images.ensure(container.image(), registryAuth.apply(task.id()), pulling);
@@ -150,7 +150,7 @@ final class EngineContainers {
         Thread.sleep(RETRY_INTERVAL);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        throw new InterruptedIOException("the task is to end");
+        throw new InterruptedIOException("the task is being stopped");
       }
     }
   }

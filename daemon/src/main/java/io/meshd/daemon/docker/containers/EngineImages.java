@@ -83,9 +83,9 @@ final class EngineImages {
     }
     if (!pulled.failed()) {
       // The Engine's answer ends with the connection, so an answer that was cut off looks complete.
-      throw new IOException("the Docker Engine has ended during the pull of image " + image);
+      throw new IOException("the Docker Engine stopped while pulling image " + image);
     }
-    LOG.info("image {} cannot be pulled: {}", image, pulled.message());
+    LOG.info("cannot pull image {}: {}", image, pulled.message());
     throw new RefusedException(404, pulled.message());
   }
 
@@ -122,13 +122,13 @@ final class EngineImages {
         LOG.debug("image {}: {}", image, pull.get().message());
       } else {
         silent.put(registry(image), System.nanoTime());
-        LOG.info("image {}: its registry does not answer, the node's copy is used", image);
+        LOG.info("image {}: the registry does not respond, using the local copy", image);
       }
     } catch (ExecutionException e) {
-      LOG.info("image {} cannot be pulled, the node's copy is used: {}", image, e.getCause());
+      LOG.info("cannot pull image {}, using the local copy: {}", image, e.getCause());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new InterruptedIOException("the task is to end");
+      throw new InterruptedIOException("the task is being stopped");
     } finally {
       pull.cancel(true);
     }

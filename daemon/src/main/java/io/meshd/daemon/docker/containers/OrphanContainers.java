@@ -108,7 +108,8 @@ final class OrphanContainers implements AutoCloseable {
     } catch (IOException e) {
       if (!lastError.equals(e.getMessage())) {
         lastError = String.valueOf(e.getMessage());
-        LOG.warn("containers or networks of ended tasks cannot be removed yet: {}", lastError);
+        LOG.warn(
+            "cannot remove containers or networks of stopped tasks, will retry: {}", lastError);
       }
       return false;
     }

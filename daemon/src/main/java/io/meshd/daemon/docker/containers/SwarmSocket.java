@@ -69,7 +69,7 @@ public final class SwarmSocket implements AutoCloseable {
       try {
         open();
       } catch (IOException e) {
-        LOG.warn("tasks that mount the Docker Engine's socket get no answer: {}", e.getMessage());
+        LOG.warn("cannot serve the API to tasks that mount the Docker socket: {}", e.getMessage());
       }
     }
   }
@@ -85,8 +85,9 @@ public final class SwarmSocket implements AutoCloseable {
     OptionalInt earlier = Files.exists(socket) ? opened.take(KEPT) : OptionalInt.empty();
     if (mounted && earlier.isEmpty()) {
       LOG.warn(
-          "the process that kept the tasks' socket was ended while meshd was away: replace the"
-              + " tasks that mount the Docker Engine's socket (meshctl service update --force)");
+          "the process that holds the API socket for tasks exited while meshd was not running:"
+              + " replace the tasks that mount the Docker socket (meshctl service update"
+              + " --force)");
     }
     descriptor = server.openLasting(socket, engineGroup(), earlier);
     keeper = opened;
@@ -132,7 +133,7 @@ public final class SwarmSocket implements AutoCloseable {
 
   private synchronized void serve() throws IOException {
     if (!started) {
-      throw new IOException("meshd's API is not open yet");
+      throw new IOException("the meshd API is not listening yet");
     }
     if (keeper == null) {
       open();

@@ -35,7 +35,7 @@ public record EngineAnswer(int status, Map<String, String> headers, InputStream 
     String[] lines = head(in).split("\r\n", -1);
     String[] start = lines[0].split(" ", 3);
     if (!start[0].startsWith("HTTP/1.") || start.length < 2 || !start[1].matches("[1-5][0-9]{2}")) {
-      throw new IOException("the Docker Engine does not answer in HTTP: " + lines[0]);
+      throw new IOException("the Docker Engine's response is not HTTP: " + lines[0]);
     }
     Map<String, String> headers = new TreeMap<>();
     for (int i = 1; i < lines.length; i++) {
@@ -55,7 +55,7 @@ public record EngineAnswer(int status, Map<String, String> headers, InputStream 
     while (newlines < 2) {
       int next = in.read();
       if (next < 0 || head.size() == MAX_HEAD) {
-        throw new IOException("the Docker Engine ended the connection without an answer");
+        throw new IOException("the Docker Engine closed the connection without a response");
       }
       head.write(next);
       if (next == '\n') {
@@ -86,7 +86,7 @@ public record EngineAnswer(int status, Map<String, String> headers, InputStream 
     if (!ok()) {
       String message = tree.path("message").asText();
       throw new ApiException(
-          status, message.isEmpty() ? "the Docker Engine answers with " + status : message);
+          status, message.isEmpty() ? "the Docker Engine returned HTTP status " + status : message);
     }
     return tree;
   }
@@ -95,14 +95,15 @@ public record EngineAnswer(int status, Map<String, String> headers, InputStream 
     try {
       return Json.MAPPER.readTree(bytes);
     } catch (com.fasterxml.jackson.core.JsonProcessingException e) {
-      throw new IOException("the Docker Engine's answer is no JSON: " + e.getOriginalMessage());
+      throw new IOException(
+          "the Docker Engine's response is not valid JSON: " + e.getOriginalMessage());
     }
   }
 
   private byte[] bytes() throws IOException {
     byte[] bytes = body.readNBytes(MAX_DOCUMENT + 1);
     if (bytes.length > MAX_DOCUMENT) {
-      throw new IOException("the Docker Engine's answer is longer than 64 MiB");
+      throw new IOException("the Docker Engine's response is larger than 64 MiB");
     }
     return bytes;
   }

@@ -56,7 +56,7 @@ public final class EngineEvents implements AutoCloseable {
         present.accept(true);
         listen(now);
       } catch (IOException | ApiException e) {
-        LOG.debug("no events of the Docker Engine: {}", e.toString());
+        LOG.debug("cannot read Docker Engine events: {}", e.toString());
       }
       Engine.noteChange();
       present.accept(false);

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A connection to the Engine, whose two directions can be used by different virtual threads. */
 final class EngineSocket implements AutoCloseable {
-  static final String SILENT = "the Docker Engine does not answer in time";
+  static final String SILENT = "the Docker Engine did not respond in time";
 
   private final SocketChannel channel;
 
@@ -39,7 +39,8 @@ final class EngineSocket implements AutoCloseable {
     try {
       if (Files.exists(own) && Files.isSameFile(path, own)) {
         throw new NoEngineException(
-            "this needs a Docker Engine, and %s is meshd's own socket: say where the Engine's is (docker-socket in meshd's configuration)"
+            ("this needs a Docker Engine, but %s is meshd's own socket: set docker-socket in"
+                    + " meshd.yaml to the Engine's socket")
                 .formatted(path));
       }
       SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX);
@@ -59,9 +60,10 @@ final class EngineSocket implements AutoCloseable {
 
   static NoEngineException noEngine(Path path) {
     return new NoEngineException(
-        "this needs a Docker Engine, and none answers on "
+        "this needs a Docker Engine, but none is listening on "
             + path
-            + " of this node: images and containers are its, process tasks and networks need none");
+            + " on this node: images and containers require one, process tasks and networks do"
+            + " not");
   }
 
   InputStream in() {

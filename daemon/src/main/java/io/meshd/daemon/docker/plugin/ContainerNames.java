@@ -89,7 +89,7 @@ final class ContainerNames {
                   onNews.run();
                 }
               } catch (IOException | ApiException e) {
-                LOG.debug("aliases of container {}: {}", container, e.getMessage());
+                LOG.debug("cannot read the aliases of container {}: {}", container, e.getMessage());
                 aliases.remove(endpointId);
               }
             });

@@ -49,7 +49,7 @@ final class EndpointRemovals {
     try {
       removal.get(waitLimit.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException e) {
-      throw new IOException("the address is returned when the swarm has a leader", e);
+      throw new IOException("the address will be released once the swarm has a leader", e);
     } catch (ExecutionException e) {
       throw e.getCause() instanceof IOException error ? error : new IOException(e);
     } catch (InterruptedException e) {

@@ -83,7 +83,7 @@ final class EngineWatch implements AutoCloseable {
 
   private synchronized void present(boolean now) {
     if (now && !present) {
-      LOG.info("the Docker Engine answers");
+      LOG.info("connected to the Docker Engine");
       missedStarts.repeat();
     }
     present = now;
@@ -104,7 +104,8 @@ final class EngineWatch implements AutoCloseable {
         } catch (IOException | RuntimeException e) {
           if (!e.toString().equals(lastError)) {
             lastError = e.toString();
-            LOG.warn("the Docker Engine's networks cannot be compared: {}", e.getMessage());
+            LOG.warn(
+                "cannot reconcile the Docker Engine's networks, will retry: {}", e.getMessage());
           }
           Thread.sleep(RETRY_INTERVAL);
           soon();

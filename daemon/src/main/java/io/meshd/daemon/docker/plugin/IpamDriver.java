@@ -64,8 +64,7 @@ final class IpamDriver {
 
   PluginMessages.PoolAnswer requestPool(PluginMessages.PoolRequest request) throws IOException {
     if (request.v6()) {
-      throw new IOException(
-          "a network of the driver meshd has its IPv6 from the swarm: leave --ipv6 out");
+      throw new IOException("IPv6 on a meshd network is configured in the swarm: omit --ipv6");
     }
     String pool = nullIfEmpty(request.pool());
     String named = request.options() == null ? null : request.options().get(PluginOptions.NETWORK);
@@ -97,7 +96,7 @@ final class IpamDriver {
     String range = nullIfEmpty(request.subPool());
     if (range != null && !range.equals(subnet.ipRange())) {
       throw new IOException(
-          "the range of network %s is chosen when it is created in the swarm: leave --ip-range out"
+          "the IP range of network %s is set when it is created in the swarm: omit --ip-range"
               .formatted(network.name()));
     }
     return new PluginMessages.PoolAnswer(
@@ -148,7 +147,7 @@ final class IpamDriver {
             .orElse(network.gateway());
     if (wanted != null && !wanted.equals(gateway)) {
       throw new IOException(
-          "the gateway of network " + network.name() + " is " + gateway + ": leave --gateway out");
+          "the gateway of network " + network.name() + " is " + gateway + ": omit --gateway");
     }
     return new PluginMessages.AddressAnswer(network.withPrefix(gateway));
   }

@@ -122,16 +122,16 @@ public final class ManagedPlugin implements AutoCloseable {
       call("POST", "/plugins/create?name=" + PluginOptions.SWARM_DRIVER, PluginArchive.make());
       found = engine.find(SHOWN);
       if (found == null) {
-        throw new IOException("the Docker Engine does not show the plugin that it has made");
+        throw new IOException("the Docker Engine does not list the plugin that it just created");
       }
     }
     String made = found.path("Id").asText();
     if (!made.matches("[0-9a-f]{64}")) {
-      throw new IOException("the Docker Engine's plugin has an ID that is none: " + made);
+      throw new IOException("the Docker Engine returned an invalid plugin ID: " + made);
     }
     synchronized (this) {
       if (closed) {
-        throw new IOException("this node has left its cluster, or stops");
+        throw new IOException("this node has left its cluster or is shutting down");
       }
       if (!made.equals(id)) {
         closeServer();
@@ -199,7 +199,7 @@ public final class ManagedPlugin implements AutoCloseable {
           } catch (IOException e) {
             if (!e.toString().equals(lastError)) {
               lastError = e.toString();
-              LOG.warn("the plugin for Docker Swarms cannot be served: {}", e.getMessage());
+              LOG.warn("cannot serve the network plugin for Docker Swarm: {}", e.getMessage());
             }
           }
         }

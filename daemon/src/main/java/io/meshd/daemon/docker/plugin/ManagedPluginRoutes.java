@@ -40,7 +40,9 @@ public final class ManagedPluginRoutes {
     ManagedPlugin now = plugin.get();
     if (now == null) {
       throw new ApiException(
-          503, "This node is not part of a swarm of meshd: init or join one before");
+          503,
+          "This node is not part of a meshd swarm: run \"meshctl swarm init\" or \"meshctl swarm"
+              + " join\" first");
     }
     try {
       work.with(now);

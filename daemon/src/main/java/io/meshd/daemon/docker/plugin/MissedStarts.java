@@ -100,7 +100,9 @@ final class MissedStarts implements AutoCloseable {
         try {
           startMissed();
         } catch (IOException | RuntimeException e) {
-          LOG.info("containers that had no network are not started: {}", e.getMessage());
+          LOG.info(
+              "cannot start the containers that were waiting for a meshd network: {}",
+              e.getMessage());
         }
       }
     } catch (InterruptedException e) {
@@ -152,9 +154,9 @@ final class MissedStarts implements AutoCloseable {
     String path = "/containers/" + container.path("Id").asText() + "/start";
     try (EngineAnswer answer = engine.ask("POST", path, null, Map.of(), START_LIMIT)) {
       var _ = answer.json();
-      LOG.info("started container {}, which had no address of the swarm before", name);
+      LOG.info("started container {}, which was waiting for an address on a meshd network", name);
     } catch (ApiException e) {
-      LOG.warn("container {} cannot be started: {}", name, e.text());
+      LOG.warn("cannot start container {}: {}", name, e.text());
     }
   }
 

@@ -66,15 +66,13 @@ final class NetworkDriver {
 
   void createNetwork(PluginMessages.NetworkRequest request) throws IOException {
     if (request.ipv6() != null && !request.ipv6().isEmpty()) {
-      throw new IOException(
-          "a network of the driver meshd has its IPv6 from the swarm: leave --ipv6 out");
+      throw new IOException("IPv6 on a meshd network is configured in the swarm: omit --ipv6");
     }
     List<PluginMessages.IpamData> pools = request.ipv4() == null ? List.of() : request.ipv4();
     PluginMessages.IpamData data = pools.isEmpty() ? null : pools.getFirst();
     if (data == null || data.pool() == null || !IpamDriver.SPACE.equals(data.addressSpace())) {
       throw new IOException(
-          "a network of the driver meshd has its addresses from the swarm: it is created with"
-              + " --ipam-driver meshd");
+          "a meshd network gets its addresses from the swarm: create it with --ipam-driver meshd");
     }
     Map<?, ?> options =
         request.options() != null && request.options().get(GENERIC) instanceof Map<?, ?> generic
@@ -97,7 +95,7 @@ final class NetworkDriver {
     for (PluginMessages.IpamData data : pools) {
       if (overlay.subnets().stream().noneMatch(one -> one.subnet().equals(data.pool()))) {
         throw new IOException(
-            "subnet " + data.pool() + " is not one of network " + overlay.name() + "'s");
+            "subnet " + data.pool() + " does not belong to network " + overlay.name());
       }
     }
   }
@@ -107,7 +105,7 @@ final class NetworkDriver {
     NetworkRecord overlay = overlays.of(network);
     if (!network.mayRepresent(overlay)) {
       throw new IOException(
-          "the subnet %s is that of network %s, not of %s"
+          "subnet %s belongs to network %s, not to %s"
               .formatted(overlay.subnet(), overlay.name(), network.overlay()));
     }
     if (!overlay.attachable() && !forTasks) {
@@ -142,7 +140,8 @@ final class NetworkDriver {
   private static String address(PluginMessages.EndpointRequest request) throws IOException {
     PluginMessages.Interface wanted = request.wanted();
     if (wanted == null || wanted.address() == null || wanted.address().isEmpty()) {
-      throw new IOException("an endpoint on a meshd network needs an address of the swarm");
+      throw new IOException(
+          "an endpoint on a meshd network needs an address allocated by the swarm");
     }
     return IpamDriver.withoutPrefix(wanted.address());
   }
@@ -160,7 +159,7 @@ final class NetworkDriver {
     boolean chosen = asked != null && !asked.isEmpty();
     if (chosen && !mac.equals(asked)) {
       throw new IOException(
-          "the MAC address on network %s follows from the address %s and is %s, not %s"
+          "the MAC address on network %s is derived from the IP address %s and must be %s, not %s"
               .formatted(network.name(), address, mac, asked));
     }
     synchronized (made) {
@@ -187,7 +186,7 @@ final class NetworkDriver {
     if (!served.await(known, TABLES_LIMIT)) {
       throw new IOException(
           MissedStarts.NOT_READY
-              + "this node has not taken the address %s over within %s s"
+              + "this node did not set up forwarding for address %s within %s s"
                   .formatted(address, TABLES_LIMIT.toSeconds()));
     }
     // Meshd's networks have no IPv6 in Docker; then Docker takes the address from the driver.

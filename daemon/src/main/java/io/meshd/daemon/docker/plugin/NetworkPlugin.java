@@ -129,7 +129,7 @@ public final class NetworkPlugin implements AutoCloseable {
     try {
       server.open(socket);
     } catch (IOException e) {
-      LOG.warn("the network plugin cannot be served: {}", e.getMessage());
+      LOG.warn("cannot serve the Docker network plugin: {}", e.getMessage());
     }
     watch.start();
     managed.start();

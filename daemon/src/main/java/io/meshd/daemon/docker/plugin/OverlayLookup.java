@@ -49,7 +49,7 @@ final class OverlayLookup {
     ClusterState state = states.get();
     if (state == null) {
       throw new IOException(
-          MissedStarts.NOT_READY + "this node does not know yet what its swarm looks like");
+          MissedStarts.NOT_READY + "this node has not received the cluster state yet");
     }
     return state;
   }
@@ -67,9 +67,9 @@ final class OverlayLookup {
   NetworkRecord withSubnet(String subnet) throws IOException {
     return withSubnet(
         subnet,
-        "no network of the swarm has the subnet "
+        "no swarm network has the subnet "
             + subnet
-            + ": leave --subnet out, or give the network that subnet when it is created");
+            + ": omit --subnet, or create the swarm network with that subnet");
   }
 
   private NetworkRecord withSubnet(String subnet, String otherwise) throws IOException {
@@ -86,9 +86,7 @@ final class OverlayLookup {
   NetworkRecord ofSwarm(String id) throws IOException {
     return find(
         network -> network.swarm() != null && network.swarm().id().equals(id),
-        "meshd does not carry network "
-            + id
-            + ": see the log of meshd on the node whose Engine leads the Docker Swarm");
+        "meshd does not manage network " + id + ": see the meshd log on the Docker Swarm's leader");
   }
 
   private NetworkRecord find(Predicate<NetworkRecord> wanted, String otherwise) throws IOException {
@@ -119,7 +117,7 @@ final class OverlayLookup {
     }
     BoundNetwork known = network.name() == null ? learned(network.id()) : network;
     if (known == null || known.name() == null) {
-      throw new IOException("the Docker Engine does not say what network " + network.id() + " is");
+      throw new IOException("the Docker Engine returned no name for network " + network.id());
     }
     return named(known.name());
   }
@@ -152,7 +150,7 @@ final class OverlayLookup {
         }
       }
       if (look > 0) {
-        throw new IOException("no network of this node has the pool " + pool);
+        throw new IOException("no network on this node has the address pool " + pool);
       }
       learn();
     }
@@ -178,7 +176,7 @@ final class OverlayLookup {
       network = learned(id);
     }
     if (network == null) {
-      throw new IOException("network " + id + " is none of meshd's");
+      throw new IOException("network " + id + " is not a meshd network");
     }
     return network;
   }

@@ -88,17 +88,17 @@ final class PluginServer implements AutoCloseable {
     try {
       return call.answer(exchange.json(type));
     } catch (IOException | ApiException e) {
-      LOG.info("{} refused: {}", method, e.getMessage());
+      LOG.info("network plugin request {} refused: {}", method, e.getMessage());
       refusals.accept(String.valueOf(e.getMessage()));
       return refusal(e.getMessage());
     } catch (RuntimeException e) {
-      LOG.error("{} failed", method, e);
-      return refusal("internal error, see the log of meshd");
+      LOG.error("network plugin request {} failed", method, e);
+      return refusal("internal error, see the meshd log");
     }
   }
 
   private static Map<String, String> refusal(@Nullable String text) {
-    String said = text == null ? "input or output failed" : text;
+    String said = text == null ? "I/O error" : text;
     return Map.of("Err", said, "Error", said);
   }
 
@@ -117,7 +117,7 @@ final class PluginServer implements AutoCloseable {
     try {
       server.close();
     } catch (IOException e) {
-      LOG.warn("the plugin's socket was not closed cleanly: {}", e.getMessage());
+      LOG.warn("cannot close the network plugin's socket: {}", e.getMessage());
     }
   }
 }

@@ -82,14 +82,14 @@ final class SwarmDriver {
 
   private Map<String, Object> allocate(NetworkRequest request) throws IOException {
     if (request.ipv6() != null && !request.ipv6().isEmpty()) {
-      throw new IOException("networks of meshd carry IPv4 only: leave --ipv6 out");
+      throw new IOException("meshd networks in a Docker Swarm support only IPv4: omit --ipv6");
     }
     if (request.ipv4() == null || request.ipv4().size() != 1) {
-      throw new IOException("a network of meshd has one subnet");
+      throw new IOException("a meshd network in a Docker Swarm must have exactly one subnet");
     }
     PluginMessages.IpamData data = request.ipv4().getFirst();
     if (data.pool() == null) {
-      throw new IOException("a network of meshd has one subnet");
+      throw new IOException("a meshd network in a Docker Swarm must have exactly one subnet");
     }
     Map<String, String> options = new HashMap<>();
     if (request.options() != null) {
@@ -111,7 +111,7 @@ final class SwarmDriver {
       String name = engine.document("/networks/" + id).path("Name").asText();
       return name.isEmpty() ? id : name;
     } catch (IOException | ApiException e) {
-      LOG.debug("the name of network {}: {}", id, e.getMessage());
+      LOG.debug("cannot look up the name of network {}: {}", id, e.getMessage());
       return id;
     }
   }

@@ -78,7 +78,7 @@ final class SwarmWatch implements AutoCloseable {
           // Also happens while dockerd is away, or its Swarm has no leader.
           if (!e.toString().equals(lastError)) {
             lastError = e.toString();
-            LOG.info("the Docker Swarm's services cannot be read: {}", e.getMessage());
+            LOG.info("cannot list the Docker Swarm's services: {}", e.getMessage());
           }
         }
         AlignedSleep.await(pause);

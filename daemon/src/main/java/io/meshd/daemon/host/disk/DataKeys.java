@@ -50,7 +50,7 @@ public final class DataKeys {
     private static final long serialVersionUID = 1L;
 
     UnknownKeyException() {
-      super("it is sealed with a key that this node does not have");
+      super("the data is encrypted with a key that this node does not have");
     }
   }
 
@@ -86,7 +86,8 @@ public final class DataKeys {
    */
   public static DataKeys of(byte[] encoded) {
     if (encoded.length == 0 || encoded.length % KEY_BYTES != 0) {
-      throw new IllegalArgumentException("no data keys in " + encoded.length + " bytes");
+      throw new IllegalArgumentException(
+          "invalid length of encoded data keys: " + encoded.length + " bytes");
     }
     List<Key> keys = new ArrayList<>();
     ByteBuffer in = ByteBuffer.wrap(encoded);
@@ -131,7 +132,7 @@ public final class DataKeys {
           .put(closed)
           .array();
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this JVM cannot seal", e);
+      throw new IllegalStateException("encryption failed in this JVM", e);
     }
   }
 
@@ -144,7 +145,7 @@ public final class DataKeys {
     try {
       return new CipherOutputStream(sealed, cipher(Cipher.ENCRYPT_MODE, key, nonce, kind));
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this JVM cannot seal", e);
+      throw new IllegalStateException("encryption failed in this JVM", e);
     }
   }
 
@@ -160,7 +161,7 @@ public final class DataKeys {
   public byte[] open(String kind, byte[] sealed, int offset) {
     int length = sealed.length - offset;
     if (length < OVERHEAD_BYTES) {
-      throw new IllegalArgumentException("a sealed piece of " + length + " bytes");
+      throw new IllegalArgumentException("encrypted data is too short: " + length + " bytes");
     }
     int number = ByteBuffer.wrap(sealed).getInt(offset);
     byte[] nonce = new byte[NONCE_BYTES];
@@ -174,9 +175,9 @@ public final class DataKeys {
       return cipher(Cipher.DECRYPT_MODE, key, nonce, kind)
           .doFinal(sealed, offset + HEADER_BYTES, length - HEADER_BYTES);
     } catch (AEADBadTagException e) {
-      throw new IllegalArgumentException("a sealed piece was changed", e);
+      throw new IllegalArgumentException("encrypted data is corrupt or was modified", e);
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this JVM cannot open what is sealed", e);
+      throw new IllegalStateException("decryption failed in this JVM", e);
     }
   }
 

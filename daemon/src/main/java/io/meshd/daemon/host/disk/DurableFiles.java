@@ -91,7 +91,7 @@ public final class DurableFiles {
   private static Path folderOf(Path file) {
     Path folder = file.toAbsolutePath().getParent();
     if (folder == null) {
-      throw new IllegalArgumentException(file + " is no file");
+      throw new IllegalArgumentException(file + " is not a file");
     }
     return folder;
   }

@@ -104,7 +104,7 @@ public final class HalfCloseIoHandler implements IoHandler {
     try {
       return epoll.run(context);
     } catch (Error e) {
-      LOG.error("an event could not be handled", e);
+      LOG.error("cannot handle an epoll event", e);
       return 0;
     }
   }

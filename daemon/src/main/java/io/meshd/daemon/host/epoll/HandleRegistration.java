@@ -26,7 +26,7 @@ final class HandleRegistration implements IoRegistration, Poller.Ready {
     int added = poller.add(handle.fd().intValue(), EpollEvents.ET, slot, 0);
     if (added < 0) {
       poller.release(slot);
-      throw Errno.failure(added, "cannot wait for a descriptor");
+      throw Errno.failure(added, "cannot register a file descriptor with epoll");
     }
   }
 
@@ -72,7 +72,7 @@ final class HandleRegistration implements IoRegistration, Poller.Ready {
     try {
       handle.close();
     } catch (Exception e) {
-      throw new IllegalStateException("a handle cannot be closed", e);
+      throw new IllegalStateException("cannot close an I/O handle", e);
     }
   }
 }

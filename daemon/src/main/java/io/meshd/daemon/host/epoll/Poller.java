@@ -80,15 +80,15 @@ public final class Poller implements IoHandler {
   public Poller(ThreadAwareExecutor executor) {
     this.executor = executor;
     try {
-      epoll = Errno.check(Libc.epollCreate1(Libc.EPOLL_CLOEXEC), "cannot make an epoll");
+      epoll = Errno.check(Libc.epollCreate1(Libc.EPOLL_CLOEXEC), "cannot create an epoll instance");
       wakeup =
           Errno.check(
-              Libc.eventfd(0, Libc.EFD_CLOEXEC | Libc.EFD_NONBLOCK), "cannot make an eventfd");
+              Libc.eventfd(0, Libc.EFD_CLOEXEC | Libc.EFD_NONBLOCK), "cannot create an eventfd");
       one.set(0, 1, 0);
       change.set(0, EpollEvents.IN | EpollEvents.ET, WAKEUP);
       Errno.check(
           Libc.epollCtl(epoll, Libc.EPOLL_CTL_ADD, wakeup, change.address()),
-          "cannot wait for an eventfd");
+          "cannot register an eventfd with epoll");
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -205,11 +205,11 @@ public final class Poller implements IoHandler {
 
   /** Ends the connection whose handler failed, even with an {@link Error}; the loop goes on. */
   private static void fail(Ready ready, Throwable fault) {
-    log("an event could not be handled", fault);
+    log("cannot handle an epoll event", fault);
     try {
       ready.broken();
     } catch (Throwable e) {
-      log("a failed connection could not be closed", e);
+      log("cannot close a failed connection", e);
     }
   }
 

@@ -46,7 +46,7 @@ record ConntrackTable(NetlinkSocket socket) {
     NetlinkSocket.call(
         netns,
         NetlinkSocket.NETFILTER,
-        "cannot forget tracked connections",
+        "cannot delete conntrack entries",
         socket -> {
           ConntrackTable table = new ConntrackTable(socket);
           List<byte[]> flows = table.udpFlows(ports);

@@ -25,6 +25,6 @@ public final class DescriptorLimit {
         return soft.equals("unlimited") ? Long.MAX_VALUE : Long.parseLong(soft);
       }
     }
-    throw new IOException("/proc/self/limits has no open files");
+    throw new IOException("/proc/self/limits does not list the open files limit");
   }
 }

@@ -59,7 +59,7 @@ public final class DockerUserReview {
           "ip6tables",
           deniedForIpv4.stream().filter(p -> p.isIn(true) && !coveredForIpv6.contains(p)).toList(),
           "DOCKER-USER restricts only IPv4 clients",
-          "meshd also answers over IPv6, which a Docker Swarm does not");
+          "unlike Docker Swarm, meshd also accepts IPv6 clients");
     }
     return findings;
   }
@@ -88,7 +88,7 @@ public final class DockerUserReview {
                     names.size() > PORTS_SHOWN ? " and others" : "",
                     reason),
             ("add a rule for each port: `%s -I DOCKER-USER -p %s -m conntrack --ctorigdstport %d"
-                    + " -j DROP` closes it; add `! -s NETWORK` to admit some clients, or use `-j"
+                    + " -j DROP` closes it; add `! -s NETWORK` to allow some clients, or use `-j"
                     + " RETURN` to leave it open")
                 .formatted(program, sorted.getFirst().protocol(), sorted.getFirst().port())));
   }

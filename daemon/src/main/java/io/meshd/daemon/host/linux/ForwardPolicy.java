@@ -101,10 +101,12 @@ final class ForwardPolicy {
     String cause =
         switch (forwarding.origin()) {
           case OTHER, UNKNOWN ->
-              "an earlier version of meshd may have turned ip_forward on; then meshd drops such"
-                  + " packets from the next reboot on";
-          case WIDENED -> "only some interfaces forwarded before meshd turned ip_forward on";
-          case MESHD, MESHD_WITH_POLICY -> "meshd turned ip_forward on, and the policy was changed";
+              "an earlier version of meshd may have enabled ip_forward; if so, meshd drops such"
+                  + " packets after the next reboot";
+          case WIDENED ->
+              "forwarding was enabled on only some interfaces before meshd enabled ip_forward";
+          case MESHD, MESHD_WITH_POLICY ->
+              "meshd enabled ip_forward, and the policy has been changed since";
         };
     return List.of(
         new FirewallFinding(

@@ -268,7 +268,7 @@ public final class HostFirewall implements AutoCloseable {
               true,
               "meshd cannot update its firewall rules: " + failure,
               "correct the rule or install the kernel module that the error names; ingress ports"
-                  + " may not answer until then"));
+                  + " may be unreachable until then"));
     }
     return findings;
   }

@@ -118,7 +118,7 @@ public final class HostPortRules {
     try {
       ConntrackTable.forgetUdp(hostNetns, ports);
     } catch (IOException e) {
-      LOG.warn("UDP clients of ports {} may go on sending to old tasks: {}", ports, e.getMessage());
+      LOG.warn("UDP clients of ports {} may keep sending to old tasks: {}", ports, e.getMessage());
     }
   }
 

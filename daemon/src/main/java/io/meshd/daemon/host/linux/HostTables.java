@@ -70,7 +70,7 @@ public final class HostTables {
     for (Map.Entry<String, Table> table : all.entrySet()) {
       if (!present.contains(table.getKey())) {
         table.getValue().script.apply(hostNetns);
-        LOG.warn("the nftables {} was removed from outside, and is restored", table.getKey());
+        LOG.warn("restoring nftables {}, which another program removed", table.getKey());
         table.getValue().onRestored.run();
       }
     }

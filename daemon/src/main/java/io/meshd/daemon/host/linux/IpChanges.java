@@ -164,7 +164,7 @@ public final class IpChanges {
         NetlinkSocket.call(
             netns,
             NetlinkSocket.ROUTE,
-            "cannot change the network",
+            "cannot change the network configuration",
             socket -> errors(socket, netns));
     if (!errors.isEmpty()) {
       throw new LinuxException(errors);

@@ -23,7 +23,7 @@ public record Link(int index, String name, String kind, String mac) {
     return NetlinkSocket.call(
         netns,
         NetlinkSocket.ROUTE,
-        "cannot read devices",
+        "cannot list network interfaces",
         socket -> new LinkMessages(socket).list());
   }
 }

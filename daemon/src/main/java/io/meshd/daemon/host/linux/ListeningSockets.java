@@ -68,7 +68,7 @@ public record ListeningSockets(List<Server> servers) {
       return null;
     }
     String message =
-        "nobody listens on :%d%s in this task"
+        "nothing is listening on :%d%s in this task"
             .formatted(port, protocol.equals("udp") ? "/udp" : "");
     return onPort.isEmpty()
         ? message

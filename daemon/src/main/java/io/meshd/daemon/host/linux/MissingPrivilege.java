@@ -23,28 +23,28 @@ public record MissingPrivilege(String what, String cost) {
     if (!canRaisePriority()) {
       all.add(
           new MissingPrivilege(
-              "data loops are scheduled as other threads are (CAP_SYS_NICE)",
-              "frames wait for their turn where the processors are busy"));
+              "cannot raise the priority of the data plane threads (needs CAP_SYS_NICE)",
+              "latency is higher when the CPUs are busy"));
     }
     try (ProducerCpu _ = ProducerCpu.open()) {
       // loading it is the whole check
     } catch (IOException e) {
       all.add(
           new MissingPrivilege(
-              "data loops do not follow their tasks from processor to processor (CAP_BPF)",
-              "round trips take longer on an idle machine"));
+              "data plane threads cannot follow their tasks across CPUs (needs CAP_BPF)",
+              "latency is higher on an idle machine"));
     }
     if (ControlGroups.root() == null) {
       all.add(
           new MissingPrivilege(
-              "tasks have no control groups (cgroup v2, writable)",
-              "what a task leaves behind is found by its network namespace alone"));
+              "tasks run without cgroups (needs a writable cgroup v2)",
+              "leftover processes of a task are found only by their network namespace"));
     }
     if (UserNamespace.own().hasRootAlone()) {
       all.add(
           new MissingPrivilege(
-              "there is one user alone (package uidmap, /etc/subuid)",
-              "tasks cannot run as another one"));
+              "only one user ID is mapped (needs the uidmap package and /etc/subuid)",
+              "tasks cannot run as a different user"));
     }
     return List.copyOf(all);
   }

@@ -45,7 +45,7 @@ public final class NetworkNamespaces {
 
   private static IOException interrupted(InterruptedException e) {
     Thread.currentThread().interrupt();
-    return new IOException("interrupted while a network namespace was changed", e);
+    return new IOException("interrupted while configuring a network namespace", e);
   }
 
   /** Whether a namespace is bound to the file. */

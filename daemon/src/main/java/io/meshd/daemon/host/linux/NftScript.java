@@ -60,7 +60,7 @@ public record NftScript(String text) {
         }
       }
       throw new LinuxException(
-          errors.isEmpty() ? List.of("nft ended with exit code " + run.exit()) : errors);
+          errors.isEmpty() ? List.of("nft exited with code " + run.exit()) : errors);
     }
     return run.out();
   }

@@ -117,7 +117,7 @@ public final class NodeBridges {
       return false;
     }
     makeBridges(subnets());
-    LOG.warn("a bridge of the tasks was deleted from outside, and is restored");
+    LOG.warn("restoring a task bridge that another program deleted");
     return true;
   }
 

@@ -150,7 +150,7 @@ public final class SocketKeeper implements DescriptorKeeper {
       keeper.downtime = downtime(file);
       keeper.find(file);
     } catch (IOException e) {
-      LOG.warn("sockets of the earlier meshd cannot be taken over: {}", e.getMessage());
+      LOG.warn("cannot take over the sockets of the previous meshd process: {}", e.getMessage());
       end(keeper.holder); // else new sockets could not be bound
     }
     return keeper;
@@ -164,13 +164,13 @@ public final class SocketKeeper implements DescriptorKeeper {
     if (!(written.get("Pid") instanceof Number pid)
         || !(written.get("Started") instanceof Number started)
         || !(written.get("Sockets") instanceof List<?> sockets)) {
-      throw new IOException(file + " does not name a holder and its sockets");
+      throw new IOException(file + " does not list a socket holder process and its sockets");
     }
     Holder found =
         new Holder(
             pid.intValue(), started.longValue(), sockets.stream().map(String::valueOf).toList());
     if (!found.runs()) {
-      LOG.debug("the sockets' holder has ended");
+      LOG.debug("the socket holder process has exited");
       return;
     }
     holder = found;
@@ -204,7 +204,7 @@ public final class SocketKeeper implements DescriptorKeeper {
     try {
       return Double.parseDouble(text.split(" ", 2)[0]);
     } catch (NumberFormatException e) {
-      throw new IOException(file + " has no time: " + text, e);
+      throw new IOException(file + " has an invalid timestamp: " + text, e);
     }
   }
 
@@ -226,7 +226,8 @@ public final class SocketKeeper implements DescriptorKeeper {
     try {
       Files.write(file.resolveSibling(FOLLOWED), new byte[0]);
     } catch (IOException e) {
-      LOG.warn("the next meshd cannot be announced: {}", e.getMessage());
+      LOG.warn(
+          "cannot tell the socket holder process that meshd is restarting: {}", e.getMessage());
     }
   }
 
@@ -331,7 +332,7 @@ public final class SocketKeeper implements DescriptorKeeper {
   private void warnOnce(String now) {
     if (!now.equals(lastError)) {
       lastError = now;
-      LOG.warn("some sockets will not outlive this process: {}", now);
+      LOG.warn("some sockets will not survive a restart of meshd: {}", now);
     }
   }
 
@@ -370,7 +371,7 @@ public final class SocketKeeper implements DescriptorKeeper {
                   file.resolveSibling(ENDED).toString(),
                   file.resolveSibling(FOLLOWED).toString(),
                   file.toString()),
-              "cannot start a holder");
+              "cannot start the socket holder process");
       return new Holder(pid, startOf(stat(pid)), List.copyOf(kept.keySet()));
     } finally {
       copies.forEach(Libc::close);

@@ -76,7 +76,7 @@ public final class SocketTable {
     return NetlinkSocket.call(
         process.resolve("ns/net"),
         NetlinkSocket.SOCK_DIAG,
-        "cannot list TCP servers",
+        "cannot list listening TCP sockets",
         socket -> {
           List<Entry> entries = new ArrayList<>();
           for (byte family : new byte[] {Libc.AF_INET, Libc.AF_INET6}) {

@@ -60,7 +60,8 @@ public record ToolRun(int exit, String out, String err) {
         // The program ended before it read everything; its output says why.
       }
       if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-        throw new IOException(command.getFirst() + " did not end within " + TIMEOUT_SECONDS + " s");
+        throw new IOException(
+            command.getFirst() + " did not exit within " + TIMEOUT_SECONDS + " s");
       }
       return new ToolRun(
           process.exitValue(),
@@ -68,9 +69,9 @@ public record ToolRun(int exit, String out, String err) {
           new String(err.get(TIMEOUT_SECONDS, TimeUnit.SECONDS), StandardCharsets.UTF_8));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IOException("interrupted while " + command.getFirst() + " ran", e);
+      throw new IOException("interrupted while running " + command.getFirst(), e);
     } catch (ExecutionException | TimeoutException e) {
-      throw new IOException("the output of " + command.getFirst() + " could not be read", e);
+      throw new IOException("cannot read the output of " + command.getFirst(), e);
     } finally {
       process.destroyForcibly();
     }

@@ -71,7 +71,7 @@ public final class ServiceManager {
     try {
       UnixDatagram.send(socket, assignments.getBytes(StandardCharsets.UTF_8));
     } catch (IOException e) {
-      LOG.warn("the service manager cannot be notified: {}", e.getMessage());
+      LOG.warn("cannot notify systemd: {}", e.getMessage());
     }
   }
 

@@ -90,7 +90,8 @@ public final class Watchdog implements AutoCloseable {
         if (signs.await(round.toNanos(), TimeUnit.NANOSECONDS)) {
           manager.alive();
         } else {
-          LOG.warn("no sign of life from {}", silent.stream().map(Part::name).sorted().toList());
+          LOG.warn(
+              "watchdog: no response from {}", silent.stream().map(Part::name).sorted().toList());
         }
         TimeUnit.NANOSECONDS.sleep(round.toNanos() - (System.nanoTime() - begun));
       }
@@ -108,7 +109,7 @@ public final class Watchdog implements AutoCloseable {
                 signs.countDown();
               });
     } catch (RejectedExecutionException e) {
-      LOG.debug("{} has just ended", part.name());
+      LOG.debug("watchdog: {} has stopped", part.name());
     }
   }
 }

@@ -49,7 +49,7 @@ final class BridgeAddresses {
     }
     OptionalInt found = pool.allocate();
     if (found.isEmpty()) {
-      throw new IOException("no address is left on this node's bridge " + subnet);
+      throw new IOException("no free address on this node's bridge " + subnet);
     }
     DurableFiles.write(
         file,

@@ -48,7 +48,7 @@ final class Cgroup {
       } catch (IOException e) {
         // The parent may have been removed with another task's group at this moment.
         if (tries == MAKE_TRIES) {
-          LOG.info("tasks have no control groups: {}", e.toString());
+          LOG.info("tasks run without cgroups: {}", e.toString());
           return false;
         }
       }
@@ -83,7 +83,7 @@ final class Cgroup {
       try {
         Files.deleteIfExists(parent);
       } catch (IOException e) {
-        LOG.debug("the control groups' parent is still in use: {}", e.toString());
+        LOG.debug("the parent cgroup is still in use: {}", e.toString());
       }
     }
   }

@@ -56,7 +56,7 @@ final class ExecOutput extends InputStream {
     static Pipe open() throws IOException {
       try (Arena arena = Arena.ofConfined()) {
         MemorySegment ends = arena.allocate(JAVA_INT, 2);
-        Errno.check(Libc.pipe2(ends.address(), Libc.O_CLOEXEC), "cannot make a pipe");
+        Errno.check(Libc.pipe2(ends.address(), Libc.O_CLOEXEC), "cannot create a pipe");
         return new Pipe(ends.getAtIndex(JAVA_INT, 0), ends.getAtIndex(JAVA_INT, 1));
       }
     }
@@ -141,7 +141,8 @@ final class ExecOutput extends InputStream {
   /** The number of bytes in the pipe. */
   private int unread(Arena arena) throws IOException {
     MemorySegment count = arena.allocate(JAVA_INT);
-    Errno.check(Libc.ioctl(pipe, FIONREAD, count), "cannot measure the output of a command");
+    Errno.check(
+        Libc.ioctl(pipe, FIONREAD, count), "cannot get the size of a command's pending output");
     return count.get(JAVA_INT, 0);
   }
 

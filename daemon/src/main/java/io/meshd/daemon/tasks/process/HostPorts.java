@@ -99,7 +99,7 @@ final class HostPorts implements AutoCloseable {
             PortReservation.hold(hostNetns, port.protocol(), port.hostIp(), candidate));
         return port.at(candidate);
       } catch (IOException e) {
-        LOG.debug("port {} cannot be chosen: {}", candidate, e.getMessage());
+        LOG.debug("skipping host port {}: {}", candidate, e.getMessage());
       }
     }
     throw new IOException(
@@ -114,7 +114,10 @@ final class HostPorts implements AutoCloseable {
         reservations.add(
             PortReservation.hold(hostNetns, port.protocol(), port.hostIp(), port.published()));
       } catch (IOException e) {
-        LOG.warn("task {} keeps its port: {}", taskId, e.getMessage());
+        LOG.warn(
+            "task {}: cannot reserve its host port again, the port stays published: {}",
+            taskId,
+            e.getMessage());
       }
     }
     byTask.put(taskId, new Held(ports, address, reservations));

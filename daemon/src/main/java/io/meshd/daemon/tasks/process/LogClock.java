@@ -55,7 +55,7 @@ final class LogClock implements AutoCloseable {
               } catch (NoSuchFileException | ClosedWatchServiceException _) {
                 failing.remove(output); // the task was removed, or the daemon ends
               } catch (IOException e) {
-                LOG.warn("task {}: the times of its log are not kept: {}", taskId, e.toString());
+                LOG.warn("task {}: cannot record log timestamps: {}", taskId, e.toString());
               } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
               }
@@ -81,14 +81,14 @@ final class LogClock implements AutoCloseable {
     try {
       boolean written = output.noteTimes();
       if (failing.remove(output)) {
-        LOG.info("task {}: the times of its log are kept again", taskId);
+        LOG.info("task {}: recording log timestamps again", taskId);
       }
       return written;
     } catch (NoSuchFileException e) {
       throw e;
     } catch (IOException e) {
       if (failing.add(output)) {
-        LOG.warn("task {}: the times of its log are not kept: {}", taskId, e.toString());
+        LOG.warn("task {}: cannot record log timestamps: {}", taskId, e.toString());
       }
       return false;
     }

@@ -166,7 +166,7 @@ final class ProcessTask extends ManagedTask {
         Thread.ofVirtual().name("task-end").start(() -> finish(exit, process != null));
       }
     } catch (IOException | NumberFormatException e) {
-      LOG.warn("task {}: its files cannot be read: {}", task().id(), e.toString());
+      LOG.warn("task {}: cannot read its files: {}", task().id(), e.toString());
     }
   }
 
@@ -290,7 +290,7 @@ final class ProcessTask extends ManagedTask {
         ended = await(KILL_NANOS, () -> false);
       }
     } catch (IOException e) {
-      LOG.warn("task {} cannot be ended: {}", task().id(), messageOf(e));
+      LOG.warn("cannot stop task {}: {}", task().id(), messageOf(e));
       stopFailed(); // the reconciler's next pass tries again
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -328,7 +328,7 @@ final class ProcessTask extends ManagedTask {
     try {
       orphans.kill();
     } catch (IOException e) {
-      LOG.warn("task {}: its remaining processes cannot be killed: {}", task().id(), messageOf(e));
+      LOG.warn("task {}: cannot kill its remaining processes: {}", task().id(), messageOf(e));
     }
     synchronized (this) {
       if (stored().stopRequested()) {
@@ -336,7 +336,7 @@ final class ProcessTask extends ManagedTask {
       } else if (!hadProcess) {
         change(stored().ended(Phase.FAILED, "starting", NOT_STARTED + folder.shimError(), exit));
       } else if (exit == null) {
-        change(stored().ended(Phase.FAILED, "started", "task: its process is gone", null));
+        change(stored().ended(Phase.FAILED, "started", "task: process no longer exists", null));
       } else if (exit == 0) {
         change(stored().ended(Phase.COMPLETE, "finished", null, exit));
       } else {
@@ -369,7 +369,7 @@ final class ProcessTask extends ManagedTask {
     try {
       hostPorts.release(task().id());
     } catch (IOException e) {
-      LOG.warn("task {}: its ports cannot be freed: {}", task().id(), messageOf(e));
+      LOG.warn("task {}: cannot release its ports: {}", task().id(), messageOf(e));
     }
   }
 

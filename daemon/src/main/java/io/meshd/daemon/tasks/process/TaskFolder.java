@@ -62,9 +62,9 @@ public record TaskFolder(Path path) {
   String shimError() {
     try {
       String text = Files.readString(shimLog()).strip().replace('\n', ' ');
-      return text.isEmpty() ? "its process did not appear" : text;
+      return text.isEmpty() ? "the task's process did not start" : text;
     } catch (IOException e) {
-      return "its process did not appear";
+      return "the task's process did not start";
     }
   }
 

@@ -93,7 +93,7 @@ final class TaskLog {
                 file.toString()),
             "");
     if (run.exit() != 0) {
-      throw new IOException("the log " + file + " cannot be cut: " + run.err().strip());
+      throw new IOException("cannot trim the log " + file + ": " + run.err().strip());
     }
   }
 

@@ -31,7 +31,9 @@ final class TaskNamespaces {
     return Netns.callIo(
         netns,
         () -> {
-          Errno.check(Libc.unshare(Libc.CLONE_NEWNS | Libc.CLONE_NEWUTS), "cannot make namespaces");
+          Errno.check(
+              Libc.unshare(Libc.CLONE_NEWNS | Libc.CLONE_NEWUTS),
+              "cannot create the task's namespaces");
           // Mounts of the node still come into the task, none of the task's goes out of it.
           Errno.check(
               Libc.mount("none", "/", Libc.MS_REC | Libc.MS_SLAVE),
@@ -55,7 +57,8 @@ final class TaskNamespaces {
     Netns.callIo(
         null,
         () -> {
-          Errno.check(Libc.unshare(Libc.CLONE_FS), "cannot leave the node's mounts");
+          Errno.check(
+              Libc.unshare(Libc.CLONE_FS), "cannot unshare the file system attributes (CLONE_FS)");
           String file = "/proc/" + pid + "/ns/mnt";
           int mounts =
               Errno.check(Libc.open(file, Libc.O_RDONLY | Libc.O_CLOEXEC), "cannot open " + file);

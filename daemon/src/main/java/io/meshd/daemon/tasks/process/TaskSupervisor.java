@@ -116,7 +116,7 @@ public final class TaskSupervisor extends AbstractTaskRuntime<ProcessTask> imple
     try {
       task.output().noteTimes();
     } catch (IOException e) {
-      LOG.warn("task {}: the times of its log are not kept: {}", task.task().id(), e.toString());
+      LOG.warn("task {}: cannot record log timestamps: {}", task.task().id(), e.toString());
     }
   }
 
@@ -313,12 +313,12 @@ public final class TaskSupervisor extends AbstractTaskRuntime<ProcessTask> imple
     try {
       watch.close();
     } catch (IOException e) {
-      LOG.warn("the watch on the tasks' folders cannot be closed: {}", e.toString());
+      LOG.warn("cannot close the watch on the task directories: {}", e.toString());
     }
     try {
       hostPorts.close();
     } catch (IOException e) {
-      LOG.warn("the tasks' ports cannot be closed: {}", e.toString());
+      LOG.warn("cannot release the tasks' host ports: {}", e.toString());
     }
   }
 }

@@ -79,7 +79,7 @@ class ContainerTaskTest {
     await().atMost(Duration.ofMinutes(1)).until(() -> task.stored().phase().terminal());
     TaskStatus status = task.stored().status();
     assertEquals(Phase.FAILED, status.phase());
-    assertEquals("task: its process is gone", status.err());
+    assertEquals("task: process no longer exists", status.err());
     assertNull(status.exitCode());
   }
 
@@ -94,7 +94,7 @@ class ContainerTaskTest {
     ContainerTask task = begin(earlier, (_, _) -> {});
     assertNull(task.netns());
     await().atMost(Duration.ofMinutes(1)).until(() -> task.stored().phase().terminal());
-    assertEquals("task: its process is gone", task.stored().err());
+    assertEquals("task: process no longer exists", task.stored().err());
   }
 
   /** An earlier daemon may have begun to end it; the check may succeed again since then. */

@@ -56,7 +56,8 @@ class EngineContainersTest {
     // Any other IOException than a RefusedException is followed by another attempt.
     IOException error =
         assertThrowsExactly(IOException.class, () -> containers(folder).create(task, _ -> {}));
-    assertEquals("this node does not have the task's secrets and configs yet", error.getMessage());
+    assertEquals(
+        "this node has not received the task's secrets and configs yet", error.getMessage());
   }
 
   /** The Engine lists a container, whose name is taken before, only when its volumes are filled. */

@@ -62,7 +62,7 @@ class EngineTest {
       hung.openUnix(socket);
       for (int i = 0; i < 3; i++) {
         IOException e = assertThrows(IOException.class, engine::version);
-        assertEquals("the Docker Engine does not answer in time", e.getMessage());
+        assertEquals("the Docker Engine did not respond in time", e.getMessage());
       }
       await().until(() -> questions.get() > 0); // a busy server reads it after the limit
       end.countDown();

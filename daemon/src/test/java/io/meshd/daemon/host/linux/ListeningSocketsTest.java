@@ -44,16 +44,17 @@ class ListeningSocketsTest {
         assertNull(sockets.missing("tcp", 82, null));
         assertNull(sockets.missing("udp", 53, SECOND), names + " takes it");
         assertEquals(
-            "nobody listens on :81 in this task, only on 127.0.0.1: its server must listen on"
-                + " 0.0.0.0",
+            "nothing is listening on :81 in this task, only on 127.0.0.1: its server must listen"
+                + " on 0.0.0.0",
             sockets.missing("tcp", 81, FIRST),
             own + " is nobody's way in");
         assertEquals(
-            "nobody listens on :82 in this task, only on 10.1.0.5: its server must listen on"
-                + " 0.0.0.0",
+            "nothing is listening on :82 in this task, only on 10.1.0.5: its server must listen"
+                + " on 0.0.0.0",
             sockets.missing("tcp", 82, SECOND));
-        assertEquals("nobody listens on :53 in this task", sockets.missing("tcp", 53, FIRST));
-        assertEquals("nobody listens on :80/udp in this task", sockets.missing("udp", 80, FIRST));
+        assertEquals("nothing is listening on :53 in this task", sockets.missing("tcp", 53, FIRST));
+        assertEquals(
+            "nothing is listening on :80/udp in this task", sockets.missing("udp", 80, FIRST));
       }
       assertThrows(
           IOException.class, () -> ListeningSockets.of(scratch.folder().resolve("missing")));

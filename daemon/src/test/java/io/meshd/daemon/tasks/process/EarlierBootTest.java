@@ -42,7 +42,7 @@ class EarlierBootTest {
           task.resolve("task.json"), stored.replace(number + pid, number + other.pid()));
 
       node.restart();
-      assertEquals("task: its process is gone", node.awaitPhase(id, Phase.FAILED).err());
+      assertEquals("task: process no longer exists", node.awaitPhase(id, Phase.FAILED).err());
       assertTrue(other.isAlive());
       Path hosts = Path.of("/proc/" + other.pid() + "/root/etc/hosts");
       assertTrue(Files.isSameFile(Path.of("/etc/hosts"), hosts));

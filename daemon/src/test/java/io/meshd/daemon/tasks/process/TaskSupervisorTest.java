@@ -330,7 +330,7 @@ class TaskSupervisorTest {
     ProcessHandle process = ProcessHandle.of(pid).orElseThrow();
     process.parent().orElseThrow().destroyForcibly();
     process.destroyForcibly();
-    assertEquals("task: its process is gone", node.awaitPhase(id, Phase.FAILED).err());
+    assertEquals("task: process no longer exists", node.awaitPhase(id, Phase.FAILED).err());
   }
 
   private static DesiredTask overlayTask(boolean internal) {
