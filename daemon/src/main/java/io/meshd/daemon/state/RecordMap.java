@@ -147,7 +147,7 @@ public final class RecordMap<V> extends AbstractMap<String, V> implements PMap<S
   }
 
   /** Whether each changed record passes the test, which gets its old and its new form. */
-  public static <V> boolean allChanges(
+  private static <V> boolean allChanges(
       Map<String, V> old, Map<String, V> next, BiPredicate<@Nullable V, @Nullable V> test) {
     boolean[] all = {true};
     changes(old, next, (_, before, now) -> all[0] = all[0] && test.test(before, now));
