@@ -104,11 +104,17 @@ final class LeaderRequests implements AutoCloseable {
         .build();
   }
 
-  ConfigureResponse configure(ConfigureRequest request) {
+  ConfigureResponse configure(ConfigureRequest request) throws ConnectException {
+    boolean led = raft.getRole() == RaftServer.Role.LEADER;
     if (!follow(request.term())) {
       // Atomix would take a former leader's configuration. The response has no term; after this
       // one the sender goes on with entries, and learns the term from their response.
       return ConfigureResponse.builder().withStatus(RaftResponse.Status.OK).build();
+    }
+    if (led) {
+      // A queued task of Atomix may still put this member's own change in force. The sender repeats
+      // its request, which then replaces that change.
+      throw new ConnectException("this manager has just stepped down");
     }
     membership.dropSuperseded(raft, request);
     ConfigureResponse response = raft.getRaftRole().onConfigure(request).join();

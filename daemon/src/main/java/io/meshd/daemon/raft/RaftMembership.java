@@ -40,9 +40,6 @@ final class RaftMembership {
   private final Duration recent;
   private long storedIndex = -1;
 
-  /** Whether the stored configuration was dropped, so that one with a lower index replaces it. */
-  private boolean superseded;
-
   /** Members that asked this leader for a vote, with the configuration in which they had none. */
   private final Map<MemberId, Long> promoted = new ConcurrentHashMap<>();
 
@@ -188,15 +185,15 @@ final class RaftMembership {
   }
 
   /**
-   * Drops an uncommitted configuration of an earlier leader when a later leader sends one with a
-   * lower index. Atomix would keep the one with the higher index.
+   * Drops the configuration of an earlier leader when a later leader sends one with a lower index.
+   * Atomix would keep the one with the higher index. The commit index does not matter: a later
+   * leader may commit the entry of a change that it has abandoned.
    */
   void dropSuperseded(RaftContext raft, ConfigureRequest request) {
     Configuration known = raft.getCluster().getConfiguration();
     if (known == null
         || request.term() < raft.getTerm()
         || known.term() >= request.term()
-        || known.index() <= raft.getCommitIndex()
         || !supersedes(known, request)) {
       return;
     }
@@ -204,8 +201,11 @@ final class RaftMembership {
         AtomixInternals.field(RaftClusterContext.class, "configuration"),
         raft.getCluster(),
         new Configuration(request.index() - 1, known.term(), known.time(), known.members()));
-    storedIndex = -1;
-    superseded = true;
+    // Atomix reloads the stored configuration whenever it learns of a new leader.
+    raft.getMetaStore()
+        .storeConfiguration(
+            new Configuration(request.index(), request.term(), request.timestamp(), request.members()));
+    storedIndex = request.index();
   }
 
   private static boolean supersedes(Configuration known, ConfigureRequest request) {
@@ -219,11 +219,10 @@ final class RaftMembership {
     Configuration known = raft.getCluster().getConfiguration();
     if (known != null && known.index() > storedIndex) {
       Configuration stored = raft.getMetaStore().loadConfiguration();
-      if (stored == null || superseded || stored.index() < known.index()) {
+      if (stored == null || stored.index() < known.index()) {
         raft.getMetaStore().storeConfiguration(known);
       }
       storedIndex = known.index();
-      superseded = false;
     }
   }
 }

@@ -389,6 +389,18 @@ final class ServerRules {
     return false;
   }
 
+  /**
+   * Withholds the commit index from a member that does not have this leader's configuration yet. It
+   * might take an abandoned removal for committed, and tell that member so.
+   */
+  AppendRequest withoutEarlyCommit(MemberId member, AppendRequest request) {
+    SealedContext context = raft;
+    var state = context == null ? null : context.getCluster().getMemberState(member);
+    return state == null || state.getConfigTerm() >= request.term()
+        ? request
+        : new AppendRequest(request.term(), request.leader().id(), request.prevLogIndex(), request.prevLogTerm(), request.entries(), 0);
+  }
+
   /** Makes the leader write to its disk at the same time as the member that gets the entries. */
   void sent(AppendRequest request) {
     SealedContext context = raft;
