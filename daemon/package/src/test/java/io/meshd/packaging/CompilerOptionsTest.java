@@ -16,7 +16,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The JVM ignores a compiler option that matches no class, so a rename would silently cost speed. */
+/**
+ * The JVM ignores a compiler option that matches no class, so a rename would silently cost speed.
+ */
 final class CompilerOptionsTest {
   private static final Pattern CLASS_PREFIX =
       Pattern.compile("(?m)^-XX:CompileCommand=\\w+,([\\w.]+)\\*?::");

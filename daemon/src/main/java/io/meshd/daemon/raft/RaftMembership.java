@@ -204,7 +204,8 @@ final class RaftMembership {
     // Atomix reloads the stored configuration whenever it learns of a new leader.
     raft.getMetaStore()
         .storeConfiguration(
-            new Configuration(request.index(), request.term(), request.timestamp(), request.members()));
+            new Configuration(
+                request.index(), request.term(), request.timestamp(), request.members()));
     storedIndex = request.index();
   }
 

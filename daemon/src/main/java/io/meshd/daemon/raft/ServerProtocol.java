@@ -158,7 +158,8 @@ final class ServerProtocol implements RaftServerProtocol {
     if (rules.isAheadOfConfiguration(request)) {
       return CompletableFuture.failedFuture(new IOException("the configuration is sent first"));
     }
-    CompletableFuture<AppendResponse> answer = messages.request(member, "append", rules.withoutEarlyCommit(member, request));
+    CompletableFuture<AppendResponse> answer =
+        messages.request(member, "append", rules.withoutEarlyCommit(member, request));
     rules.sent(request);
     return rules.answered(member, request.term(), answer);
   }

@@ -398,7 +398,13 @@ final class ServerRules {
     var state = context == null ? null : context.getCluster().getMemberState(member);
     return state == null || state.getConfigTerm() >= request.term()
         ? request
-        : new AppendRequest(request.term(), request.leader().id(), request.prevLogIndex(), request.prevLogTerm(), request.entries(), 0);
+        : new AppendRequest(
+            request.term(),
+            request.leader().id(),
+            request.prevLogIndex(),
+            request.prevLogTerm(),
+            request.entries(),
+            0);
   }
 
   /** Makes the leader write to its disk at the same time as the member that gets the entries. */

@@ -1,19 +1,19 @@
 package io.meshd.daemon.raft;
 
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Stream;
-import java.util.Comparator;
-import io.atomix.protocols.raft.protocol.ConfigureRequest;
-import io.atomix.protocols.raft.protocol.AppendRequest;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.atomix.protocols.raft.protocol.AppendRequest;
+import io.atomix.protocols.raft.protocol.ConfigureRequest;
 import io.meshd.daemon.raft.TestNetwork.Interference;
 import io.meshd.daemon.raft.TestNetwork.Request;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -56,7 +56,8 @@ final class SupersededConfigurationTest {
       await().until(() -> heir.status().last() >= entry);
 
       // A leader that sends no entries replaces n2's configuration.
-      Predicate<Request> withFirst = request -> List.of(request.from(), request.to()).contains("n1");
+      Predicate<Request> withFirst =
+          request -> List.of(request.from(), request.to()).contains("n1");
       Predicate<Request> entries =
           request -> request.kind().equals("append") && !request.from().equals("n2");
       String interim =
