@@ -124,7 +124,8 @@ final class ConvergenceTest {
         jobTask(0, 1, "complete", "complete") + "," + jobTask(1, 1, "failed", "shutdown");
     Run run = create(job(2, 2), tasks);
     assertEquals(
-        "job failed: 1 out of 2 tasks did not complete, and the restart policy allows no more\n",
+        "job failed: 1 out of 2 tasks did not complete, and the restart policy allows no more"
+            + " attempts\n",
         run.err());
     assertEquals(1, run.code());
   }
