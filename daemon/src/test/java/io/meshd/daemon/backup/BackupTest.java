@@ -183,7 +183,7 @@ class BackupTest {
             .contains("no cluster state"));
     assertTrue(
         refusal(BackupFile.write(out -> out.write("{}\n{}".getBytes(StandardCharsets.UTF_8)), null))
-            .startsWith("the backup contains "));
+            .startsWith("the backup is inconsistent"));
   }
 
   @Test

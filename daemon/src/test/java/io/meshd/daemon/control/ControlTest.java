@@ -331,7 +331,8 @@ final class ControlTest extends ManagerAndNodes {
     IOException wrong =
         assertThrows(IOException.class, () -> client.open(node.nodeId(), address, "/logs", LIMIT));
     assertEquals(
-        "at " + address + " is node " + manager.identity.nodeId() + " instead of " + node.nodeId(),
+        "expected node %s at %s, but found node %s"
+            .formatted(node.nodeId(), address, manager.identity.nodeId()),
         wrong.getMessage());
   }
 }

@@ -454,7 +454,7 @@ class ApiServerTest {
   void replacesOnlyStaleSocketFile() throws Exception {
     ApiServer second = new ApiServer(settings());
     IOException served = assertThrows(IOException.class, () -> second.openUnix(socket));
-    assertEquals("another process serves " + socket + " already", served.getMessage());
+    assertEquals("another process is already listening on " + socket, served.getMessage());
     assertEquals(200, call("GET", "/hello", "").status());
 
     Path stale = folder.resolve("stale.sock");

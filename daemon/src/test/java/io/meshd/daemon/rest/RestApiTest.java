@@ -261,7 +261,7 @@ final class RestApiTest extends ApiOnSocket {
         2, get("/services?status=true").path(0).path("ServiceStatus").path("RunningTasks").asInt());
     assertRefused(
         409,
-        "task web.2 runs on node host2: run it there",
+        "task web.2 runs on node host2: run the command on that node",
         "POST",
         "/containers/web.2/exec",
         "{\"Cmd\":[\"sh\"]}");

@@ -49,7 +49,7 @@ class SwarmNetworksTest {
     assertEquals("a", cluster.done(adoption("b", "swarmid", "other", "10.50.0.0/24")).id());
     assertEquals(version, cluster.state().version());
     assertEquals(
-        "network swnet has the subnet 10.50.0.0/24 already",
+        "network swnet already has the subnet 10.50.0.0/24",
         cluster.refusal(adoption("b", "swarmid", "swnet", "10.51.0.0/24")));
     assertEquals(
         "invalid CIDR address: 10.51.0.0",
