@@ -1,6 +1,8 @@
 package io.meshd.cli.format;
 
+import io.meshd.api.template.GoValues;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -11,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * @param fields values by name; strings, except where Docker has a boolean
  * @param label what {@code {{.Label "name"}}} gives; null where Docker has no labels
  */
-public record Row(String type, Map<String, Object> fields, @Nullable UnaryOperator<String> label) {
+public record Row(String type, Map<String, Object> fields, @Nullable UnaryOperator<String> label)
+    implements GoValues.Named {
 
   public Row(String type, Map<String, Object> fields) {
     this(type, fields, null);
@@ -21,5 +24,21 @@ public record Row(String type, Map<String, Object> fields, @Nullable UnaryOperat
   public static Row labelled(
       String type, Map<String, Object> fields, @Nullable Map<String, String> labels) {
     return new Row(type, fields, name -> labels == null ? "" : labels.getOrDefault(name, ""));
+  }
+
+  /** As a whole, a row is the map of its fields. */
+  @Override
+  public Object underlying() {
+    return Objects.requireNonNull(RecordValue.wrap(fields));
+  }
+
+  @Override
+  public String string() {
+    return GoValues.text(underlying());
+  }
+
+  @Override
+  public String toString() {
+    return string();
   }
 }

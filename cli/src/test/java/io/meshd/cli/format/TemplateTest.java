@@ -3,11 +3,15 @@ package io.meshd.cli.format;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.meshd.api.Secrets;
 import io.meshd.api.Services.PortConfig;
 import io.meshd.api.Services.UpdateConfig;
 import io.meshd.api.Services.Version;
 import io.meshd.cli.grammar.Failure;
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
@@ -46,6 +50,29 @@ final class TemplateTest {
   private static Secrets.Secret config(Secrets.Spec spec) {
     String time = "2026-11-22T18:41:57Z";
     return new Secrets.Secret("c1", new Version(1), time, time, spec);
+  }
+
+  /**
+   * To add a case, append its template and run daemon/api/src/test/record-templates on the file.
+   */
+  @Test
+  void dockersFunctionsAndMissingKeysMatchTheRecordedClient() throws IOException {
+    List<JsonNode> lines;
+    try (InputStream in = TemplateTest.class.getResourceAsStream("/go-format.jsonl")) {
+      lines = new ObjectMapper().readerFor(JsonNode.class).<JsonNode>readValues(in).readAll();
+    }
+    Object d = new ObjectMapper().convertValue(lines.getFirst().get("data"), Object.class);
+    Object data = Map.of("Name", "web", "Endpoints", Map.of("d", d));
+    for (JsonNode recorded : lines.subList(1, lines.size())) {
+      String source = recorded.get("template").asText();
+      if (recorded.has("output")) {
+        assertEquals(recorded.get("output").asText(), Template.parse(source).execute(data), source);
+      } else {
+        assertEquals(
+            "template parsing error: " + recorded.get("error").asText(),
+            assertThrows(TemplateFailure.class, () -> Template.parse(source).execute(data)).text());
+      }
+    }
   }
 
   @Test
@@ -88,6 +115,7 @@ final class TemplateTest {
         "{{.Update.Delay}} {{.Update.Monitor}} {{json .Update.Delay}} {{.Update}}|5s 0s 5000000000"
             + " {1 5s pause 0s 0 }",
         "{{printf \"%s %d\" .Update.Delay .Update.Delay}} {{gt .Update.Delay 1}}|5s 5000000000 true",
+        "{{printf \"%.1f\" .Update.MaxFailureRatio}} {{json .Update.MaxFailureRatio}}|0.0 0",
         "{{.Config.CreatedAt}}|2026-11-22 18:41:57 +0000 UTC",
         "{{json .Config.CreatedAt}}|\"2026-11-22T18:41:57Z\"",
         "{{printf \"%s\" .Config.Spec.Data}} {{.Config.Spec.Data}}|hällo aMOkbGxv",

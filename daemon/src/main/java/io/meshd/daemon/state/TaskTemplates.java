@@ -3,15 +3,17 @@ package io.meshd.daemon.state;
 import io.meshd.api.Containers;
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
-import io.meshd.daemon.state.GoTemplate.Struct;
+import io.meshd.api.template.GoTemplate;
+import io.meshd.api.template.GoValues;
+import io.meshd.api.template.TemplateException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.SequencedMap;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -22,19 +24,27 @@ import org.jspecify.annotations.Nullable;
 public final class TaskTemplates {
   private static final Nodes.Platform UNKNOWN = new Nodes.Platform("", "");
 
+  private static final SpecDialect SPEC = new SpecDialect(Map.of(), false);
+  private static final SpecDialect SPEC_SAMPLE = new SpecDialect(Map.of(), true);
+  private static final SpecDialect PAYLOAD_SAMPLE =
+      new SpecDialect(Map.of("env", Map.of(), "secret", Map.of(), "config", Map.of()), true);
+
+  private record Struct(String type, Map<String, Object> fields) implements GoValues.Struct {}
+
   /** Service, Node and Task. */
   private final Struct fields;
+
+  /** A copy, because a check tells it from the node's labels by identity. */
+  private final Map<String, String> serviceLabels;
 
   /** Fills templates with the values of a task and its node. */
   public TaskTemplates(TaskRecord task, ClusterState state) {
     NodeRecord node = state.nodes().get(task.nodeId());
     ServiceRecord service = state.services().get(task.serviceId());
+    serviceLabels = new HashMap<>(orEmpty(service == null ? null : service.spec().labels()));
     fields =
         all(
-            service(
-                task.serviceId(),
-                task.serviceName(),
-                service == null ? null : service.spec().labels()),
+            service(task.serviceId(), task.serviceName(), serviceLabels),
             node == null
                 ? node(task.nodeId(), "", null, UNKNOWN)
                 : node(
@@ -50,9 +60,10 @@ public final class TaskTemplates {
 
   /** Fills templates with Swarm's sample values, to check templates before there are tasks. */
   private TaskTemplates(@Nullable String name, @Nullable Map<String, String> labels) {
+    serviceLabels = new HashMap<>(orEmpty(labels));
     fields =
         all(
-            service("serviceid", String.valueOf(name), new GoTemplate.KnownLabels(orEmpty(labels))),
+            service("serviceid", String.valueOf(name), serviceLabels),
             node("nodeid", "nodeHostname", null, new Nodes.Platform("architecture", "os")),
             task("taskid", "taskname", "1"));
   }
@@ -61,17 +72,17 @@ public final class TaskTemplates {
     return struct("Service", service, "Node", node, "Task", task);
   }
 
-  /** {@code namesAndValues}: in turn. */
+  /** Takes names and values alternately. */
   private static Struct struct(Object... namesAndValues) {
-    SequencedMap<String, Object> fields = new LinkedHashMap<>();
+    Map<String, Object> fields = new LinkedHashMap<>();
     for (int i = 0; i < namesAndValues.length; i += 2) {
       fields.put(namesAndValues[i].toString(), namesAndValues[i + 1]);
     }
-    return new Struct(fields);
+    return new Struct("struct", fields);
   }
 
-  private static Struct service(String id, String name, @Nullable Map<String, String> labels) {
-    return struct("ID", id, "Name", name, "Labels", orEmpty(labels));
+  private static Struct service(String id, String name, Map<String, String> labels) {
+    return struct("ID", id, "Name", name, "Labels", labels);
   }
 
   private static Struct node(
@@ -106,9 +117,14 @@ public final class TaskTemplates {
         each(
             spec.taskTemplate(),
             text -> {
-              var _ = new GoTemplate(text).check(sample.fields, List.of());
+              var _ = sample.check(text, SPEC_SAMPLE);
               return text;
             });
+  }
+
+  /** Returns the labels that a template reads and the service lacks. */
+  private Set<String> check(String template, SpecDialect dialect) {
+    return new GoTemplate(template, dialect).check(fields, dialect, serviceLabels);
   }
 
   /**
@@ -167,9 +183,9 @@ public final class TaskTemplates {
 
   private Set<String> missingLabels(String template) {
     try {
-      return new GoTemplate(template).check(fields, List.copyOf(GoTemplateFunctions.OF_PAYLOADS));
+      return check(template, PAYLOAD_SAMPLE);
     } catch (IllegalArgumentException _) {
-      return Set.of(); // a stored template; other mistakes of new ones are refused by their checks
+      return Set.of(); // a stored template; other errors in new ones are refused by their checks
     }
   }
 
@@ -181,13 +197,11 @@ public final class TaskTemplates {
   public static @Nullable String mistake(PayloadKind kind, String payload) {
     TaskTemplates sample = new TaskTemplates("service", null);
     try {
-      var _ =
-          new GoTemplate(payload)
-              .check(sample.fields, List.copyOf(GoTemplateFunctions.OF_PAYLOADS));
+      var _ = sample.check(payload, PAYLOAD_SAMPLE);
       return null;
-    } catch (GoTemplate.Mistake e) {
+    } catch (TemplateException e) {
       String place = "line " + e.line() + " of the template";
-      return kind == PayloadKind.SECRET ? place + " has a mistake" : place + ": " + e.getMessage();
+      return kind == PayloadKind.SECRET ? place + " has an error" : place + ": " + e.explanation();
     }
   }
 
@@ -207,7 +221,17 @@ public final class TaskTemplates {
    * @throws IllegalArgumentException with a message for the user, which may quote the payload
    */
   public String fill(String payload, Map<String, Map<String, String>> found) {
-    return new GoTemplate(payload).fill(fields, found);
+    try {
+      return expand(payload, new SpecDialect(found, false));
+    } catch (TemplateException e) {
+      throw new IllegalArgumentException(e.explanation(), e);
+    }
+  }
+
+  private String expand(String template, SpecDialect dialect) {
+    StringBuilder out = new StringBuilder();
+    new GoTemplate(template, dialect).execute(fields, dialect, out);
+    return out.toString();
   }
 
   /** Fills one text. Unclosed braces stay as text, because specs of older versions have them. */
@@ -215,7 +239,7 @@ public final class TaskTemplates {
     int closed = text.lastIndexOf("}}");
     int open = text.indexOf("{{", closed < 0 ? 0 : closed + 2);
     String whole = open < 0 ? text : text.substring(0, open);
-    return new GoTemplate(whole).fill(fields, Map.of()) + text.substring(whole.length());
+    return expand(whole, SPEC) + text.substring(whole.length());
   }
 
   /** Fills or checks one text. */
@@ -227,9 +251,9 @@ public final class TaskTemplates {
   private static String named(String what, String text, Filling filling) {
     try {
       return text.contains("{{") ? filling.of(text) : text;
-    } catch (IllegalArgumentException e) {
+    } catch (TemplateException e) {
       throw new IllegalArgumentException(
-          "expanding %s \"%s\": %s".formatted(what, text, e.getMessage()), e);
+          "expanding %s \"%s\": %s".formatted(what, text, e.explanation()), e);
     }
   }
 
@@ -259,7 +283,7 @@ public final class TaskTemplates {
         spec.runtime());
   }
 
-  /** Fills a volume's labels and driver options, such as its folder on a file server. */
+  /** Fills a volume's labels and driver options, such as its directory on a file server. */
   private static Containers.@Nullable VolumeOptions volumeOptions(
       Containers.@Nullable VolumeOptions options, Filling filling) {
     if (options == null) {

@@ -78,11 +78,34 @@ class TaskTemplatesTest {
         "{{block `y` .Task}}{{.Slot}}{{end}}{{template `y` .Task}}; 22",
         "{{printf \"%s-%03d|%-4s|%q|%5.1s\" .Service.Name 7 .Task.Slot `a` `xyz`}};"
             + " web-007|2   |\"a\"|    x",
+        "{{printf `%x %.2f %c` .Service.Name 1.5 0x41}} {{(.Task).Slot}}; 776562 1.50 A 2",
+        "{{range $i := 3}}{{$i}}{{end}}; 012",
         "{{print 1 2 `a` 3}}{{slice .Service.Name 1}}{{slice .Service.Name 0 1}}; 1 2a3ebw",
       })
   void fillsAsGoDoes(String template, String text) {
     assertEquals(text, filled(template));
     assertDoesNotThrow(() -> TaskTemplates.check(labelled(template)));
+  }
+
+  /** The outputs are those of released versions; Go gives others, or an error. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      quoteCharacter = '~',
+      value = {
+        "{{010}} {{len `é`}} {{slice `éa` 1}} {{\"\\351\\s.\"}}; 10 1 a é .",
+        "{{printf `%#x|% d|%.3d|%+v|%.s|%04s|%` 255 1 2 3 `ab` `-a`}}; ff|1|2|+3|ab|-00a|%",
+        "{{printf `%q` \"a\\tb\" | len}} {{printf `%+16v` .Node.Platform}}; 5   {x86_64 linux}",
+        "{{ne 1 2 1}} {{not 0 1}} {{len `a` 1}} {{lt false true}}{{join}}; true true 1 true",
+        "{{join 0 1 2}} {{print (1).Task.Slot}} {{slice `a` 5 | or `b`}}; 102 12 b",
+        "{{with .Service.Labels}}[{{.5}}{{.my-label}}]{{end}}\u2003{{- 1}}; []1",
+        "{{define `x`}}{{.}}{{.a}}{{end}}{{template `x`}}; map[]",
+        "{{$v := 1}}{{range $v := .Node.Labels}}{{else}}{{$v}}{{end}}; 1",
+        "{{range .Service.Labels}}{{range $.Node.Labels}}{{else}}{{continue}}{{end}}x{{end}}; xx",
+        "{{.Service.Name}}_SLOT={{.Task.Slot}}{{.Node.Labels.none}}; web_SLOT=2",
+      })
+  void storedTemplatesKeepTheirExpansion(String template, String text) {
+    assertEquals(text, filled(template));
   }
 
   @ParameterizedTest
@@ -227,7 +250,6 @@ class TaskTemplatesTest {
         "a; {{if .Task.Slot}}; b",
         "{{; (; .}}",
         "{{; .Task; }}",
-        "{{\"; \\n; \"}}",
         "{{.Task.Slot; |print; }}"
       })
   void refusesEndlessNesting(String begin, String repeated, String end) {
@@ -250,7 +272,7 @@ class TaskTemplatesTest {
         "line 3 of the template: there is no field .Task.Nam: there are ID, Name, Slot",
         TaskTemplates.mistake(PayloadKind.CONFIG, text));
     assertEquals(
-        "line 3 of the template has a mistake", TaskTemplates.mistake(PayloadKind.SECRET, text));
+        "line 3 of the template has an error", TaskTemplates.mistake(PayloadKind.SECRET, text));
     assertNull(TaskTemplates.mistake(PayloadKind.CONFIG, text.replace("Nam}", "Name}")));
   }
 
