@@ -20,12 +20,10 @@ final class ShellcheckTest {
 
   @Test
   void newScriptsPassShellcheck() throws Exception {
-    CommandResult older = run("git ls-tree -r --name-only " + LAST_UNCHECKED);
-    assumeTrue(older.ok(), "the git history is needed to tell new scripts: " + older.out());
-    List<String> files =
-        new ArrayList<>(
-            run("git ls-files --cached --others --exclude-standard").orFail().lines().toList());
-    files.removeAll(older.out().lines().toList());
+    CommandResult added = run("git diff --name-only --find-renames --diff-filter=A " + LAST_UNCHECKED);
+    assumeTrue(added.ok(), "the git history is needed to tell new scripts: " + added.out());
+    List<String> files = new ArrayList<>(added.out().lines().toList());
+    files.addAll(run("git ls-files --others --exclude-standard").orFail().lines().toList());
     List<String> scripts = new ArrayList<>();
     for (String file : files) {
       if (isShellScript(DocPages.ROOT.resolve(file))) {
