@@ -111,6 +111,11 @@ final class LeaderRequests implements AutoCloseable {
       // one the sender goes on with entries, and learns the term from their response.
       return ConfigureResponse.builder().withStatus(RaftResponse.Status.OK).build();
     }
+    if (!request.members().contains(raft.getCluster().getMember())) {
+      // Atomix may send a removal that is not committed yet. This member could then be elected
+      // with it, and would lead members that do not count it. It is told once the removal is final.
+      throw new ConnectException("this manager is not in the configuration");
+    }
     if (led) {
       // A queued task of Atomix may still put this member's own change in force. The sender repeats
       // its request, which then replaces that change.

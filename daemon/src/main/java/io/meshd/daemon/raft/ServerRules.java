@@ -208,10 +208,12 @@ final class ServerRules {
     return this.<R>refuseOr(
             context -> {
               R refused = refusal.apply(context);
-              if (refused != null || context.getRole() != RaftServer.Role.LEADER) {
+              // A candidate may lead by the time that Atomix gets the request, which nothing checked.
+              boolean candidate = context.getRole() == RaftServer.Role.CANDIDATE;
+              if (refused != null || (!candidate && context.getRole() != RaftServer.Role.LEADER)) {
                 return refused;
               }
-              if (context.getCluster().getConfiguration().index() <= context.getCommitIndex()
+              if (!candidate && context.getCluster().getConfiguration().index() <= context.getCommitIndex()
                   && changing.compareAndSet(null, own)) {
                 return null;
               }

@@ -55,7 +55,7 @@ final class RaftInvariants {
     long term =
         switch (request.kind()) {
           case "append" -> request.decode(AppendRequest.class).term();
-          case "configure" -> request.decode(ConfigureRequest.class).term();
+          case "configure" -> sentConfiguration(request.decode(ConfigureRequest.class));
           case "install" -> sentChunk(request.decode(InstallRequest.class));
           default -> 0;
         };
@@ -63,6 +63,13 @@ final class RaftInvariants {
       leads(request.from(), term);
     }
     return term;
+  }
+
+  private long sentConfiguration(ConfigureRequest sent) {
+    if (sent.members().stream().noneMatch(member -> member.memberId().equals(sent.leader()))) {
+      violated(sent.leader() + " leads, but is not in its own configuration");
+    }
+    return sent.term();
   }
 
   private synchronized long sentChunk(InstallRequest chunk) {
