@@ -31,7 +31,7 @@ final class AcknowledgedMark implements AutoCloseable {
   private int slot;
 
   private AcknowledgedMark(FileChannel channel) throws IOException {
-    this.file = new SlotFile(channel, SLOT_BYTES, "the mark of acknowledged entries");
+    this.file = new SlotFile(channel, SLOT_BYTES, "the index of the last acknowledged Raft entry");
     for (int i = 0; i < 2; i++) {
       ByteBuffer in = file.read(i);
       if (!in.hasRemaining() && in.getLong(8) == checksum(in.getLong(0)) && in.getLong(0) > index) {
@@ -60,7 +60,7 @@ final class AcknowledgedMark implements AutoCloseable {
       throw e;
     }
     channel.close();
-    throw new IOException("another process uses the Raft log in " + file.getParent());
+    throw new IOException("another process is using the Raft log in " + file.getParent());
   }
 
   /** The index, or 0 if nothing was acknowledged yet. */

@@ -187,7 +187,7 @@ public final class AtomixLog implements ReplicatedLog {
         throw e;
       }
       LOG.error(
-          "{}. Its folder is kept, and this manager rejoins the log of {}",
+          "{}. Its directory is kept, and this manager rejoins the Raft cluster of {}",
           e.getMessage(),
           rejoin.others());
       rejoin.begin(directory);
@@ -315,7 +315,7 @@ public final class AtomixLog implements ReplicatedLog {
         new Leadership(
             raft,
             this::catchUpWhileProgressing,
-            () -> fail("it was elected but cannot apply the log's entries"));
+            () -> fail("elected leader, but cannot apply the Raft log entries"));
   }
 
   private static RaftStorage storage(Settings settings) {
@@ -344,7 +344,7 @@ public final class AtomixLog implements ReplicatedLog {
     changes.serve();
     monitor.start();
     if (rejoin != null) {
-      LOG.warn("this manager rejoins the Raft log. {}", rejoin.advice());
+      LOG.warn("this manager is rejoining the Raft cluster. {}", rejoin.advice());
       Thread.ofVirtual().name("raft-rejoin").start(raft.guard().once(() -> rejoin(rejoin)));
     } else if (start instanceof Start.Again && isAlone() && !disk.hasRoom()) {
       Thread.ofVirtual().name("raft-disk").start(raft.guard().once(this::startOnceDiskHasRoom));
@@ -389,7 +389,7 @@ public final class AtomixLog implements ReplicatedLog {
     var connected = proposals.connect();
     if (isAlone()) {
       await(connected, "no Raft session was opened");
-      await(leadership.start(), "the Raft log was not caught up");
+      await(leadership.start(), "the Raft log did not catch up");
     } else {
       var _ = leadership.start();
     }
@@ -409,10 +409,13 @@ public final class AtomixLog implements ReplicatedLog {
         }
         Rejoin.done(settings.directory());
         var _ = leadership.start();
-        LOG.info("this manager has rejoined the others' log as {}", member);
+        LOG.info("this manager has rejoined the Raft cluster as {}", member);
         return;
       } catch (IOException | RuntimeException e) {
-        LOG.warn("this manager could not rejoin yet: {}. {}", e.getMessage(), rejoin.advice());
+        LOG.warn(
+            "this manager cannot rejoin the Raft cluster yet: {}. {}",
+            e.getMessage(),
+            rejoin.advice());
         LockSupport.parkNanos(Duration.ofSeconds(1).toNanos());
       }
     }
@@ -424,7 +427,10 @@ public final class AtomixLog implements ReplicatedLog {
     }
     if (!members().contains(member)) {
       throw new IOException(
-          "this manager (" + member + ") is no member of the log in " + settings.directory());
+          "this manager ("
+              + member
+              + ") is not a member of the Raft cluster stored in "
+              + settings.directory());
     }
     boolean snapshot = raft.getSnapshotStore().getCurrentSnapshot() != null;
     await(
@@ -441,10 +447,10 @@ public final class AtomixLog implements ReplicatedLog {
       if (failureReason.isDone()) {
         throw new IOException(failureReason.join());
       }
-      await(caughtUp, "the Raft log was not caught up");
+      await(caughtUp, "the Raft log did not catch up");
       if (snapshot && service.restoredIndex() == 0) {
         throw new DamagedLogException(
-            "the Raft snapshot in " + settings.directory() + " cannot be used: it is cut short");
+            "the Raft snapshot in " + settings.directory() + " cannot be used: it is truncated");
       }
     }
   }
@@ -484,7 +490,7 @@ public final class AtomixLog implements ReplicatedLog {
     MemberFile.endJoin(settings.directory());
     awaitQuietly(askForVote(joining).thenCompose(_ -> catchUp()), JOIN_LIMIT);
     if (removedMembers.isSelfRemoved()) {
-      throw new IOException("this manager was removed while it joined");
+      throw new IOException("this manager was removed while it was joining");
     }
   }
 
@@ -611,7 +617,7 @@ public final class AtomixLog implements ReplicatedLog {
       return CompletableFuture.failedFuture(cause);
     }
     return CompletableFuture.failedFuture(
-        new NoLeaderException("no answer from a leader: " + cause));
+        new NoLeaderException("no response from a leader: " + cause));
   }
 
   /**
@@ -678,7 +684,7 @@ public final class AtomixLog implements ReplicatedLog {
     if (closed) {
       return; // its files are being closed, and must not be opened again
     }
-    LOG.error("this manager no longer takes part in the managers' log: {}", reason);
+    LOG.error("this manager stops participating in Raft until its log is reopened: {}", reason);
     rules.fallSilent();
     raft.getThreadContext()
         .execute(
@@ -701,7 +707,7 @@ public final class AtomixLog implements ReplicatedLog {
 
   /** Stops voting and leading until a restart. Others continue, and this log stays as it is. */
   private void halt(String reason) {
-    LOG.error("this manager takes no part: {}", reason);
+    LOG.error("this manager has stopped participating in Raft: {}", reason);
     rules.fallSilent();
     raft.getThreadContext()
         .execute(
@@ -776,7 +782,7 @@ public final class AtomixLog implements ReplicatedLog {
         persistentVote) {
       LOG.debug("closed");
     } catch (IOException e) {
-      LOG.warn("The mark of acknowledged entries was not closed: {}", e.getMessage());
+      LOG.warn("cannot close the file with the last acknowledged Raft index: {}", e.getMessage());
     }
   }
 
@@ -784,7 +790,7 @@ public final class AtomixLog implements ReplicatedLog {
     try {
       future.get(limit.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException e) {
-      LOG.debug("while stopping", e);
+      LOG.debug("error while stopping Raft", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -105,7 +105,7 @@ final class CapturedSnapshot {
         throw new IOException(disk.message());
       }
       if (file.length() + length > Integer.MAX_VALUE) {
-        throw new IOException("a snapshot can have at most 2 GiB");
+        throw new IOException("a snapshot cannot exceed 2 GiB");
       }
       file.append(bytes, offset, length);
     }

@@ -81,7 +81,7 @@ final class CheckedLogWriter extends RaftLogWriter {
     inherited = Math.min(inherited, index);
     syncedSegment = 0;
     onDisk(
-        "the log was not truncated",
+        "cannot truncate the Raft log",
         () -> {
           super.truncate(index);
           SegmentFiles.eraseAfterLastEntry(log.lastSegment());
@@ -94,7 +94,7 @@ final class CheckedLogWriter extends RaftLogWriter {
     // Atomix deletes all segments only if the last one begins before the index.
     truncate(index - 1);
     cache.clear();
-    onDisk("the log was not reset", () -> super.reset(index));
+    onDisk("cannot reset the Raft log", () -> super.reset(index));
   }
 
   /**
@@ -104,11 +104,11 @@ final class CheckedLogWriter extends RaftLogWriter {
   @Override
   public void flush() {
     if (failed) {
-      throw new StorageException("the disk has refused earlier entries");
+      throw new StorageException("an earlier write to the Raft log failed");
     }
     if (unforced) {
       onDisk(
-          "entries were not forced to the disk",
+          "cannot sync the Raft log to disk",
           () -> {
             super.flush();
             syncDirectory();
@@ -172,7 +172,8 @@ final class CheckedLogWriter extends RaftLogWriter {
     } catch (StorageException e) {
       if (e.getCause() instanceof IOException) {
         failed = true;
-        onFailure.accept("an entry was not written completely: " + e.getCause().getMessage());
+        onFailure.accept(
+            "a Raft log entry was not written completely: " + e.getCause().getMessage());
       }
       throw e;
     }

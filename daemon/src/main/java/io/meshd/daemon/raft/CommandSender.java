@@ -119,7 +119,8 @@ final class CommandSender {
       } else {
         command.proposal().mayBeTaken(); // the leader may have the entry without its answer
       }
-      attemptDone.completeExceptionally(new IllegalStateException("no answer to the entry"));
+      attemptDone.completeExceptionally(
+          new IllegalStateException("no response to the proposed entry"));
     }
     command.answer().complete(response);
     if (probe) {

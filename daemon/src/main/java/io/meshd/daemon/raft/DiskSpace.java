@@ -38,9 +38,9 @@ final class DiskSpace {
     if (enough != room) {
       room = enough;
       if (enough) {
-        LOG.info("there is space for the managers' log again in {}", folder);
+        LOG.info("disk space for the Raft log is available again in {}", folder);
       } else {
-        LOG.error("{}: the log accepts no more entries", message());
+        LOG.error("{}: no further changes are accepted", message());
       }
     }
     return room;
@@ -48,6 +48,6 @@ final class DiskSpace {
 
   /** The refusal of a change for lack of space. */
   String message() {
-    return "no space left for the managers' log in " + folder;
+    return "no space left for the Raft log in " + folder;
   }
 }

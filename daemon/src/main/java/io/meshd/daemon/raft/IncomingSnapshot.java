@@ -87,7 +87,7 @@ final class IncomingSnapshot implements AutoCloseable {
     mostChunks = Math.max(mostChunks, now.next);
     if (chunk.complete()) {
       if (!now.check.isIntact()) {
-        throw new IOException("it is corrupt");
+        throw new IOException("the received snapshot is corrupt");
       }
       now.draft.file().endAppending();
       now.draft.complete();

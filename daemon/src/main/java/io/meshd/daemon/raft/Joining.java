@@ -74,7 +74,7 @@ final class Joining {
     run(() -> prepare(others));
     JoinResponse joined = null;
     for (int i = 0; joined == null; i++) {
-      requireTime(deadline, "no leader of the managers answered");
+      requireTime(deadline, "no Raft leader responded");
       joined = tryToJoin(MemberId.from(others.get(i % others.size())));
     }
     configure(joined);
@@ -226,7 +226,7 @@ final class Joining {
 
   private void catchUp(long deadline) throws IOException {
     while (true) {
-      requireTime(deadline, "the managers' log was not received in time");
+      requireTime(deadline, "the Raft log was not received in time");
       try {
         catchUp.get().get();
         return;
@@ -242,7 +242,7 @@ final class Joining {
     try {
       CompletableFuture.runAsync(task, raft.getThreadContext()).join();
     } catch (CompletionException e) {
-      throw new IOException("the Raft server did not take the configuration", e);
+      throw new IOException("the Raft server did not accept the configuration", e);
     }
   }
 

@@ -105,7 +105,7 @@ final class LeaderClient {
   private void endIfReplaced(CompletableFuture<?> answer, MemberId asked) {
     MemberId now = leader.get();
     if (now != null && !now.equals(asked)) {
-      answer.completeExceptionally(new ConnectException("another manager leads"));
+      answer.completeExceptionally(new ConnectException("the leader changed"));
     }
   }
 

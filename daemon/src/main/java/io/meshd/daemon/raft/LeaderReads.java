@@ -135,7 +135,7 @@ final class LeaderReads {
     round.forEach(
         read ->
             read.completeExceptionally(
-                new ReplicatedLog.NoLeaderException("this member does not lead")));
+                new ReplicatedLog.NoLeaderException("this manager is not the leader")));
   }
 
   private static byte[] bytes(long value) {

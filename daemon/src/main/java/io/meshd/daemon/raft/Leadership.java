@@ -82,7 +82,8 @@ final class Leadership implements AutoCloseable {
         catchUp.get().join();
         return raft.isLeader();
       } catch (RuntimeException e) {
-        LOG.warn("elected, but the log's entries are not applied yet: {}", e.getMessage());
+        LOG.warn(
+            "elected leader, but the Raft log entries are not applied yet: {}", e.getMessage());
       }
       if (!raft.isLeader()) {
         return false;
@@ -96,7 +97,7 @@ final class Leadership implements AutoCloseable {
     try {
       listener.onRole(leads);
     } catch (RuntimeException e) {
-      Failures.record("a listener of the leader's role", e);
+      Failures.record("a leadership listener", e);
     }
   }
 

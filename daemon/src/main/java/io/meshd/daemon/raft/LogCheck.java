@@ -40,13 +40,15 @@ final class LogCheck {
         Math.max(applied, isReplaced(raft, persistentVote) ? 0 : persistentVote.index());
     if (end < acknowledged) {
       throw new DamagedLogException(
-          "the Raft log in %s ends at entry %s, but entry %s was acknowledged: the log is damaged"
+          ("the Raft log in %s ends at entry %s, but entry %s was acknowledged: the log is"
+                  + " corrupt")
               .formatted(directory, end, acknowledged));
     }
     long first = raft.getLog().firstIndex();
     if (first > base + 1) {
       throw new DamagedLogException(
-          "the Raft log in %s begins at entry %s and there is no snapshot of what was before"
+          ("the Raft log in %s begins at entry %s and there is no snapshot of the earlier"
+                  + " entries")
               .formatted(directory, first));
     }
   }

@@ -77,7 +77,7 @@ final class MachineService implements PrimitiveService {
       throw e;
     } catch (RuntimeException | StackOverflowError e) {
       // Becomes an answer, because Atomix would report an exception as a missing leader.
-      LOG.error("An entry could not be applied", e);
+      LOG.error("cannot apply a Raft log entry", e);
       answer = answer(FAILED, String.valueOf(e.getMessage()).getBytes(StandardCharsets.UTF_8));
     } catch (Error e) {
       // Atomix would skip this entry and apply the next.
@@ -115,7 +115,7 @@ final class MachineService implements PrimitiveService {
     try {
       mark.raise(index);
     } catch (IOException e) {
-      LOG.error("The mark of acknowledged entries could not be written: {}", e.getMessage());
+      LOG.error("cannot write the last acknowledged Raft index: {}", e.getMessage());
     }
     synchronized (this) {
       lastApplied = Math.max(lastApplied, index);
@@ -185,13 +185,13 @@ final class MachineService implements PrimitiveService {
       }
       failure = reason;
     }
-    onFailure.accept("the snapshot of the cluster's state cannot be used: " + reason);
+    onFailure.accept("the cluster state snapshot cannot be used: " + reason);
   }
 
   private void requireSound() {
     String why = failure();
     if (why != null) {
-      throw new IllegalStateException("the cluster's state is not known here: " + why);
+      throw new IllegalStateException("the cluster state is not available on this manager: " + why);
     }
   }
 

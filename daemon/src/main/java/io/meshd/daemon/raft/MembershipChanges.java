@@ -101,7 +101,7 @@ final class MembershipChanges {
                 throw error == null && isFinal.test(response)
                     ? new ReplicatedLog.RefusedException(response.error().message())
                     : new ReplicatedLog.NoLeaderException(
-                        "no majority of the managers removed the member");
+                        "the removal was not confirmed by a quorum of managers");
               }
               messages.sendBytes(leaving, TAKEN_OUT, new byte[0]);
               return null;
@@ -134,6 +134,6 @@ final class MembershipChanges {
         .max(Comparator.comparingLong(RaftMemberContext::getMatchIndex))
         .map(member -> member.getMember().memberId())
         .orElseThrow(
-            () -> new ReplicatedLog.RefusedException("no other manager can take over the lead"));
+            () -> new ReplicatedLog.RefusedException("no other manager can take over leadership"));
   }
 }

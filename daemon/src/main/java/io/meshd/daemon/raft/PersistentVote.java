@@ -71,7 +71,7 @@ final class PersistentVote implements AutoCloseable {
     PersistentVote vote = new PersistentVote(channel);
     if (vote.sequence == 0 && channel.size() >= SLOT_BYTES) {
       channel.close();
-      throw new DamagedLogException("this manager's record of votes, " + file + ", is damaged");
+      throw new DamagedLogException("this manager's record of votes, " + file + ", is corrupt");
     }
     return vote;
   }

@@ -138,12 +138,12 @@ final class ProposalSession {
   private RuntimeException notTaken(Throwable error) {
     String refusal = leaderClient.lastRefusal();
     return refusal == null
-        ? new ReplicatedLog.NoLeaderException("no leader took the entry: " + error)
+        ? new ReplicatedLog.NoLeaderException("no leader accepted the entry: " + error)
         : new ReplicatedLog.RefusedException(refusal);
   }
 
   private static RuntimeException unknown(Throwable error) {
-    return new ReplicatedLog.UnknownOutcomeException("no answer from a leader: " + error);
+    return new ReplicatedLog.UnknownOutcomeException("no response from a leader: " + error);
   }
 
   CompletableFuture<Void> closeSession() {

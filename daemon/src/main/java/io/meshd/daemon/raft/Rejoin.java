@@ -77,7 +77,7 @@ record Rejoin(List<String> former, List<String> others) {
         ? "One of two managers cannot rejoin, because the other has no quorum without it: "
             + force
             + "the other manager, then remove this node and join it again"
-        : "If the other managers have lost their quorum for good, " + force + "one of them";
+        : "If the other managers have lost their quorum permanently, " + force + "one of them";
   }
 
   /** Renames the damaged folder ({@value #KEPT} are kept) and creates a new one with this file. */

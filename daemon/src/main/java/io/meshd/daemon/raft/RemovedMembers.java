@@ -65,7 +65,7 @@ final class RemovedMembers {
   synchronized void markSelfRemoved() {
     if (!selfRemoved) {
       selfRemoved = true;
-      LOG.info("this manager was removed from the managers' log");
+      LOG.info("this manager was removed from the Raft cluster");
       listeners.forEach(changes::execute);
     }
   }

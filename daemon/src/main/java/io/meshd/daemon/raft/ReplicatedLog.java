@@ -140,7 +140,8 @@ public interface ReplicatedLog extends AutoCloseable {
     private final int limit;
 
     public TooLargeException(int bytes, int limit) {
-      super("a change of " + bytes + " bytes is too large for the log, which takes " + limit);
+      super(
+          "a change of " + bytes + " bytes is too large for the Raft log, whose limit is " + limit);
       this.bytes = bytes;
       this.limit = limit;
     }

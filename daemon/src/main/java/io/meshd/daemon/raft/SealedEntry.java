@@ -37,7 +37,8 @@ final class SealedEntry extends Serializer<RaftLogEntry> {
   public RaftLogEntry read(Kryo kryo, Input input, Class<RaftLogEntry> type) {
     int length = input.readInt();
     if (length < DataKeys.OVERHEAD_BYTES || length > Namespace.MAX_BUFFER_SIZE) {
-      throw new KryoException("a sealed entry of " + length + " bytes");
+      throw new KryoException(
+          "invalid length of an encrypted Raft log entry: " + length + " bytes");
     }
     byte[] opened;
     try {

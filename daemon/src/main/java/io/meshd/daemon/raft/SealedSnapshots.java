@@ -85,7 +85,7 @@ final class SealedSnapshots extends SnapshotStore {
 
   /** Describes a corrupt snapshot. */
   static String unusable(Path directory) {
-    return "the Raft snapshot in " + directory + " cannot be used: it is damaged or cut short";
+    return "the Raft snapshot in " + directory + " cannot be used: it is corrupt or truncated";
   }
 
   private static boolean isInBlocks(Path file) throws IOException {

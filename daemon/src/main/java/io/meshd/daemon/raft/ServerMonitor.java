@@ -101,7 +101,7 @@ final class ServerMonitor {
     if (role == RaftServer.Role.LEADER
         && inRoleLongerThan(twice)
         && !contact.majorityWithin(raft, twice)) {
-      LOG.warn("no majority of the managers answers: this manager steps down");
+      LOG.warn("lost contact with a quorum of managers: stepping down as leader");
       raft.setLeader(null);
       raft.transition(RaftServer.Role.FOLLOWER);
     }
@@ -148,7 +148,7 @@ final class ServerMonitor {
     try {
       listener.onMembers(members);
     } catch (RuntimeException e) {
-      Failures.record("a listener of the Raft log's members", e);
+      Failures.record("a Raft membership listener", e);
     }
   }
 }

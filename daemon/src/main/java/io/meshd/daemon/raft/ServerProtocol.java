@@ -142,7 +142,8 @@ final class ServerProtocol implements RaftServerProtocol {
   public CompletableFuture<PollResponse> poll(MemberId member, PollRequest request) {
     return rules.mayLead()
         ? rules.polled(messages.request(member, "poll", request))
-        : CompletableFuture.failedFuture(new ConnectException("this manager cannot lead now"));
+        : CompletableFuture.failedFuture(
+            new ConnectException("this manager cannot become leader now"));
   }
 
   @Override

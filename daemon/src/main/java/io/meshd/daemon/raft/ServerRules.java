@@ -111,7 +111,7 @@ final class ServerRules {
   }
 
   private static ConnectException takesNoPart() {
-    return new ConnectException("this manager takes no part");
+    return new ConnectException("this manager has stopped participating in Raft");
   }
 
   private interface LeaderRequest<R> {
@@ -208,12 +208,14 @@ final class ServerRules {
     return this.<R>refuseOr(
             context -> {
               R refused = refusal.apply(context);
-              // A candidate may lead by the time that Atomix gets the request, which nothing checked.
+              // A candidate may lead by the time that Atomix gets the request, which nothing
+              // checked.
               boolean candidate = context.getRole() == RaftServer.Role.CANDIDATE;
               if (refused != null || (!candidate && context.getRole() != RaftServer.Role.LEADER)) {
                 return refused;
               }
-              if (!candidate && context.getCluster().getConfiguration().index() <= context.getCommitIndex()
+              if (!candidate
+                  && context.getCluster().getConfiguration().index() <= context.getCommitIndex()
                   && changing.compareAndSet(null, own)) {
                 return null;
               }

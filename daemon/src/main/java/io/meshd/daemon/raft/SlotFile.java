@@ -75,7 +75,7 @@ final class SlotFile implements AutoCloseable {
     try {
       force();
     } catch (IOException e) {
-      LOG.error("{} could not be forced to the disk: {}", what, e.getMessage());
+      LOG.error("cannot sync {} to disk: {}", what, e.getMessage());
     }
   }
 

@@ -118,7 +118,7 @@ public final class StateCodec {
   public static ClusterState decode(InputStream json) throws IOException {
     Document read;
     try {
-      read = MAPPER.readValue(Heap.guarded(json, "the swarm's state"), Document.class);
+      read = MAPPER.readValue(Heap.guarded(json, "the cluster state"), Document.class);
     } catch (JsonProcessingException e) {
       if (e.getCause() instanceof Heap.TooSmallException small) {
         throw small;

@@ -181,7 +181,7 @@ final class AtomixLogTest {
   void refusesASnapshotWithAFlippedByte() throws Exception {
     CompactedLog.copyTo(directory);
     Damage.flipMiddle(Damage.only(directory, "*.sealed"));
-    assertRefused(CompactedLog.settings(directory), "cannot be used: it is damaged");
+    assertRefused(CompactedLog.settings(directory), "cannot be used: it is corrupt");
   }
 
   @Test
@@ -191,7 +191,7 @@ final class AtomixLogTest {
     Damage.truncate(snapshot);
     assertRefused(CompactedLog.settings(directory), "cannot be used");
     Files.delete(snapshot);
-    assertRefused(CompactedLog.settings(directory), "there is no snapshot of what was before");
+    assertRefused(CompactedLog.settings(directory), "there is no snapshot of the earlier entries");
   }
 
   @Test
@@ -202,7 +202,7 @@ final class AtomixLogTest {
       }
     }
     Damage.flip(Damage.only(directory, "*.log"), 50);
-    assertRefused(AtomixLog.Settings.of(directory, KEYS), "was acknowledged: the log is damaged");
+    assertRefused(AtomixLog.Settings.of(directory, KEYS), "was acknowledged: the log is corrupt");
   }
 
   @Test
@@ -257,7 +257,8 @@ final class AtomixLogTest {
   void refusesASecondProcessOnTheSameLog() throws Exception {
     try (AtomixLog log = open()) {
       assertTrue(log.isLeader());
-      assertRefused(AtomixLog.Settings.of(directory, KEYS), "another process uses the Raft log");
+      assertRefused(
+          AtomixLog.Settings.of(directory, KEYS), "another process is using the Raft log");
     }
   }
 

@@ -49,10 +49,10 @@ final class HaltTest {
   private static final String WHY =
       " has format "
           + NEXT
-          + ", and this meshd knows formats up to "
+          + ", but this meshd supports only formats up to "
           + NOW
-          + ": install the version of the other"
-          + " managers, or a later one";
+          + ": install the version that the other"
+          + " managers run, or a later one";
 
   /** Long enough that only a hang reaches it. */
   private static final Duration HANG = Duration.ofSeconds(90);
@@ -229,7 +229,7 @@ final class HaltTest {
     done(first, NextVersion.entry("later"));
     Set<String> withIt = files("n1");
     Set<String> alsoWithIt = files("n2");
-    awaitHalted("n3", "an entry of the managers' log");
+    awaitHalted("n3", "a Raft log entry");
     done(first, StateCodec.encode(status("c")));
     awaitSaid("n2", "c");
     assertEquals("b", said("n3"));
@@ -237,8 +237,7 @@ final class HaltTest {
         assertThrows(
             ExecutionException.class, () -> propose(old, StateCodec.encode(status("none"))));
     assertEquals(
-        "an entry of the managers' log" + WHY,
-        String.valueOf(refused.getCause()).replaceFirst("^[^:]*: ", ""));
+        "a Raft log entry" + WHY, String.valueOf(refused.getCause()).replaceFirst("^[^:]*: ", ""));
 
     // The halted manager takes no snapshot while the others compact their logs.
     fill(first);
@@ -252,7 +251,7 @@ final class HaltTest {
 
     // A restart does not help it, and it does not hinder the others: it now gets a snapshot.
     AtomixLog again = open("n3", false, new Start.Again());
-    awaitHalted("n3", "the snapshot of the cluster's state");
+    awaitHalted("n3", "the cluster state snapshot");
     assertFalse(again.isLeader());
     assertThrows(TimeoutException.class, () -> again.catchUp().get(1, TimeUnit.SECONDS));
     done(first, StateCodec.encode(status("d")));
@@ -281,7 +280,7 @@ final class HaltTest {
     log.close();
 
     AtomixLog old = open("n1", false, new Start.Again());
-    awaitHalted("n1", "an entry of the managers' log");
+    awaitHalted("n1", "a Raft log entry");
     assertFalse(old.isLeader());
     old.close();
 

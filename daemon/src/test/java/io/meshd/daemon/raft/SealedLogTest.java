@@ -78,7 +78,7 @@ final class SealedLogTest {
             IOException.class, () -> open(folder, DataKeys.drawn(), new ListMachine()).close());
     assertFalse(refused instanceof DamagedLogException);
     assertTrue(
-        String.valueOf(refused.getMessage()).contains("sealed with a key that this node does not"),
+        String.valueOf(refused.getMessage()).contains("encrypted with a key that this node"),
         refused.getMessage());
     ListMachine again = new ListMachine();
     open(folder, keys, again).close();

@@ -63,7 +63,7 @@ final class SmallHeapTest {
     assertEquals(0, process.waitFor(), out);
     assertTrue(
         out.matches(
-            "(?s).*restore: the Java heap of [0-9.]+ MiB is too small for the swarm's state:"
+            "(?s).*restore: the Java heap of [0-9.]+ MiB is too small for the cluster state:"
                 + " give this machine more memory or set a larger -Xmx in MESHD_OPTS, and"
                 + " restart meshd\nwrote "
                 + Files.size(fits)

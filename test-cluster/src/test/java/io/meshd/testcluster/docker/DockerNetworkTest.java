@@ -231,13 +231,12 @@ class DockerNetworkTest {
     assertRefused(
         "network nowhere not found", createNetwork("n1", "-o", "mesh.network=nowhere", "n"));
     assertRefused(
-        "a network of the driver meshd has its addresses from the swarm",
+        "a meshd network gets its addresses from the swarm",
         docker("n1", "network", "create", "-d", "meshd", "m"));
     assertRefused(
-        "no network of the swarm has the subnet",
-        createNetwork("n1", "--subnet", "10.9.0.0/24", "s"));
+        "no swarm network has the subnet", createNetwork("n1", "--subnet", "10.9.0.0/24", "s"));
     assertRefused(
-        "has its IPv6 from the swarm",
+        "is configured in the swarm: omit --ipv6",
         createNetwork("n1", "--ipv6", "-o", "mesh.network=mynet", "v6"));
     String taken = address("n2", "two", "mynet");
     // A network that is named only by its own name is checked when a container uses it.

@@ -224,7 +224,8 @@ public class ExistingSwarmTest {
   void meshdListsSwarmNetworkButRefusesToRemoveIt() {
     assertTrue(cluster.meshctl("n2", "network", "ls").orFail().contains("swnet"));
     CommandResult removed = cluster.meshctl("n2", "network", "rm", "swnet");
-    assertTrue(removed.err().contains("is the Docker Swarm's: remove it there"), removed.err());
+    assertTrue(
+        removed.err().contains("belongs to the Docker Swarm: remove it there"), removed.err());
   }
 
   @Test
@@ -334,9 +335,9 @@ public class ExistingSwarmTest {
 
     String preview = "meshctl swarm import --dry-run --secrets " + secrets;
     String plan = cluster.run("n2", preview.split(" ", -1)).orFail();
-    assertTrue(plan.contains("(with 0 replicas, because its tasks had finished"), plan);
-    assertTrue(plan.contains("service  shop     would be made\n"), plan);
-    assertTrue(plan.contains("node     n1       would be changed (zone=a"), plan);
+    assertTrue(plan.contains("(scaled to 0 replicas because its tasks had finished"), plan);
+    assertTrue(plan.contains("service  shop     would be created\n"), plan);
+    assertTrue(plan.contains("node     n1       would be updated (zone=a"), plan);
     String engine = "unix://" + cluster.inside("n2", "/run/docker.sock");
     String refusal = importSwarm("--from", engine).err();
     assertTrue(refusal.startsWith("n2 is still a node of the Docker Swarm"), refusal);

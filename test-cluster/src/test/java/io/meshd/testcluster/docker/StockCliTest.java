@@ -204,8 +204,8 @@ class StockCliTest {
         DAEMON
             + "testnginx.1."
             + id
-            + " is a process task of service testnginx: this is not possible with it, its service"
-            + " is what can be scaled, updated and removed",
+            + " is a process task of service testnginx: this operation is not supported for"
+            + " process tasks; scale, update or remove the service instead",
         cli.refused("stop", id));
     cli.docker("service", "rm", "testnginx", "testalpine");
   }
@@ -266,7 +266,8 @@ class StockCliTest {
   public void unsupportedFlagsAreRefused() {
     assertEquals(
         DAEMON
-            + "TaskTemplate.ContainerSpec.Mounts is for containers: a process task cannot have it",
+            + "TaskTemplate.ContainerSpec.Mounts is supported only for containers, not"
+            + " for process tasks",
         cli.refused(
             "service", "create", "-d", "--mount", "type=tmpfs,target=/x", "process", "true"));
     // An update is accepted although the client sends the whole spec back.
@@ -279,13 +280,14 @@ class StockCliTest {
             + " duration",
         cli.refused("swarm", "update", "--dispatcher-heartbeat=-7s"));
     String none =
-        "this needs a Docker Engine, and none answers on /var/run/docker.sock of this node";
+        "this needs a Docker Engine, but none is listening on"
+            + " /var/run/docker.sock on this node";
     assertTrue(cli.refused("run", "busybox").contains(DAEMON + none));
     assertTrue(cli.refused("images").startsWith(DAEMON + none));
     assertTrue(cli.refused("network", "connect", "mynet", "x").startsWith(DAEMON + none));
     assertEquals(
         DAEMON
-            + "network driver \"bridge\" is not served here: create the network with --driver"
+            + "network driver \"bridge\" is not supported by meshd: create the network with --driver"
             + " overlay",
         cli.refused("network", "create", "plain"));
   }

@@ -87,7 +87,7 @@ class PackageTest {
   @Order(2)
   void installationStartsAndEnablesDaemon() {
     String said = run("dpkg -i /root/meshd.deb 2>&1");
-    assertFalse(said.contains("without all of its caches"), said);
+    assertFalse(said.contains("could not create all AOT caches"), said);
     assertEquals("meshd version " + Version.TEXT, run("meshd --version"));
     assertEquals("meshctl version " + Version.TEXT, run("meshctl --version"));
     assertTrue(run("meshctl version").contains(Version.TEXT));
@@ -95,8 +95,17 @@ class PackageTest {
     assertEquals("root meshd 660", run("stat -c '%U %G %a' /run/meshd/meshd.sock"));
     assertEquals("700", run("stat -c %a /var/lib/meshd"));
     assertEquals(
-        "StatusText=answers on /run/meshd/meshd.sock", run("systemctl show meshd -p StatusText"));
+        "StatusText=API listening on /run/meshd/meshd.sock",
+        run("systemctl show meshd -p StatusText"));
     run("test -s /var/cache/meshd/meshd.aot && test -s /var/cache/meshd/meshctl.aot");
+    // The JVM caches classes of old and of signed JARs only after CacheableJar has rewritten them.
+    String cached = " source: shared objects file";
+    assertTrue(
+        run("MESHCTL_OPTS=-Xlog:class+load meshctl --version")
+            .contains("picocli.CommandLine" + cached));
+    assertTrue(
+        run("MESHD_OPTS=-Xlog:class+load meshd --version")
+            .contains("org.bouncycastle.asn1.ASN1Object" + cached));
     run("test -s /usr/share/man/man1/meshctl-service-create.1.gz");
     // The JVM would also start with a cache that lacks the training's notes, and say nothing.
     String compiled = run("MESHD_OPTS='-Xbatch -XX:+PrintCompilation' meshd --check");

@@ -20,7 +20,8 @@ final class ShellcheckTest {
 
   @Test
   void newScriptsPassShellcheck() throws Exception {
-    CommandResult added = run("git diff --name-only --find-renames --diff-filter=A " + LAST_UNCHECKED);
+    CommandResult added =
+        run("git diff --name-only --find-renames --diff-filter=A " + LAST_UNCHECKED);
     assumeTrue(added.ok(), "the git history is needed to tell new scripts: " + added.out());
     List<String> files = new ArrayList<>(added.out().lines().toList());
     files.addAll(run("git ls-files --others --exclude-standard").orFail().lines().toList());

@@ -277,7 +277,9 @@ public class AutolockTest {
     cluster.meshctl(List.of("swarm", "backup", file.toString()));
     cluster.cutNetwork("n3");
     assertEquals(
-        ERROR_PREFIX + "the backup is locked: it opens with the unlock key that the swarm had then",
+        ERROR_PREFIX
+            + "the backup is locked: provide the unlock key that the swarm had"
+            + " when the backup was taken",
         restore(file, "").err());
     assertEquals(
         ERROR_PREFIX + "backup could not be unlocked: invalid key provided",

@@ -66,7 +66,7 @@ class ControlPortTest {
                 cluster
                     .run("client", "sh", "-c", call)
                     .out()
-                    .contains("this call needs a certificate"));
+                    .contains("this endpoint requires a node certificate"));
   }
 
   @Test
@@ -109,7 +109,7 @@ class ControlPortTest {
     assertTrue(growth < 200 << 10, "the daemon has " + growth + " KiB more");
     long lines =
         Files.readAllLines(cluster.state().resolve("n1/meshd.log")).stream()
-            .filter(line -> line.contains("turned away"))
+            .filter(line -> line.contains(": connection from "))
             .count();
     assertTrue(lines < 60, lines + " lines in the log");
   }

@@ -135,7 +135,8 @@ class NodeFailureTest {
     // A task that had been started again would list its first run.
     assertEquals("", filesWith("'\"earlierRuns\":[{'", "n2", "/var/lib/meshd"));
     assertEquals("", filesWith("hush", "n2", "/var/lib/meshd /run/meshd"));
-    assertTrue(cluster.meshctl("n2", "doctor", "--local").out().contains("since it booted"));
+    assertTrue(
+        cluster.meshctl("n2", "doctor", "--local").out().contains("from a manager since boot"));
 
     cluster.start("n1");
     await().atMost(TIMEOUT).until(() -> runsOnN2("sleep 7004"));

@@ -121,11 +121,11 @@ class OperatingTest {
     Path damaged = cluster.state().resolve("bad");
     Files.write(damaged, Arrays.copyOf(content, content.length - 9));
     assertTrue(
-        restore(damaged).err().startsWith("Error response from daemon: the backup is cut short"));
+        restore(damaged).err().startsWith("Error response from daemon: the backup is truncated"));
     content[content.length / 2] ^= 1;
     Files.write(damaged, content);
     assertEquals(
-        "Error response from daemon: the backup is damaged: its checksum does not match",
+        "Error response from daemon: the backup is corrupt: its checksum does not match",
         restore(damaged).err());
     assertEquals(
         "inactive", cluster.meshctl(List.of("info", "--format", "{{.Swarm.LocalNodeState}}")));

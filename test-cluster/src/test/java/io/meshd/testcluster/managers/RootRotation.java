@@ -74,7 +74,7 @@ final class RootRotation {
           cluster
               .meshctl("n1", "swarm", "ca", "--rotate", "-d")
               .err()
-              .contains("the swarm's CA is being replaced already"));
+              .contains("a CA rotation is already in progress"));
       assertEquals(oldToken, cluster.meshctl(List.of("swarm", "join-token", "-q", "worker")));
       cluster.meshctl("n4", "swarm", "join", "--token", oldToken, CONTROL_ADDRESS).orFail();
       await().atMost(TIMEOUT).untilAsserted(() -> assertEquals(4, nodesWithNewCertificate()));

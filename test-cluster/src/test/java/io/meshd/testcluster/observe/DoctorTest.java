@@ -87,9 +87,10 @@ class DoctorTest {
               Checkup checkup = doctor();
               assertEquals(List.of(), checkup.faults(), checkup.json().toString());
               assertEquals(3, checkup.json().path("Nodes").size());
-              assertTrue(checkup.text("n2", "vxlan").contains("1500 bytes pass to n1, n3"));
+              assertTrue(checkup.text("n2", "vxlan").contains("path MTU is 1500 to n1, n3"));
               assertEquals(
-                  "all published TCP ports of n2 answer (1)", checkup.text("n1", "firewall"));
+                  "all published TCP ports of n2 are reachable (1)",
+                  checkup.text("n1", "firewall"));
             });
   }
 
@@ -150,18 +151,15 @@ class DoctorTest {
                 complete.add(found);
               });
       Checkup checkup = complete.getLast();
-      assertReports(checkup, "n1", "control", "TCP 10.99.0.3:2377 of n3 does not answer");
+      assertReports(checkup, "n1", "control", "TCP 10.99.0.3:2377 of n3 does not respond");
       assertReports(
-          checkup,
-          "n1",
-          "gossip",
-          "n2 (10.99.0.2) does not answer on UDP 7946, but it does on the");
+          checkup, "n1", "gossip", "n2 (10.99.0.2) does not respond on UDP 7946, but does on the");
       assertReports(checkup, "n1", "ports", "8097/tcp");
       assertReports(
-          checkup, "n1", "subnets", "network net overlaps with the route " + route + " by eth0");
-      assertReports(checkup, "n1", "vxlan", "packets of 1500 bytes do not pass to n2");
-      assertReports(checkup, "n1", "vxlan", "n3 does not answer on UDP 4789");
-      assertReports(checkup, "n2", "firewall", "published port 8080/tcp does not answer n1");
+          checkup, "n1", "subnets", "network net overlaps with the route " + route + " dev eth0");
+      assertReports(checkup, "n1", "vxlan", "packets of 1500 bytes do not reach n2");
+      assertReports(checkup, "n1", "vxlan", "n3 does not respond on UDP 4789");
+      assertReports(checkup, "n2", "firewall", "port 8080/tcp is not reachable from n1");
       for (String words : DocPages.quotes("docs/TROUBLESHOOTING.md", "`meshctl doctor` says")) {
         assertTrue(
             checkup.json().path("Findings").findValuesAsText("Text").stream()

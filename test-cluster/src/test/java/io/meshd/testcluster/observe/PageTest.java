@@ -146,7 +146,7 @@ public class PageTest {
         "{ const s = document.querySelector('#search'); s.value = '%s'; s.dispatchEvent(new"
             + " Event('input')) }";
     browser.value(search.formatted("No-Such"));
-    awaitValue(text("#nothing"), "Nothing here has “no-such”.");
+    awaitValue(text("#nothing"), "No results for “no-such”.");
     browser.value(search.formatted(""));
     awaitValue("document.querySelector('#nothing').hidden", "true");
   }

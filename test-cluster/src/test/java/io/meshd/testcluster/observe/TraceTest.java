@@ -67,10 +67,10 @@ class TraceTest {
   @Test
   void traceSaysWhoCarriesLaterFrames() {
     Task there = Task.on("n3", services.running("web"));
-    awaitTrace(there, services.address(asker, "eth0"), "; later frames go by the kernel\n");
-    awaitTrace(asker, services.address(there, "eth0"), "; later frames go by the kernel\n");
+    awaitTrace(there, services.address(asker, "eth0"), "forwarded by the eBPF fast path\n");
+    awaitTrace(asker, services.address(there, "eth0"), "forwarded by the eBPF fast path\n");
     String sealed = services.address(Task.on("n2", services.running("web")), "eth1");
-    awaitTrace(there, sealed, "; later frames go by meshd, as the network is encrypted\n");
+    awaitTrace(there, sealed, "forwarded by meshd, because the network is encrypted\n");
   }
 
   /** Waits, because the end of somebody's {@code trace --live} takes a moment to reach n3. */
@@ -113,7 +113,7 @@ class TraceTest {
             .toList()
             .getLast();
     JsonNode trace = arrives(tasks.get(0).id(), other + ":80");
-    assertTrue(text(trace, "vxlan").contains(", sealed with AES-256-GCM"), trace.toString());
+    assertTrue(text(trace, "vxlan").contains(", encrypted with AES-256-GCM"), trace.toString());
   }
 
   @Test
@@ -164,7 +164,7 @@ class TraceTest {
                         .meshctl("n1", "trace", "asker.1", "inside:80")
                         .out()
                         .endsWith(
-                            "ends: not_listening (nobody listens on :80 in this task, only on"
+                            "ends: not_listening (nothing is listening on :80 in this task, only on"
                                 + " 127.0.0.1: its server must listen on 0.0.0.0)")));
     services.remove("inside");
   }

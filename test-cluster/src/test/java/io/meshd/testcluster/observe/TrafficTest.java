@@ -136,11 +136,11 @@ public class TrafficTest {
               for (String step :
                   List.of(
                       "n1  from        asker.1: asker.1 ",
-                      "n1  virtual-ip  web gives web.1 ",
+                      "n1  virtual-ip  web selects web.1 ",
                       "n1  vxlan       to n3",
                       "n3  vxlan       from n1: ",
                       "n3  deliver     to web.1",
-                      "n1  answer      its source becomes web ")) {
+                      "n1  answer      source rewritten to web ")) {
                 assertTrue(text.contains(step), step + "\n" + text);
               }
             });
@@ -165,7 +165,7 @@ public class TrafficTest {
         await()
             .until(
                 () -> cluster.meshctl(List.of("monitor")),
-                text -> text.contains(" 3 of 3 nodes up, 2 services, told by n1\n"));
+                text -> text.contains(" 3 of 3 nodes up, 2 services, reported by n1\n"));
     assertTrue(picture.matches("(?s).*\nn3 +ready +worker +1 .*"), picture);
     assertTrue(picture.matches("(?s).*\nweb +1/1 +8080/tcp .*"), picture);
     assertTrue(picture.matches("(?s).* task running +web.1 +n3 .*"), picture);

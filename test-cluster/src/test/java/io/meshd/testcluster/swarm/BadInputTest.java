@@ -178,8 +178,8 @@ class BadInputTest {
             create + "-p published=9000,target=53,protocol=udp,client-address=proxy-v2 sleep 1",
             FAILED,
             INVALID
-                + "EndpointSpec: client address mode proxy-v2 is for tcp: a datagram has no first"
-                + " byte of a connection to put a header before"),
+                + "EndpointSpec: client address mode proxy-v2 requires tcp: the PROXY header is"
+                + " sent at the start of a connection, and udp has no connections"),
         new Refusal(
             create + "-p published=9000,target=80,mode=host,client-address=preserve sleep 1",
             FAILED,

@@ -244,7 +244,7 @@ class EncryptedNetworkTest {
               for (int i = 0; i < ROTATIONS; i++) {
                 String before = cluster.meshctl(List.of("gossip", "keys"));
                 String done = cluster.meshctl(List.of("swarm", "rotate-keys"));
-                assertTrue(done.contains("Encrypted networks are sealed with key "), done);
+                assertTrue(done.contains("Encrypted networks use key "), done);
                 assertNotEquals(before, cluster.meshctl(List.of("gossip", "keys")));
               }
             });

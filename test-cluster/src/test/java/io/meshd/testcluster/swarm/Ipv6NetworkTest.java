@@ -142,7 +142,8 @@ class Ipv6NetworkTest {
         .untilAsserted(
             () -> {
               CommandResult trace = cluster.meshctl("n1", "trace", one.id(), "[" + vip + "]:80");
-              assertTrue(trace.out().contains(vip + " goes with 10.9.0."), trace.toString());
+              assertTrue(
+                  trace.out().contains(vip + " is the same endpoint as 10.9.0."), trace.toString());
               assertTrue(trace.out().endsWith("\n\narrives"), trace.toString());
             });
   }

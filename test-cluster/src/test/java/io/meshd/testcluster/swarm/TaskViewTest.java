@@ -318,7 +318,7 @@ class TaskViewTest {
 
   @Test
   void attachThatGetsNoInterfaceFailsAndLeavesNothing() {
-    Map.of("/etc/hostname", "is no network namespace", "/proc/1/ns/uts", "has no interface: ")
+    Map.of("/etc/hostname", "is not a network namespace", "/proc/1/ns/uts", "has no interface: ")
         .forEach(
             (path, error) -> {
               String printed =

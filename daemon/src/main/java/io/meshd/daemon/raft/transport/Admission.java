@@ -39,11 +39,11 @@ final class Admission {
     String node = TlsContexts.peerId(session);
     if (node == null || TlsContexts.peerRole(session) != NodeRole.MANAGER) {
       counters.count(ManagerCounter.REFUSED_ROLE);
-      return "its certificate is not a manager's";
+      return "its certificate is not a manager certificate";
     }
     if (expected != null && !expected.equals(node)) {
       counters.count(ManagerCounter.REFUSED_OTHER);
-      return "node " + node + " answered there";
+      return "node " + node + " responded at its address instead";
     }
     channel.attr(NODE).set(node);
     return stillAdmits(channel) ? null : "it is not a manager of this cluster";

@@ -114,13 +114,13 @@ final class Frames {
    */
   static @Nullable Frame decode(ByteBuf in) {
     if (in.readableBytes() < HEAD_BYTES) {
-      throw new CorruptedFrameException("a frame of " + in.readableBytes() + " bytes");
+      throw new CorruptedFrameException("invalid frame length: " + in.readableBytes() + " bytes");
     }
     Kind kind = Kind.of(in.readUnsignedByte());
     long request = in.readLong();
     int subjectBytes = in.readUnsignedShort();
     if (in.readableBytes() < subjectBytes) {
-      throw new CorruptedFrameException("a subject that is longer than its frame");
+      throw new CorruptedFrameException("the message subject is longer than its frame");
     }
     String subject = in.readString(subjectBytes, StandardCharsets.UTF_8);
     return kind == null ? null : new Frame(kind, request, subject, ByteBufUtil.getBytes(in));

@@ -88,7 +88,7 @@ final class PeerLink {
       if (open == null || !open.isActive()) {
         if (waitingBytes + frame.bytes() > MAX_WAITING) {
           counters.count(ManagerCounter.DROPPED_FULL);
-          ResponseHandler.fail(answer, "too many bytes wait for manager " + node);
+          ResponseHandler.fail(answer, "the send queue is full for manager " + node);
           return;
         }
         waiting.add(new Waiting(frame, answer));
@@ -107,13 +107,13 @@ final class PeerLink {
     ResponseHandler end = open.pipeline().get(ResponseHandler.class);
     if (end == null || !open.isWritable()) {
       counters.count(ManagerCounter.DROPPED_FULL);
-      ResponseHandler.fail(answer, "manager " + node + " does not read");
+      ResponseHandler.fail(answer, "manager " + node + " is not reading from its connection");
       return;
     }
     end.expect(frame.request(), answer);
     var _ = open.writeAndFlush(Frames.encode(open.alloc(), frame));
     if (!open.isActive()) {
-      ResponseHandler.fail(answer, "the connection broke");
+      ResponseHandler.fail(answer, "the connection was lost");
     }
   }
 
@@ -179,7 +179,7 @@ final class PeerLink {
     String protocol = opened.pipeline().get(SslHandler.class).engine().getApplicationProtocol();
     return ManagerTransport.PROTOCOL.equals(protocol)
         ? admission.refusal(opened, node)
-        : "it does not speak " + ManagerTransport.PROTOCOL;
+        : "it does not support " + ManagerTransport.PROTOCOL;
   }
 
   private void finishConnecting(Channel opened, @Nullable String why) {
@@ -240,7 +240,7 @@ final class PeerLink {
     }
     ResponseHandler end = open == null ? null : open.pipeline().get(ResponseHandler.class);
     if (open != null && end != null && end.silentSince(sentAt)) {
-      LOG.warn("manager {} does not answer: reconnecting", node);
+      LOG.warn("manager {} does not respond: reconnecting", node);
       var _ = open.close();
     }
   }

@@ -86,9 +86,9 @@ final class RequestHandler extends SimpleChannelInboundHandler<ByteBuf> {
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
     if (cause instanceof DecoderException) {
       counters.count(ManagerCounter.MALFORMED);
-      LOG.warn("a manager's connection is closed: {}", cause.getMessage());
+      LOG.warn("closing a Raft connection from a manager: {}", cause.getMessage());
     } else if (!(cause instanceof IOException)) {
-      LOG.warn("a manager's connection is closed", cause);
+      LOG.warn("closing a Raft connection from a manager", cause);
     }
     var _ = context.close();
   }

@@ -52,7 +52,7 @@ final class ResponseHandler extends SimpleChannelInboundHandler<ByteBuf> {
 
   @Override
   public void channelInactive(ChannelHandlerContext context) {
-    pending.values().forEach(answer -> fail(answer, "the connection broke"));
+    pending.values().forEach(answer -> fail(answer, "the connection was lost"));
   }
 
   /** Fails a request after a delay, because Raft's client repeats it at once. */
