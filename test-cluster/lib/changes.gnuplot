@@ -10,7 +10,7 @@ set xlabel "nodes, with ten services each"
 rows(change) = "< grep ^".change." ".data
 
 set output ARG2."/changes-processor.svg"
-set multiplot layout 1,2 title "Processor time for one change, on the leader and on the network that changes (lower is better)"
+set multiplot layout 1,2 title "CPU time for one change, on the leader and on the network that changes (lower is better)"
 set ylabel "the leading manager, ms"
 set yrange [0.1:10000]
 plot rows("created") using 2:3 with linespoints lw 2 title "a service is created", \

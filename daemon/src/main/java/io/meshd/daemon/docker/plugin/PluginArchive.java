@@ -57,7 +57,7 @@ final class PluginArchive {
   private static Map<String, Object> config(List<Map<String, Object>> mounts) {
     return Map.of(
         "Description",
-        "Networks of a Docker Swarm, carried by the meshd of the node",
+        "Docker Swarm networks, forwarded by this node's meshd",
         "Entrypoint",
         PROCESS,
         "Interface",
