@@ -114,6 +114,27 @@ class PackageTest {
         "3", firstLevel(compiled, "jdk.internal.util.Preconditions::checkIndex"), "with counters");
   }
 
+  /** Machine code from another CPU would crash the JVM at every start. */
+  @Test
+  @Order(3)
+  void aotCachesHoldNoMachineCode() {
+    String options = "_OPTS=-Xlog:aot+codecache+init=debug ";
+    assertEquals("meshd version " + Version.TEXT, run("MESHD" + options + "meshd --version"));
+    assertEquals("meshctl version " + Version.TEXT, run("MESHCTL" + options + "meshctl --version"));
+  }
+
+  @Test
+  @Order(3)
+  void crashesOverwriteOneReport() {
+    String crash = "MESHD_OPTS=-XX:AbortVMOnException=Exception meshd --no-such-flag";
+    run(
+        "ulimit -c 0; mkdir /root/crashes && cd /root/crashes && for i in 1 2; do ! "
+            + crash
+            + "; done");
+    assertEquals("", run("ls /root/crashes"));
+    assertEquals("1", run("grep -c 'A fatal error has been detected' /var/cache/meshd/crash.log"));
+  }
+
   /** The level at which the JVM compiled a method first, by the output of PrintCompilation. */
   private static String firstLevel(String compiled, String method) {
     Matcher line = Pattern.compile(" ([1-4]) +" + Pattern.quote(method) + " ").matcher(compiled);
