@@ -12,11 +12,13 @@ import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks the error for each obstacle to meshd's start. */
+@Tag("root")
 class StartupChecksTest {
   private static final long PID = ProcessHandle.current().pid();
   @TempDir Path folder;

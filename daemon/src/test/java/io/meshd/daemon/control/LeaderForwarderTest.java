@@ -35,12 +35,14 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A worker's server that forwards {@code /services/...} to the manager. */
 @Timeout(300)
+@Tag("root")
 final class LeaderForwarderTest {
   private static final Duration LIMIT = Duration.ofSeconds(90);
 

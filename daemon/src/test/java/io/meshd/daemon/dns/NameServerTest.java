@@ -25,12 +25,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The server on loopback addresses, queried by dig; the upstream resolver is a dnsmasq. */
 @Timeout(300)
+@Tag("root")
 class NameServerTest {
   private static final String GATEWAY = "127.53.1.1";
   private static final String OTHER_GATEWAY = "127.53.2.1";

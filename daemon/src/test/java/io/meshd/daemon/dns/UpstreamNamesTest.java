@@ -18,11 +18,13 @@ import java.util.Map;
 import java.util.function.IntSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Upstream names, when a resolver or its servers are broken. */
 @Timeout(300)
+@Tag("root")
 class UpstreamNamesTest {
   private static final String GATEWAY = "127.53.3.1";
   private static final String ASKER = "127.0.0.5";

@@ -27,12 +27,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Puts null and extreme numbers into every field of a service's spec. The API refuses the spec with
  * a reason, or the service gets through a crash, an update and its removal without an exception.
  */
+@Tag("root")
 class ExtremeValuesTest extends ApiOnSocket {
   private static final String SPEC =
       """

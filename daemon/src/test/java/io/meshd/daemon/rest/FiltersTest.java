@@ -17,11 +17,13 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Filters match as Docker's do. */
+@Tag("root")
 final class FiltersTest extends ApiOnSocket {
   private String names(String path, String filters, String field) throws IOException {
     return String.join(" ", new TreeSet<>(values(get(path + "?" + filters(filters)), field)));

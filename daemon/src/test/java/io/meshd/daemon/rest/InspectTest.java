@@ -11,6 +11,7 @@ import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
 import java.io.IOException;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * {@code docker inspect X} without a type tries container, image, network, volume, service, task
  * and node in turn, and goes on only after a 404.
  */
+@Tag("root")
 final class InspectTest extends ApiOnSocket {
   private String kindOf(String reference) throws IOException {
     for (String path :

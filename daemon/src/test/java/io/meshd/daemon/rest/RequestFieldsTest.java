@@ -6,11 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.http.RawHttpClient;
 import java.io.IOException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The treatment of a request's fields, unknown ones included. */
+@Tag("root")
 final class RequestFieldsTest extends ApiOnSocket {
   @Test
   void refusesUnsupportedFieldsByName() throws IOException {

@@ -1,7 +1,9 @@
 package io.meshd.dataplane.flowcache;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("root")
 class ProgramsTest {
   @Test
   void kernelAcceptsPrograms() throws Exception {

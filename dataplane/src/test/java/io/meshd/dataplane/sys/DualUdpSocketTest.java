@@ -10,8 +10,10 @@ import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.PortUnreachableException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("root")
 class DualUdpSocketTest {
   @Test
   void socketOfKernelWithoutIpv6AnswersFromAskedAddress() throws Exception {

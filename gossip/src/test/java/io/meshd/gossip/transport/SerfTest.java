@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Execution;
@@ -35,6 +36,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @Timeout(900)
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("root")
 class SerfTest {
   private static final boolean LONG = Boolean.getBoolean("meshd.long");
   private static final byte[] KEY = "0123456789abcdef".getBytes(StandardCharsets.US_ASCII);

@@ -19,10 +19,12 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Asks a socket that answers as an Engine does whose registry has nothing. */
+@Tag("root")
 class EngineImagesTest {
   private static final String DIGEST = "@sha256:" + "ab".repeat(32);
 

@@ -21,10 +21,12 @@ import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Makes networks on a socket that keeps them and refuses a name twice, as an Engine does. */
+@Tag("root")
 class EngineNetworksTest {
   private final List<JsonNode> made = new CopyOnWriteArrayList<>();
 

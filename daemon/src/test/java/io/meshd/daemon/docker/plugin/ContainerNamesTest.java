@@ -18,12 +18,14 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A container whose Engine and cluster are sockets. */
 @Timeout(300)
+@Tag("root")
 class ContainerNamesTest {
   private static final String ID = "db" + "0".repeat(62);
   private static final String SHORT_ID = ID.substring(0, 12);

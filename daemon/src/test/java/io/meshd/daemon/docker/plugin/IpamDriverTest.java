@@ -24,12 +24,14 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Requests and returns addresses on a node whose state is older than the leader's. */
 @Timeout(300)
+@Tag("root")
 class IpamDriverTest {
   @TempDir Path folder;
 

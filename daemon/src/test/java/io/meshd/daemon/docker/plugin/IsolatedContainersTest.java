@@ -17,10 +17,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Asks a socket that answers as an Engine does. */
+@Tag("root")
 class IsolatedContainersTest {
   private final TestCluster cluster = TestCluster.of(1);
 

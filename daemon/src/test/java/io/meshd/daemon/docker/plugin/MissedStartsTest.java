@@ -21,12 +21,14 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An Engine that has tried to start its containers before the cluster had a leader. */
 @Timeout(300)
+@Tag("root")
 class MissedStartsTest {
   private static final String NO_ADDRESS = "remote: " + MissedStarts.NOT_READY + "no leader";
 

@@ -25,11 +25,13 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Clock;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the leader of two nodes answers. */
+@Tag("root")
 class TrafficRoutesTest {
   @TempDir private Path folder;
   private final TestCluster cluster = TestCluster.of(2);

@@ -7,10 +7,12 @@ import io.meshd.daemon.http.RawHttpClient;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Calls are answered as if they were made, and nothing is made. */
-final class RehearsalTest extends ApiOnSocket {
+@Tag("root")
+final class DryRunTest extends ApiOnSocket {
   private static final String NETWORK = creation("/networks", "a", "{\"Name\":\"ov1\",%s}");
 
   private static String creation(String kind, String id, String body) {
