@@ -17,7 +17,7 @@
 # `userns` holds it, and each script goes on inside (need_root).
 #
 # MESHD_CLUSTER names the cluster (default "default"); clusters with different names, or of different
-# checkouts, cannot meet.
+# checkouts, cannot meet. MESHD_ENGINE chooses the Docker Engine of new clusters, as `up --engine` does.
 
 TC=$(cd "${BASH_SOURCE[0]%/*}" && pwd)
 ARGUMENTS=("$@") # of the script that sources this
@@ -26,7 +26,9 @@ RUN=$TC/.run/$CLUSTER
 MARK=meshd-cluster:$RUN
 SOCKET=/run/meshd/meshd.sock
 OUTSIDE_IP=192.0.2.1
+CACHE=/var/cache/meshd-test-cluster
 case :$PATH: in *:/usr/sbin:*) ;; *) PATH=$PATH:/usr/sbin:/sbin ;; esac # not on an ordinary user's
+PATH=$RUN/engine:$PATH # a link to the programs of the chosen Engine, if any
 
 # addresses: of the cluster's family.
 addresses() {
@@ -101,6 +103,9 @@ need_packages() {
 BASE_PACKAGES="iproute2 nftables iputils-ping procps curl ca-certificates busybox"
 # For --docker. The docker on the PATH is the client, which need not be Debian's.
 DOCKER_PACKAGES="docker.io iptables"
+# Since Debian 13 the client is a package of its own.
+read -r DEBIAN_VERSION 2>/dev/null </etc/debian_version || true
+case ${DEBIAN_VERSION:-} in 1[3-9]* | forky*) DOCKER_PACKAGES+=" docker-cli" ;; esac
 # What the tests and the benchmarks call beside that.
 TEST_PACKAGES="$BASE_PACKAGES $DOCKER_PACKAGES python3-docker docker-compose debootstrap ethtool iperf3 jq tcpdump tshark haproxy strace libfaketime hey nginx-light chromium prometheus redis-server dnsmasq-base bind9-dnsutils conntrack serf docker-registry apache2-utils shellcheck"
 
@@ -380,18 +385,21 @@ ended() {
 # dockerd answers.
 start_docker() {
   local node=$1 data=$RUN/$1/docker pid
-  local VARIABLES=()
+  local VARIABLES=() proxy=()
   mkdir -p "$data"
   pid=$(holder "$node") || die "$node is not up"
-  start_program "$node" containerd containerd --root "$data/containerd" --state /run/containerd \
-    --address /run/containerd/containerd.sock
+  # Not the host's configuration, which may be that of another version.
+  printf '%s\n' 'version = 2' 'disabled_plugins = ["io.containerd.grpc.v1.cri", "io.containerd.internal.v1.opt"]' >"$data/containerd.toml"
+  start_program "$node" containerd containerd --config "$data/containerd.toml" --root "$data/containerd" \
+    --state /run/containerd --address /run/containerd/containerd.sock
+  [ ! -x "$RUN/engine/docker-proxy" ] || proxy=(--userland-proxy-path "$RUN/engine/docker-proxy")
   await_answer "$node" containerd test -S "/proc/$pid/root/run/containerd/containerd.sock"
   # meshd answers names there, for containers on its networks and on others.
   # Its storage driver is what the file system below can bear: overlay2, or vfs. A registry on the
   # client speaks plain HTTP.
   start_program "$node" dockerd dockerd --data-root "$data/data" --exec-root /run/docker \
     --pidfile /run/docker.pid --host unix:///run/docker.sock \
-    --containerd /run/containerd/containerd.sock --dns 169.254.53.53 \
+    --containerd /run/containerd/containerd.sock "${proxy[@]}" --dns 169.254.53.53 \
     --insecure-registry "$(at "$CLIENT_IP" 5000)"
   await_answer "$node" dockerd \
     curl -fs -m 5 --unix-socket "/proc/$pid/root/run/docker.sock" -o /dev/null http://docker/_ping

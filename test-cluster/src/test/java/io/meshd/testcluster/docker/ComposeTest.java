@@ -55,6 +55,7 @@ class ComposeTest {
         services:
           %1$s:
             image: busybox
+            container_name: made_%1$s_1
             command: ["sh", "-c", "mkdir -p /w && hostname > /w/index.html && exec httpd -f -p 80 -h /w"]
             hostname: %1$s-host
             stop_signal: KILL

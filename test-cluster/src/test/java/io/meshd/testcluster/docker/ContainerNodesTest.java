@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandWait;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -36,7 +38,7 @@ class ContainerNodesTest {
   private final List<MeshdContainer> nodes = new ArrayList<>();
 
   @BeforeAll
-  void up() {
+  void up() throws IOException {
     String archive = cluster.script("lib/node-image", IMAGE).orFail();
     cluster.engine("n1", "load", "--quiet", "--input", archive).orFail();
     Path socket = cluster.inside("n1", "/run/docker.sock");
@@ -44,6 +46,11 @@ class ContainerNodesTest {
     Network underlay = Network.newNetwork();
     for (String name : NAMES) {
       nodes.add(new MeshdContainer(IMAGE, name, underlay, cluster.inside("n1", "/")));
+    }
+    Path engine = cluster.state().resolve("engine");
+    if (Files.exists(engine)) {
+      Path programs = engine.toRealPath();
+      nodes.forEach(node -> node.useEngine(programs));
     }
     nodes.parallelStream().forEach(MeshdContainer::start);
     MeshdContainer first = nodes.getFirst();

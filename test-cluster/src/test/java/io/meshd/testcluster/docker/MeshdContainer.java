@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.testcontainers.containers.BindMode;
 import org.testcontainers.containers.Container;
 import org.testcontainers.containers.GenericContainer;
 import org.testcontainers.containers.Network;
@@ -34,7 +35,7 @@ final class MeshdContainer extends GenericContainer<MeshdContainer> {
         echo $process >/sys/fs/cgroup/first/cgroup.procs
       done 2>/dev/null
       rm -rf /run/docker /run/docker.pid /run/containerd
-      dockerd --dns 169.254.53.53 >/var/log/dockerd.log 2>&1 &
+      dockerd --userland-proxy-path "$(command -v docker-proxy)" --dns 169.254.53.53 >/var/log/dockerd.log 2>&1 &
       exec meshd
       """;
 
@@ -67,6 +68,12 @@ final class MeshdContainer extends GenericContainer<MeshdContainer> {
                       .withSecurityOpts(List.of("seccomp=unconfined", "apparmor=unconfined"))
                       .withMounts(List.of(layers)));
         });
+  }
+
+  /** Replaces the image's Engine with the programs in a directory, as {@code up --engine} does. */
+  void useEngine(Path programs) {
+    withFileSystemBind(programs.toString(), programs.toString(), BindMode.READ_ONLY);
+    withEnv("PATH", programs + ":/usr/sbin:/usr/bin:/sbin:/bin");
   }
 
   String name() {

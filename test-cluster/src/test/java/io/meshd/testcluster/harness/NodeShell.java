@@ -64,8 +64,8 @@ final class NodeShell {
     line.addAll(List.of(command));
     ProcessBuilder builder = new ProcessBuilder(line);
     var environment = builder.environment();
-    environment.put(
-        "PATH", SCRIPTS.resolve("bin") + ":" + environment.get("PATH") + ":/usr/sbin:/sbin");
+    String first = SCRIPTS.resolve("bin") + ":" + state.resolve("engine");
+    environment.put("PATH", first + ":" + environment.get("PATH") + ":/usr/sbin:/sbin");
     environment.remove("DOCKER_HOST");
     environment.remove("MESHD_HOST");
     if (dockerIsMeshd()) {

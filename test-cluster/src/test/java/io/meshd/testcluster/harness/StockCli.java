@@ -10,9 +10,14 @@ import java.util.stream.Stream;
 public record StockCli(Cluster cluster, String program) {
   private static final String SOCKET = "unix:///run/meshd/meshd.sock";
 
-  /** Returns every docker of this machine: that of /usr/local, if installed, and Debian's. */
+  /**
+   * Returns the client of the Engine that {@code up --engine} chose, or else that of /usr/local if
+   * installed; and then Debian's.
+   */
   public static List<StockCli> all(Cluster cluster) {
-    return Stream.of("/usr/local/bin/docker", "/usr/bin/docker")
+    Path chosen = cluster.state().resolve("engine/docker");
+    String first = Files.exists(chosen) ? chosen.toString() : "/usr/local/bin/docker";
+    return Stream.of(first, "/usr/bin/docker")
         .filter(program -> Files.isExecutable(Path.of(program)))
         .map(program -> new StockCli(cluster, program))
         .toList();
