@@ -105,6 +105,7 @@ public final class Reconciler implements StateListener, AutoCloseable {
   /** {@link Dataplane#lostPorts} before the last check of the devices. */
   private long lostPorts;
 
+  private volatile boolean shuttingDown;
   private volatile String lastProblem = "";
   private volatile long failingSince;
   private volatile PassStatus status = new PassStatus(0, 0, 0, 0);
@@ -161,6 +162,12 @@ public final class Reconciler implements StateListener, AutoCloseable {
     seen.awaitCurrent();
   }
 
+  /** From now on starts no task, and has the nodes send no new connections to those that run. */
+  public void prepareShutdown() {
+    shuttingDown = true;
+    wake();
+  }
+
   /** Notes that a manager confirms this version of the state. */
   public void onCurrent(long version) {
     if (seen.onCurrent(version)) {
@@ -170,6 +177,9 @@ public final class Reconciler implements StateListener, AutoCloseable {
 
   /** Why this node does not match the state; empty if it does, or has failed only briefly. */
   public String problem() {
+    if (shuttingDown) {
+      return "this node's tasks were stopped for a shutdown; it starts none until meshd restarts";
+    }
     if (seen.awaitsCurrent()) {
       return "this node has not received the cluster state from a manager since boot, and will"
           + " not start tasks until it does";
@@ -297,7 +307,7 @@ public final class Reconciler implements StateListener, AutoCloseable {
   private boolean pass(ClusterState state) {
     ErrorList problems = new ErrorList();
     try {
-      boolean stale = seen.isStale(state, taskPass.own(state));
+      boolean stale = seen.isStale(state, taskPass.own(state)) || shuttingDown;
       long began = System.nanoTime();
       // A check asks the kernel several times for each device, so most passes make none.
       long lost = dataplane.lostPorts();
@@ -356,7 +366,7 @@ public final class Reconciler implements StateListener, AutoCloseable {
   private Map<String, Map<String, Presence>> presences(ForwardingSpec spec, ClusterState state) {
     Map<String, Map<String, Presence>> all = new HashMap<>();
     spec.networks().forEach(network -> all.put(network.id(), new HashMap<>()));
-    taskPass.presences(state, all);
+    taskPass.presences(state, shuttingDown, all);
     for (EndpointRecord endpoint : state.endpoints().values()) {
       if (endpoint.nodeId().equals(nodeId)) {
         Attachment at = endpoint.attachment();

@@ -259,7 +259,7 @@ final class TaskPass {
   }
 
   /** Collects what the other nodes should know of this node's tasks, by network and task. */
-  void presences(ClusterState state, Map<String, Map<String, Presence>> into) {
+  void presences(ClusterState state, boolean drainAll, Map<String, Map<String, Presence>> into) {
     for (TaskRecord record : own(state)) {
       if (!hasPlaceHere(record)) {
         continue;
@@ -273,7 +273,9 @@ final class TaskPass {
                   || status.pid() == null
                   || !repliesRouted.contains(record.id())
               ? Answers.NOTHING
-              : record.desiredState() == TaskState.RUNNING && !tasks.isDraining(record.id())
+              : record.desiredState() == TaskState.RUNNING
+                      && !drainAll
+                      && !tasks.isDraining(record.id())
                   ? Answers.NEW_FLOWS
                   : Answers.OLD_FLOWS;
       long since = answers == Answers.NOTHING ? 0 : status.at().toEpochMilli();
