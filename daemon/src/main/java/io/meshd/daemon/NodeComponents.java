@@ -12,9 +12,11 @@ import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.HostFirewall;
 import io.meshd.daemon.host.linux.LinuxException;
 import io.meshd.daemon.host.linux.ListeningSockets;
+import io.meshd.daemon.host.linux.NeighbourTable;
 import io.meshd.daemon.host.linux.NodeBridges;
 import io.meshd.daemon.host.linux.NodePlumbing;
 import io.meshd.daemon.host.linux.SocketKeeper;
+import io.meshd.daemon.host.linux.Sysctls;
 import io.meshd.daemon.host.systemd.Watchdog;
 import io.meshd.daemon.ingress.BindError;
 import io.meshd.daemon.ingress.Ingress;
@@ -120,6 +122,7 @@ final class NodeComponents implements AutoCloseable {
     dataplane = closeLater(forwarding.dataplane());
     closeLater(new DropLogger(dataplane::counters));
     try {
+      NeighbourTable.raiseLimits(Sysctls.NET);
       NodePlumbing plumbing =
           NodePlumbing.ensure(
               config.runDir().resolve("netns"), null, config.dataDir(), config.ipForwardNoDrop());

@@ -118,7 +118,7 @@ public final class DualUdpSocket implements AutoCloseable {
 
   /** As {@link UdpSocket#receiveBuffer}. */
   public void receiveBuffer(int bytes) {
-    UdpSocket.receiveBuffer(fd, bytes);
+    SocketBuffers.RECEIVE.set(fd, bytes);
   }
 
   @Override

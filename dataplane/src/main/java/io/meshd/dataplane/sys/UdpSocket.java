@@ -13,10 +13,6 @@ import java.nio.ByteOrder;
  * Its descriptor is for {@link Libc#sendmmsg}, {@link Libc#recvmmsg} and epoll.
  */
 public final class UdpSocket implements AutoCloseable {
-  private static final int SOL_SOCKET = 1;
-  private static final int SO_RCVBUF = 8;
-  private static final int SO_SNDBUFFORCE = 32;
-  private static final int SO_RCVBUFFORCE = 33;
   private static final int IPPROTO_IP = 0;
   private static final int IP_MTU_DISCOVER = 10;
   private static final int IP_RECVERR = 11;
@@ -174,17 +170,11 @@ public final class UdpSocket implements AutoCloseable {
 
   /** Sets the receive buffer's size, beyond net.core.rmem_max if CAP_NET_ADMIN allows it. */
   public void receiveBuffer(int bytes) {
-    receiveBuffer(fd, bytes);
-  }
-
-  static void receiveBuffer(int fd, int bytes) {
-    if (Libc.setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, bytes) < 0) {
-      Libc.setsockopt(fd, SOL_SOCKET, SO_RCVBUF, bytes);
-    }
+    SocketBuffers.RECEIVE.set(fd, bytes);
   }
 
   public void sendBuffer(int bytes) {
-    Libc.setsockopt(fd, SOL_SOCKET, SO_SNDBUFFORCE, bytes);
+    SocketBuffers.SEND.set(fd, bytes);
   }
 
   /** Has this socket's descriptor stand for another socket, whose own descriptor is closed. */

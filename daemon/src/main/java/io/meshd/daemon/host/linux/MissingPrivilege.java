@@ -2,9 +2,11 @@ package io.meshd.daemon.host.linux;
 
 import io.meshd.dataplane.sys.ProducerCpu;
 import io.meshd.dataplane.sys.Scheduling;
+import io.meshd.dataplane.sys.SocketBuffers;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 
@@ -46,7 +48,30 @@ public record MissingPrivilege(String what, String cost) {
               "only one user ID is mapped (needs the uidmap package and /etc/subuid)",
               "tasks cannot run as a different user"));
     }
+    all.addAll(socketBuffers(SocketBuffers.LARGEST));
     return List.copyOf(all);
+  }
+
+  /** One for each direction in which a socket gets fewer than these bytes. */
+  public static List<MissingPrivilege> socketBuffers(int bytes) throws IOException {
+    List<MissingPrivilege> missing = new ArrayList<>();
+    for (SocketBuffers buffers : SocketBuffers.values()) {
+      int granted = buffers.granted(bytes);
+      if (granted < bytes) {
+        missing.add(
+            new MissingPrivilege(
+                ("UDP %s buffers get %d KiB instead of %d KiB (needs the host's CAP_NET_ADMIN, or"
+                        + " `sysctl -w %s=%d` on the host and a restart of meshd)")
+                    .formatted(
+                        buffers.name().toLowerCase(Locale.ROOT),
+                        granted >> 10,
+                        bytes >> 10,
+                        buffers.limit(),
+                        bytes),
+                "bursts of packets are dropped, which lowers throughput between nodes"));
+      }
+    }
+    return missing;
   }
 
   /** Whether a thread may get real-time priority; tried on a thread that ends at once. */

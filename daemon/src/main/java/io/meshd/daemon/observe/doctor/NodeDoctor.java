@@ -35,6 +35,7 @@ public final class NodeDoctor {
           new Named("disk", new DiskCheck()),
           new Named("state", new StateSizeCheck()),
           new Named("limits", new DescriptorCheck()),
+          new Named("limits", new KernelLimitsCheck()),
           new Named("internal", new FailureCheck()),
           new Named("rights", new RightsCheck()),
           new Named("kernel", new KernelCheck()));
