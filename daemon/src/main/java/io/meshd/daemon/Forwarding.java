@@ -1,5 +1,7 @@
 package io.meshd.daemon;
 
+import io.meshd.daemon.docker.engine.Engine;
+import io.meshd.daemon.host.linux.PortConflict;
 import io.meshd.daemon.config.AdvertiseAddress;
 import io.meshd.daemon.config.MeshdConfig;
 import io.meshd.daemon.host.linux.SocketKeeper;
@@ -54,7 +56,9 @@ record Forwarding(SocketKeeper keeper, Dataplane dataplane) implements AutoClose
     Dataplane dataplane;
     try {
       dataplane =
-          LoopDataplane.open(
+          openDataplane(
+              config,
+              identity.dataPathPort(),
               new DataplaneConfig(
                   IpAddress.parse(identity.vtep()),
                   IpAddress.parse(local),
@@ -70,7 +74,9 @@ record Forwarding(SocketKeeper keeper, Dataplane dataplane) implements AutoClose
                   DataplaneConfig.HOLD));
     } catch (IOException e) {
       String lost = AdvertiseAddress.explainLost(local);
-      throw lost == null ? e : new IOException(lost, e);
+      throw lost == null
+          ? PortConflict.explain(e, identity.dataPathPort(), "swarm init --data-path-port", "udp")
+          : new IOException(lost, e);
     }
     ClusterState state = last.join();
     if (state.version() > 0) {
@@ -78,6 +84,19 @@ record Forwarding(SocketKeeper keeper, Dataplane dataplane) implements AutoClose
       LOG.info("forwarding resumed from the cached cluster state, version {}", state.version());
     }
     return new Forwarding(keeper, dataplane);
+  }
+
+  private static Dataplane openDataplane(MeshdConfig config, int port, DataplaneConfig settings)
+      throws IOException {
+    try {
+      return LoopDataplane.open(settings);
+    } catch (IOException e) {
+      if (!PortConflict.isCauseOf(e)
+          || !SwarmLeftovers.release(port, new Engine(config.dockerSocket(), config.socket()))) {
+        throw e;
+      }
+      return LoopDataplane.open(settings);
+    }
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.meshd.daemon;
 
+import io.meshd.daemon.host.linux.PortConflict;
 import io.meshd.daemon.http.ApiServer;
 import io.meshd.daemon.http.Routes;
 import io.meshd.dataplane.sys.AlignedSleep;
@@ -36,7 +37,10 @@ final class PlainServers implements AutoCloseable {
     try {
       server.openPlain(address);
     } catch (IOException e) {
-      LOG.error("{}; retrying every second", e.getMessage());
+      String setting = "health-addr, metrics-addr or page-addr in meshd.yaml";
+      LOG.error(
+          "{}; retrying every second",
+          PortConflict.explain(e, address.getPort(), setting, "tcp").getMessage());
       retries.add(Thread.ofVirtual().name("listen-retry").start(() -> retry(server, address)));
     }
   }
