@@ -1,9 +1,9 @@
 package io.meshd.daemon;
 
-import io.meshd.daemon.docker.engine.Engine;
-import io.meshd.daemon.host.linux.PortConflict;
 import io.meshd.daemon.config.AdvertiseAddress;
 import io.meshd.daemon.config.MeshdConfig;
+import io.meshd.daemon.docker.engine.Engine;
+import io.meshd.daemon.host.linux.PortConflict;
 import io.meshd.daemon.host.linux.SocketKeeper;
 import io.meshd.daemon.membership.ManagerMember;
 import io.meshd.daemon.membership.NodeContext;

@@ -10,12 +10,13 @@ import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.docker.engine.NoEngineException;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
+import io.meshd.daemon.http.JsonBody;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.state.NetworkRecord;
 import java.io.IOException;
 import java.util.List;
-import java.util.Set;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,14 +27,18 @@ final class AttachRoutes {
   /** The length of IDs in tables. Shorter ones could be names of the Engine's networks. */
   private static final int SHORT_ID = 12;
 
-  /** Settings of an endpoint that do not fit another container. */
-  private static final Set<String> OWN = Set.of("MacAddress", "NetworkID");
-
   private final SwarmControl control;
   private final Engine engine;
   private final EngineNetworkMirror mirror;
+  private final UnaryOperator<String> mountSources;
 
-  AttachRoutes(SwarmControl control, Engine engine, EngineNetworkMirror mirror) {
+  /** {@code mountSources}: gives the path that a new container mounts in place of another. */
+  AttachRoutes(
+      SwarmControl control,
+      Engine engine,
+      EngineNetworkMirror mirror,
+      UnaryOperator<String> mountSources) {
+    this.mountSources = mountSources;
     this.control = control;
     this.engine = engine;
     this.mirror = mirror;
@@ -79,8 +84,9 @@ final class AttachRoutes {
         path = Paths.NETWORKS + "/" + Lookup.encoded(network.name()) + "/" + verb;
       }
       JsonNode request = tree(body);
-      JsonNode endpoint = request.path("EndpointConfig");
-      if (isCopied(endpoint) && (network != null || isOfPlugin(reference)) && removeOwn(endpoint)) {
+      JsonNode endpoint = JsonBody.field(request, "EndpointConfig");
+      if ((network != null || (isCopied(endpoint) && isOfPlugin(reference)))
+          && removeOwn(endpoint)) {
         body = Json.bytes(request);
       }
       engine.pass(exchange, path, body);
@@ -91,7 +97,7 @@ final class AttachRoutes {
     }
   }
 
-  /** Whether a reference is the Engine's ID of a mirror, which the inspect of a container shows. */
+  /** Whether a reference is the Engine's ID of a mirror, which the Engine's own socket shows. */
   private boolean isOfPlugin(String reference) throws IOException {
     JsonNode found = mirror.find(reference);
     return found != null && EngineNetworkMirror.isOfPlugin(found);
@@ -103,14 +109,21 @@ final class AttachRoutes {
   }
 
   /**
-   * Removes the settings that belong to the other container. The Engine would request its MAC
-   * address, and the plugin would refuse that, because a MAC address follows from the IP address.
+   * Removes what a client has taken from the inspect of a container: the network's ID, which the
+   * Engine does not know, and the MAC address of a running container. The plugin would refuse that,
+   * because a MAC address follows from the IP address.
    *
    * @return whether there was something to remove
    */
   private static boolean removeOwn(JsonNode endpoint) {
     int before = endpoint.size();
-    return endpoint instanceof ObjectNode settings && settings.remove(OWN).size() < before;
+    if (endpoint instanceof ObjectNode settings) {
+      settings.remove("NetworkID");
+      if (isCopied(endpoint)) {
+        settings.remove("MacAddress");
+      }
+    }
+    return endpoint.size() < before;
   }
 
   private void create(Exchange exchange) throws IOException, InterruptedException {
@@ -119,8 +132,12 @@ final class AttachRoutes {
     try {
       byte[] body = exchange.body();
       JsonNode request = tree(body);
-      boolean changed = renameInMode(request.path("HostConfig"));
-      changed |= editEndpoints(request.path("NetworkingConfig").path("EndpointsConfig"));
+      JsonNode hostConfig = JsonBody.field(request, "HostConfig");
+      boolean changed = renameInMode(hostConfig);
+      changed |= BindMounts.replaceSources(hostConfig, mountSources);
+      changed |=
+          editEndpoints(
+              JsonBody.field(JsonBody.field(request, "NetworkingConfig"), "EndpointsConfig"));
       engine.pass(exchange, exchange.path(), changed ? Json.bytes(request) : body);
     } catch (NoEngineException e) {
       throw new ApiException(503, String.valueOf(e.getMessage()));
@@ -139,7 +156,7 @@ final class AttachRoutes {
   }
 
   private boolean renameInMode(JsonNode hostConfig) throws IOException {
-    String mode = hostConfig.path("NetworkMode").asText();
+    String mode = JsonBody.field(hostConfig, "NetworkMode").asText();
     NetworkRecord network = clusterNetwork(mode);
     if (network == null) {
       return false;
@@ -160,7 +177,7 @@ final class AttachRoutes {
         if (network != null) {
           mirror.ensure(network);
           JsonNode endpoint = object.path(reference);
-          changed |= isCopied(endpoint) && removeOwn(endpoint);
+          changed |= removeOwn(endpoint);
           if (!reference.equals(network.name())) {
             object.set(network.name(), object.remove(reference));
             changed = true;

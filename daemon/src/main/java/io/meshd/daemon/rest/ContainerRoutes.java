@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Json;
 import io.meshd.api.Paths;
 import io.meshd.daemon.docker.engine.Engine;
+import io.meshd.daemon.docker.engine.EngineAnswer;
 import io.meshd.daemon.docker.engine.NoEngineException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
@@ -36,6 +37,7 @@ final class ContainerRoutes {
 
   private final LocalContainers containers;
   private final Engine engine;
+  private final EngineNetworkMirror mirror;
   private final EngineContainerList ofEngine;
   private final Clock clock;
 
@@ -43,6 +45,7 @@ final class ContainerRoutes {
       LocalContainers containers, Engine engine, EngineNetworkMirror mirror, Clock clock) {
     this.containers = containers;
     this.engine = engine;
+    this.mirror = mirror;
     this.ofEngine = new EngineContainerList(engine, mirror);
     this.clock = clock;
   }
@@ -107,12 +110,26 @@ final class ContainerRoutes {
         && !Boolean.FALSE.equals(filters.flag("is-task"));
   }
 
-  private void inspect(Exchange exchange) throws IOException, InterruptedException {
+  private void inspect(Exchange exchange) throws IOException {
     LocalTask task = containers.findForInspect(exchange.param("id"));
     if (task == null) {
-      engine.pass(exchange, containers.enginesPath(exchange.path()), exchange.body());
+      inspectInEngine(exchange);
     } else {
       exchange.respond(200, ContainerView.inspected(task, containers.state()));
+    }
+  }
+
+  private void inspectInEngine(Exchange exchange) throws IOException {
+    String query = exchange.rawQuery().isEmpty() ? "" : "?" + exchange.rawQuery();
+    try (EngineAnswer answer =
+        engine.stream(exchange, containers.enginesPath(exchange.path()) + query)) {
+      if (!answer.ok()) {
+        answer.answer(exchange);
+        return;
+      }
+      JsonNode container = answer.json();
+      EngineContainerList.showOriginals(container, mirror.originals(containers.state()));
+      exchange.respondRaw(200, "application/json", Json.bytes(container));
     }
   }
 

@@ -58,7 +58,7 @@ final class EngineContainerList {
         engine.call("GET", exchange.apiVersion(), Paths.CONTAINERS + "/json" + query, null)) {
       for (JsonNode container : answer.json()) {
         if (tasks == null || tasks == isTask(container)) {
-          showOriginals(container.path("NetworkSettings").path("Networks"), networks);
+          showOriginals(container, networks);
           found.add(container);
         }
       }
@@ -80,8 +80,9 @@ final class EngineContainerList {
     return all;
   }
 
-  private static void showOriginals(JsonNode attached, Map<String, NetworkRecord> networks) {
-    for (JsonNode settings : attached) {
+  /** Replaces the IDs of mirrors in a container, as it is listed or inspected. */
+  static void showOriginals(JsonNode container, Map<String, NetworkRecord> networks) {
+    for (JsonNode settings : container.path("NetworkSettings").path("Networks")) {
       NetworkRecord network = networks.get(settings.path("NetworkID").asText());
       if (network != null && settings instanceof ObjectNode object) {
         object.put("NetworkID", network.id());

@@ -1,5 +1,7 @@
 package io.meshd.daemon.rest;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.api.Json;
 import io.meshd.daemon.control.DocumentLines;
 import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.docker.engine.EngineAnswer;
@@ -9,10 +11,15 @@ import io.meshd.dataplane.sys.AlignedSleep;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,11 +30,16 @@ import org.jspecify.annotations.Nullable;
 final class EngineEventCopier {
   private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
+  /** This filter is applied here, because the Engine knows other IDs. */
+  private static final String NETWORK = "network";
+
   private final Engine engine;
+  private final NetworkEventIds ids;
   private final Clock clock;
 
-  EngineEventCopier(Engine engine, Clock clock) {
+  EngineEventCopier(Engine engine, NetworkEventIds ids, Clock clock) {
     this.engine = engine;
+    this.ids = ids;
     this.clock = clock;
   }
 
@@ -37,10 +49,15 @@ final class EngineEventCopier {
    * @param until the end of the client's stream, or null
    * @param end ends the client's stream
    */
-  void copy(Exchange exchange, @Nullable Instant until, DocumentLines lines, Runnable end) {
+  void copy(
+      Exchange exchange,
+      Filters filters,
+      @Nullable Instant until,
+      DocumentLines lines,
+      Runnable end) {
     try {
       if (answers()) {
-        copy(exchange, lines);
+        copy(exchange, filters, lines);
       } else {
         await(until);
       }
@@ -61,19 +78,43 @@ final class EngineEventCopier {
     }
   }
 
-  private void copy(Exchange exchange, DocumentLines lines) {
-    try (EngineAnswer answer = engine.stream(exchange);
+  private void copy(Exchange exchange, Filters filters, DocumentLines lines) {
+    try (EngineAnswer answer = engine.stream(exchange, target(exchange, filters));
         BufferedReader in =
             new BufferedReader(new InputStreamReader(answer.body(), StandardCharsets.UTF_8))) {
       if (!answer.ok()) {
         var _ = answer.json(); // throws the Engine's error
       }
       for (String line = in.readLine(); line != null; line = in.readLine()) {
-        lines.write(line.getBytes(StandardCharsets.UTF_8));
+        JsonNode event = Json.MAPPER.readTree(line);
+        boolean changed = ids.replace(event);
+        if (filters.any(NETWORK, reference -> isAbout(event, reference))) {
+          lines.write(changed ? Json.bytes(event) : line.getBytes(StandardCharsets.UTF_8));
+        }
       }
     } catch (IOException _) {
       // the Engine has stopped, or the client has disconnected
     }
+  }
+
+  private static String target(Exchange exchange, Filters filters) {
+    Map<String, List<String>> others = new HashMap<>(filters.values());
+    others.remove(NETWORK);
+    StringJoiner query = new StringJoiner("&", exchange.path() + "?", "");
+    query.add("filters=" + Engine.query(others));
+    for (String name : List.of("since", "until")) {
+      String time = exchange.query(name);
+      if (time != null) {
+        query.add(name + "=" + URLEncoder.encode(time, StandardCharsets.UTF_8));
+      }
+    }
+    return query.toString();
+  }
+
+  /** As in the Engine, whatever the event's type is (moby events/filter.go, fuzzyMatchName). */
+  private static boolean isAbout(JsonNode event, String reference) {
+    return event.at("/Actor/ID").asText().startsWith(reference)
+        || event.at("/Actor/Attributes/name").asText().startsWith(reference);
   }
 
   /** Waits for an Engine, or for the end of the client's stream. */

@@ -81,6 +81,15 @@ final class EngineNetworkMirror {
         .orElse(null);
   }
 
+  /** The ID of the {@link #original}, even if that is removed; or null. */
+  static @Nullable String originalId(JsonNode network, ClusterState state) {
+    if (isMadeHere(network)) {
+      return network.path("Options").path(OPTION).asText();
+    }
+    NetworkRecord original = original(network, state);
+    return original == null ? null : original.id();
+  }
+
   /** The cluster's networks that have mirrors, by the Engine's IDs. */
   Map<String, NetworkRecord> originals(ClusterState state) throws IOException {
     Map<String, NetworkRecord> originals = new HashMap<>();

@@ -64,7 +64,8 @@ final class EventRoutes {
   EventRoutes(SwarmControl control, ClusterEvents events, Engine engine, Clock clock) {
     this.control = control;
     this.events = events;
-    this.ofEngine = new EngineEventCopier(engine, clock);
+    this.ofEngine =
+        new EngineEventCopier(engine, new NetworkEventIds(engine, control::state, events), clock);
     this.clock = clock;
   }
 
@@ -89,7 +90,8 @@ final class EventRoutes {
     Thread engineReader =
         Thread.ofVirtual()
             .name("engine-events")
-            .unstarted(() -> ofEngine.copy(exchange, until, lines, () -> listener.accept(END)));
+            .unstarted(
+                () -> ofEngine.copy(exchange, filters, until, lines, () -> listener.accept(END)));
     exchange.onDisconnect(
         () -> {
           reader.interrupt();

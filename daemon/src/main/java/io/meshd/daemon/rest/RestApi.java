@@ -24,6 +24,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.Map;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,12 +72,28 @@ public record RestApi(
 
   /** {@code endpoints}: gives null while this node is in no cluster. */
   public void addTo(Routes routes, Supplier<@Nullable NamespaceEndpoints> endpoints) {
-    addTo(routes, endpoints, PortSurvey.LIMIT);
+    addTo(routes, endpoints, UnaryOperator.identity());
+  }
+
+  /** {@code mountSources}: gives the path that a new container mounts in place of another. */
+  public void addTo(
+      Routes routes,
+      Supplier<@Nullable NamespaceEndpoints> endpoints,
+      UnaryOperator<String> mountSources) {
+    addTo(routes, endpoints, mountSources, PortSurvey.LIMIT);
   }
 
   /** {@code surveyLimit}: how long nodes may take to say whether a port is free. */
   void addTo(
       Routes routes, Supplier<@Nullable NamespaceEndpoints> endpoints, Duration surveyLimit) {
+    addTo(routes, endpoints, UnaryOperator.identity(), surveyLimit);
+  }
+
+  private void addTo(
+      Routes routes,
+      Supplier<@Nullable NamespaceEndpoints> endpoints,
+      UnaryOperator<String> mountSources,
+      Duration surveyLimit) {
     Ids ids = Ids.random();
     SwarmControl control = cluster.control();
     LocalContainers containers = new LocalContainers(localTasks, control, engine);
@@ -96,7 +113,7 @@ public record RestApi(
     new NetworkPruneRoutes(
             new UnusedOverlays(cluster, mirror, networkRoutes::remove), engine, clock)
         .addTo(routes);
-    new AttachRoutes(control, engine, mirror).addTo(routes);
+    new AttachRoutes(control, engine, mirror, mountSources).addTo(routes);
     RandomNames names = new RandomNames(new SecureRandom());
     new ServiceRoutes(cluster, survey, versions, ids, names).addTo(routes);
     new TaskRoutes(cluster).addTo(routes);

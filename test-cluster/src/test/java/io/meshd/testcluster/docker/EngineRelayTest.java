@@ -177,6 +177,7 @@ class EngineRelayTest {
   /** Like row S6 of test-cluster/rows, but with the network's ID, and with a task on it. */
   @Test
   void containerJoinsOverlayByNetworkId() {
+    String since = shell("date +%s.%N");
     cli.docker("network", "create", "-d", "overlay", "--attachable", "both");
     String id = cli.docker("network", "inspect", "--format", "{{.Id}}", "both").strip();
     cli.docker(
@@ -207,11 +208,36 @@ class EngineRelayTest {
                 "{{.Name}} {{.Driver}} {{.Scope}}")
             .lines()
             .toList());
+    String format = "{{.NetworkSettings.Networks.both.NetworkID}}";
+    assertEquals(id, cli.docker("inspect", "--format", format, "theirs").strip());
+    assertEquals(
+        "theirs", shell("docker ps --format '{{.Names}}' -f name=theirs -f network=" + id));
+    assertEquals("connect " + id + " overlay", networkEvents(since, id).getLast());
+    // Tools that recreate a container send back what its inspect has shown.
+    shell(
+        """
+        curl -sS --fail-with-body --unix-socket /run/meshd/meshd.sock http://d/containers/create?name=copy \
+          --json '{"Image": "busybox", "Cmd": ["true"], "HostConfig": {"NetworkMode": "both"},
+            "NetworkingConfig": {"EndpointsConfig": {"both": {"NetworkID": "%s"}}}}' &&
+          docker start -a copy && docker rm copy
+        """
+            .formatted(id));
     cli.docker("network", "disconnect", "both", "theirs");
     cli.docker("service", "rm", "pages");
     CommandWait.await().until(() -> cli.on("n1", "network", "rm", "both").ok());
     String engines = cluster.sh("n1", "docker -H unix:///run/docker.sock network ls");
     assertFalse(engines.contains("both"), engines);
+    assertEquals("destroy " + id + " overlay", networkEvents(since, id).getLast());
+  }
+
+  /** The Engine's events about a network. */
+  private List<String> networkEvents(String since, String network) {
+    return shell(
+            "docker events --since %s --until $(date +%%s.%%N) -f scope=local -f network=%s"
+                    .formatted(since, network)
+                + " --format '{{.Action}} {{.Actor.ID}} {{.Actor.Attributes.type}}'")
+        .lines()
+        .toList();
   }
 
   @Test

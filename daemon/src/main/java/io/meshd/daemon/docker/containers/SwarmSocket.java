@@ -1,6 +1,7 @@
 package io.meshd.daemon.docker.containers;
 
 import io.meshd.api.Containers;
+import io.meshd.daemon.docker.engine.MovedSocket;
 import io.meshd.daemon.host.linux.SocketKeeper;
 import io.meshd.daemon.http.ApiServer;
 import io.meshd.daemon.tasks.DesiredContainer;
@@ -8,6 +9,7 @@ import io.meshd.daemon.tasks.DesiredTask;
 import io.meshd.dataplane.sys.PeriodicCheck;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.util.HashSet;
@@ -35,7 +37,7 @@ public final class SwarmSocket implements AutoCloseable {
   private final ApiServer server;
   private final Path folder;
   private final Path socket;
-  private final Path engine;
+  private final MovedSocket engine;
   private final boolean enabled;
   private final Set<String> replaced;
 
@@ -45,18 +47,19 @@ public final class SwarmSocket implements AutoCloseable {
   private int descriptor;
   private boolean started;
   private boolean kept;
+  private boolean pinned;
 
   /**
    * @param server serves the socket
    * @param folder for the socket's file and what keeps it; no other part of meshd uses it
    * @param engine the Engine's socket
-   * @param enabled false to leave the mounts of new tasks as they are
+   * @param enabled false to give new tasks the Engine's own socket
    */
   public SwarmSocket(ApiServer server, Path folder, Path engine, boolean enabled) {
     this.server = server;
     this.folder = folder;
     this.socket = folder.resolve("docker.sock");
-    this.engine = engine;
+    this.engine = new MovedSocket(engine);
     this.enabled = enabled;
     this.replaced =
         new HashSet<>(List.of("/var/run/docker.sock", "/run/docker.sock", engine.toString()));
@@ -67,7 +70,7 @@ public final class SwarmSocket implements AutoCloseable {
     started = true;
     if (Files.exists(holder())) {
       try {
-        open();
+        open("root");
       } catch (IOException e) {
         LOG.warn("cannot serve the API to tasks that mount the Docker socket: {}", e.getMessage());
       }
@@ -78,8 +81,12 @@ public final class SwarmSocket implements AutoCloseable {
     return folder.resolve("sockets.json");
   }
 
-  private void open() throws IOException {
+  /** {@code group}: of a new socket, if the Engine has none at the moment. */
+  private void open(String group) throws IOException {
     Files.createDirectories(folder);
+    if (Files.isDirectory(socket, LinkOption.NOFOLLOW_LINKS)) {
+      Files.delete(socket); // the Engine makes one for a mount whose source is missing
+    }
     boolean mounted = Files.exists(holder());
     SocketKeeper opened = SocketKeeper.openLasting(holder());
     OptionalInt earlier = Files.exists(socket) ? opened.take(KEPT) : OptionalInt.empty();
@@ -87,9 +94,11 @@ public final class SwarmSocket implements AutoCloseable {
       LOG.warn(
           "the process that holds the API socket for tasks exited while meshd was not running:"
               + " replace the tasks that mount the Docker socket (meshctl service update"
-              + " --force)");
+              + " --force), and restart other containers that do");
     }
-    descriptor = server.openLasting(socket, engineGroup(), earlier);
+    // Tasks join the group of the Engine's socket to use theirs.
+    Path model = engine.engine();
+    descriptor = server.openLasting(socket, Files.exists(model) ? groupOf(model) : group, earlier);
     keeper = opened;
     keep(opened);
     check = PeriodicCheck.start(this::settle);
@@ -108,11 +117,8 @@ public final class SwarmSocket implements AutoCloseable {
     kept = true;
   }
 
-  /** The group that may use the Engine's socket: tasks join it to use theirs. */
-  private String engineGroup() throws IOException {
-    return Files.exists(engine)
-        ? Files.readAttributes(engine, PosixFileAttributes.class).group().getName()
-        : "root";
+  static String groupOf(Path file) throws IOException {
+    return Files.readAttributes(file, PosixFileAttributes.class).group().getName();
   }
 
   /**
@@ -121,36 +127,59 @@ public final class SwarmSocket implements AutoCloseable {
    * @throws IOException when the socket cannot be served, or not yet
    */
   DesiredContainer mountedBy(DesiredContainer container) throws IOException {
-    if (!enabled || container.mounts().stream().noneMatch(this::isReplaced)) {
+    if (container.mounts().stream().noneMatch(this::isReplaced)
+        || (!enabled && !engine.isMoved())) {
       return container;
     }
-    serve();
+    if (enabled) {
+      serve("root");
+    }
+    String source = (enabled ? socket : engine.engine()).toString();
     return container.withMounts(
         container.mounts().stream()
-            .map(mount -> isReplaced(mount) ? mount.withSource(socket.toString()) : mount)
+            .map(mount -> isReplaced(mount) ? mount.withSource(source) : mount)
             .toList());
   }
 
-  private synchronized void serve() throws IOException {
+  /**
+   * Serves the socket, and keeps it whether or not a task mounts it.
+   *
+   * @param group of a new socket, if the Engine has none at the moment
+   * @return its file
+   */
+  synchronized Path pin(String group) throws IOException {
+    serve(group);
+    pinned = true;
+    return socket;
+  }
+
+  private synchronized void serve(String group) throws IOException {
     if (!started) {
       throw new IOException("the meshd API is not listening yet");
     }
     if (keeper == null) {
-      open();
+      open(group);
     } else if (!kept) {
       keep(keeper);
     }
   }
 
   private boolean isReplaced(Containers.Mount mount) {
-    return "bind".equals(mount.type())
-        && mount.source() != null
-        && replaced.contains(mount.source().replaceAll("/+", "/"));
+    return "bind".equals(mount.type()) && mount.source() != null && isEngines(mount.source());
+  }
+
+  private boolean isEngines(String source) {
+    return replaced.contains(source.replaceAll("/+", "/"));
+  }
+
+  /** Whether a container gets this socket in place of a path of the host. */
+  boolean replaces(String source) {
+    return enabled && isEngines(source);
   }
 
   /** Keeps the socket beyond the end of meshd only if one of these tasks mounts it. */
   synchronized void keepFor(Stream<DesiredTask> tasks) {
-    if (keeper != null && tasks.noneMatch(this::isMountedBy)) {
+    if (keeper != null && !pinned && tasks.noneMatch(this::isMountedBy)) {
       keeper.release();
       kept = false;
     }

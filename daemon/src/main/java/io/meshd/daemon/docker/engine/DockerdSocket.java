@@ -64,7 +64,7 @@ final class DockerdSocket {
    * @param socket the Engine's
    * @param children as {@link #CHILDREN}
    */
-  static synchronized boolean isAbandoned(Path socket, Path children) {
+  static synchronized boolean isAbandoned(MovedSocket socket, Path children) {
     Descriptor before = lastSeen;
     if (before != null && before.isOpen()) {
       return false;
@@ -84,12 +84,14 @@ final class DockerdSocket {
   }
 
   /** The sockets that listen at a path, as links of descriptors name them. */
-  private static Set<String> listening(Path socket) {
+  private static Set<String> listening(MovedSocket socket) {
     Set<String> found = new HashSet<>();
     try {
-      String real = socket.toRealPath().toString();
-      // The path as it was bound: /var/run is a link to /run.
-      List<String> names = List.of(socket.toString(), real, "/var" + real);
+      // The path as it was bound: the file may have been moved, and /var/run is a link to /run.
+      Path file = socket.engine().toRealPath();
+      String real =
+          (socket.isMoved() ? file.resolveSibling(socket.usual().getFileName()) : file).toString();
+      List<String> names = List.of(socket.usual().toString(), real, "/var" + real);
       for (String line : Files.readAllLines(SOCKETS, StandardCharsets.ISO_8859_1)) {
         if (names.contains(line.substring(line.indexOf(" /") + 1))) {
           String[] field = line.split(" +", 8);

@@ -48,7 +48,7 @@ public final class Engine {
   /** How long an Engine that did not answer in time is not asked for its version again. */
   private static final long HUNG_NANOS = Duration.ofSeconds(20).toNanos();
 
-  private final Path socket;
+  private final MovedSocket socket;
   private final Path own;
   private final Duration documentLimit;
   private final Path children;
@@ -59,7 +59,7 @@ public final class Engine {
   private @Nullable Long hungSince;
 
   /**
-   * @param socket the Engine's
+   * @param socket the Engine's, unless it is {@linkplain MovedSocket moved}
    * @param own meshd's socket, which must not be taken for the Engine's
    */
   public Engine(Path socket, Path own) {
@@ -71,7 +71,7 @@ public final class Engine {
    * @param children as {@link DockerdSocket#CHILDREN}
    */
   Engine(Path socket, Path own, Duration documentLimit, Path children) {
-    this.socket = socket;
+    this.socket = new MovedSocket(socket);
     this.own = own;
     this.documentLimit = documentLimit;
     this.children = children;
@@ -123,7 +123,7 @@ public final class Engine {
    * less than a vain {@link #version}.
    */
   public boolean hasSocket() {
-    return Files.exists(socket) && !DockerdSocket.isAbandoned(socket, children);
+    return Files.exists(socket.engine()) && !DockerdSocket.isAbandoned(socket, children);
   }
 
   /**
@@ -153,9 +153,9 @@ public final class Engine {
    */
   public boolean isDown() {
     try {
-      return Files.isWritable(socket)
+      return Files.isWritable(socket.engine())
           && !answers()
-          && !(Files.exists(own) && Files.isSameFile(socket, own));
+          && !(Files.exists(own) && Files.isSameFile(socket.engine(), own));
     } catch (IOException _) {
       return false; // the socket has just been removed
     }
@@ -244,9 +244,12 @@ public final class Engine {
         exchange.method(), exchange.apiVersion(), target(exchange), body.length == 0 ? null : body);
   }
 
-  /** Sends a client's request without its body. Closing the answer, which streams, ends it. */
-  public EngineAnswer stream(Exchange exchange) throws IOException {
-    return call(exchange.method(), exchange.apiVersion(), target(exchange), null, Map.of(), null);
+  /**
+   * Sends a request for a client, without a body and a time limit. Closing the answer, which may
+   * stream, ends it.
+   */
+  public EngineAnswer stream(Exchange exchange, String pathAndQuery) throws IOException {
+    return call(exchange.method(), exchange.apiVersion(), pathAndQuery, null, Map.of(), null);
   }
 
   private EngineAnswer call(
@@ -322,8 +325,8 @@ public final class Engine {
   private EngineSocket connect() throws NoEngineException {
     // Nodes without an Engine ask several times a second, and mostly have no such file.
     if (!hasSocket()) {
-      throw EngineSocket.noEngine(socket);
+      throw EngineSocket.noEngine(socket.engine());
     }
-    return EngineSocket.connect(socket, own);
+    return EngineSocket.connect(socket.engine(), own);
   }
 }

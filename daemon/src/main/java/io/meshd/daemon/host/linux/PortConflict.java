@@ -1,10 +1,10 @@
 package io.meshd.daemon.host.linux;
 
-import java.util.stream.Stream;
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
 import java.io.IOException;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Explains why meshd cannot have one of its own ports: who holds it, and what to do. */
 public final class PortConflict {
