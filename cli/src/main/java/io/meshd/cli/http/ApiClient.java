@@ -152,7 +152,7 @@ public final class ApiClient {
       byte @Nullable [] body,
       boolean upgrade) {
     try {
-      return http.send(method, "/v" + Paths.API_VERSION + path, headers, body, upgrade);
+      return http.send(method, "/v" + Paths.COMMON_API_VERSION + path, headers, body, upgrade);
     } catch (NoSuchFileException | ConnectException e) {
       throw absent();
     } catch (SocketException e) {

@@ -51,8 +51,8 @@ public final class VersionShow extends CliCommand {
     server.set("APIVersion", version.path("ApiVersion"));
     both.putObject("Client")
         .put("Version", Version.TEXT)
-        .put("APIVersion", Paths.API_VERSION)
-        .put("DefaultAPIVersion", Paths.API_VERSION)
+        .put("APIVersion", Paths.COMMON_API_VERSION)
+        .put("DefaultAPIVersion", Paths.COMMON_API_VERSION)
         .put("Os", "linux")
         .set("Arch", version.path("Arch"));
     return both;

@@ -4,7 +4,11 @@ package io.meshd.api;
 public final class Paths {
   private Paths() {}
 
-  public static final String API_VERSION = "1.47";
+  public static final String API_VERSION = "1.55";
+
+  /** The newest version that every released meshd accepts: for meshctl, and between nodes. */
+  public static final String COMMON_API_VERSION = "1.47";
+
   public static final String MIN_API_VERSION = "1.24";
   public static final String SOCKET = "/run/meshd/meshd.sock";
 

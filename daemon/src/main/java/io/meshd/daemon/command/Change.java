@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Json;
 import io.meshd.api.Paths;
 import io.meshd.daemon.http.Exchange;
+import io.meshd.daemon.http.JsonBody;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.EndpointRecord;
@@ -142,7 +143,7 @@ public record Change(String verb, String kind, String name, String id) {
   private static String nameInBody(Exchange exchange) {
     try {
       JsonNode body = Json.MAPPER.readTree(exchange.body());
-      return body == null ? "" : body.path("Name").asText("");
+      return body == null ? "" : JsonBody.field(body, "Name").asText("");
     } catch (IOException _) {
       return "";
     }

@@ -1,5 +1,7 @@
 package io.meshd.daemon.control;
 
+import io.meshd.api.ApiVersion;
+import io.meshd.api.Paths;
 import io.meshd.daemon.command.RaftProposer;
 import io.meshd.daemon.command.Requester;
 import io.meshd.daemon.http.ApiException;
@@ -189,8 +191,10 @@ public final class LeaderForwarder {
     }
   }
 
+  /** An older leader would refuse a newer version, and no forwarded call depends on it. */
   private static String target(Exchange exchange) {
-    String version = exchange.apiVersion() == null ? "" : "/v" + exchange.apiVersion();
+    String asked = exchange.apiVersion();
+    String version = asked == null ? "" : "/v" + ApiVersion.lower(asked, Paths.COMMON_API_VERSION);
     String query = exchange.rawQuery().isEmpty() ? "" : "?" + exchange.rawQuery();
     return version + exchange.path() + query;
   }

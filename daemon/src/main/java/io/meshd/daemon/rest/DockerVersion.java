@@ -7,8 +7,8 @@ import com.fasterxml.jackson.databind.JsonNode;
  * they need. Meshd's own version is in {@code Components} and {@code MeshdVersion}.
  */
 final class DockerVersion {
-  /** The last Engine whose newest API is {@link io.meshd.api.Paths#API_VERSION}. */
-  static final String WITHOUT_ENGINE = "27.5.1";
+  /** An Engine whose newest API is {@link io.meshd.api.Paths#API_VERSION}. */
+  static final String WITHOUT_ENGINE = "29.7.0";
 
   private DockerVersion() {}
 

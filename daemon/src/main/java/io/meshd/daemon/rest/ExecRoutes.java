@@ -7,7 +7,6 @@ import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.docker.engine.NoEngineException;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
-import io.meshd.daemon.http.JsonBody;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.tasks.process.LocalTasks.LocalTask;
@@ -47,7 +46,7 @@ final class ExecRoutes {
       return;
     }
     Mesh.ExecCreateRequest request =
-        JsonBody.readStrictly(exchange.body(), Mesh.ExecCreateRequest.class);
+        RequestFields.readAndLog(exchange, Mesh.ExecCreateRequest.class);
     if (request.cmd().isEmpty()) {
       throw new ApiException(400, "No exec command specified");
     }
@@ -100,8 +99,7 @@ final class ExecRoutes {
     if (session == null) {
       return;
     }
-    Mesh.ExecStartRequest request =
-        JsonBody.readStrictly(exchange.body(), Mesh.ExecStartRequest.class);
+    Mesh.ExecStartRequest request = RequestFields.readAndLog(exchange, Mesh.ExecStartRequest.class);
     session.size(request.consoleSize());
     if (!session.start(containers.runtime())) {
       throw new ApiException(

@@ -12,7 +12,6 @@ import io.meshd.daemon.docker.engine.NoEngineException;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Caller;
 import io.meshd.daemon.http.Exchange;
-import io.meshd.daemon.http.JsonBody;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.state.ClusterState;
@@ -232,7 +231,8 @@ final class NetworkRoutes {
   /** Creates overlays in the cluster and all other networks in the Engine. */
   private void passOrCreate(Exchange exchange) throws Exception {
     if (exchange.peer() instanceof Caller.Local) {
-      Networks.CreateRequest request = request(exchange);
+      Networks.CreateRequest request =
+          new RequestFields().read(exchange, Networks.CreateRequest.class);
       if (!"overlay".equals(request.driver()) && engine.answers()) {
         ClusterState state = versioned(exchange);
         boolean taken =
@@ -276,18 +276,14 @@ final class NetworkRoutes {
     }
   }
 
-  private static Networks.CreateRequest request(Exchange exchange) {
-    return JsonBody.read(exchange.body(), Networks.CreateRequest.class);
-  }
-
   private static ApiException nameTaken(String name) {
     return new ApiException(409, "network with name %s already exists".formatted(name));
   }
 
   /** Creates an overlay, on the leader. */
   void create(Exchange exchange, Proposer proposer) {
-    Networks.CreateRequest request =
-        JsonBody.readStrictly(exchange.body(), Networks.CreateRequest.class);
+    RequestFields fields = new RequestFields();
+    Networks.CreateRequest request = fields.read(exchange, Networks.CreateRequest.class);
     String driver = request.driver() == null ? "bridge" : request.driver();
     if (!driver.equals("overlay")) {
       throw new ApiException(
@@ -311,7 +307,9 @@ final class NetworkRoutes {
       throw new ApiException(400, "IPAM.Options is not supported by meshd: omit it");
     }
     switch (propose(request, proposer)) {
-      case Outcome.Done done -> exchange.respond(201, new Networks.CreateResponse(done.id(), ""));
+      case Outcome.Done done ->
+          exchange.respond(
+              201, new Networks.CreateResponse(done.id(), String.join("; ", fields.warnings())));
       case Outcome.Refused refused ->
           // Docker's daemon checks the name itself, so this message has no gRPC prefix.
           throw ClusterAccess.error(refused, !refused.message().startsWith("network with name "));

@@ -7,7 +7,6 @@ import io.meshd.daemon.control.ClusterAccess;
 import io.meshd.daemon.control.Managers;
 import io.meshd.daemon.control.SwarmControl;
 import io.meshd.daemon.http.Exchange;
-import io.meshd.daemon.http.JsonBody;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
@@ -72,7 +71,7 @@ final class NodeRoutes {
 
   private void update(Exchange exchange, Proposer proposer) {
     long version = ClusterAccess.version(exchange, "node");
-    Nodes.NodeSpec spec = inLowerCase(JsonBody.readStrictly(exchange.body(), Nodes.NodeSpec.class));
+    Nodes.NodeSpec spec = inLowerCase(RequestFields.readAndLog(exchange, Nodes.NodeSpec.class));
     NodeRecord node = Lookup.node(proposer.state(), exchange.param("id"));
     Managers managers = cluster.control().managers();
     if (node.manager()

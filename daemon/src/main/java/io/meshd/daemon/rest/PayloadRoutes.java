@@ -140,7 +140,7 @@ final class PayloadRoutes {
     } catch (IOException _) {
       throw new ApiException(400, JsonBody.INVALID + "the body cannot be read");
     }
-    String driver = body.path("Driver").path("Name").asText("");
+    String driver = JsonBody.field(JsonBody.field(body, "Driver"), "Name").asText("");
     if (!driver.isEmpty()) {
       throw new ApiException(
           400,
@@ -148,7 +148,7 @@ final class PayloadRoutes {
                   + " the driver and provide the secret's content")
               .formatted(driver));
     }
-    return JsonBody.readStrictly(exchange.body(), Secrets.Spec.class);
+    return RequestFields.readAndLog(exchange, Secrets.Spec.class);
   }
 
   private static Map<String, String> labels(Secrets.Spec spec) {

@@ -1,13 +1,10 @@
 package io.meshd.daemon.rest;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.meshd.api.Json;
 import io.meshd.api.Services;
 import io.meshd.daemon.control.ClusterAccess;
-import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.JsonBody;
 import io.meshd.daemon.state.ClusterState;
@@ -15,7 +12,6 @@ import io.meshd.daemon.state.Constraint;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskTemplates;
-import java.io.IOException;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -35,16 +31,22 @@ final class ServiceBody {
    *
    * @param name used when the spec has none
    */
-  static Services.ServiceSpec created(Exchange exchange, String name, ClusterState state) {
-    Services.ServiceSpec spec = read(exchange, name, requested -> {});
+  static Services.ServiceSpec created(
+      Exchange exchange, RequestFields fields, String name, ClusterState state) {
+    Services.ServiceSpec spec = read(exchange, fields, name, requested -> {});
     checkValues(spec, null, state);
     return spec;
   }
 
   /** The new spec of an existing service. */
-  static Services.ServiceSpec updated(Exchange exchange, ServiceRecord old, ClusterState state) {
+  static Services.ServiceSpec updated(
+      Exchange exchange, RequestFields fields, ServiceRecord old, ClusterState state) {
     Services.ServiceSpec requested =
-        read(exchange, old.name(), tree -> ServiceExtensions.keep(exchange, tree, old.spec()));
+        read(
+            exchange,
+            fields,
+            old.name(),
+            tree -> ServiceExtensions.keep(exchange, tree, old.spec()));
     Services.ServiceSpec spec = ServiceEdit.of(requested, old.spec(), state);
     checkValues(spec, old, state);
     return spec;
@@ -81,8 +83,9 @@ final class ServiceBody {
   }
 
   private static Services.ServiceSpec read(
-      Exchange exchange, String name, Consumer<ObjectNode> complete) {
-    Services.ServiceSpec spec = parsed(exchange.body(), name, complete);
+      Exchange exchange, RequestFields fields, String name, Consumer<ObjectNode> complete) {
+    Services.ServiceSpec spec =
+        fields.read(exchange, Services.ServiceSpec.class, tree -> fillIn(tree, name, complete));
     Services.ServiceSpec stored =
         spec.withTaskTemplate(ProcessImage.toRuntime(spec.taskTemplate()));
     ServiceFields.check(stored);
@@ -93,41 +96,27 @@ final class ServiceBody {
   private static void withoutBridge(JsonNode networks) {
     if (networks instanceof ArrayNode list
         && list.size() == 1
-        && JsonBody.field(list.get(0), "Target").asText().equals(BRIDGE)) {
+        && list.get(0).path("Target").asText().equals(BRIDGE)) {
       list.removeAll();
     }
   }
 
   /** In Docker's API a missing number is 0, which here means all tasks at once. */
   private static void defaultParallelism(JsonNode config) {
-    if (config instanceof ObjectNode update
-        && JsonBody.field(update, "Parallelism").isMissingNode()) {
+    if (config instanceof ObjectNode update && !update.has("Parallelism")) {
       update.put("Parallelism", 0);
     }
   }
 
-  /** Parses a spec. One without a name, as Docker's CLI sends it, gets {@code name}. */
-  private static Services.ServiceSpec parsed(
-      byte[] body, String name, Consumer<ObjectNode> complete) {
-    try {
-      JsonNode tree = Json.MAPPER.readTree(body);
-      if (tree instanceof ObjectNode object) {
-        if (JsonBody.isUnset(JsonBody.field(object, "Name"))) {
-          object.remove(List.of("Name", "name"));
-          object.put("Name", name);
-        }
-        ServiceEnumCase.toLowerCase(object);
-        complete.accept(object);
-        withoutBridge(JsonBody.field(object, "Networks"));
-        withoutBridge(JsonBody.field(JsonBody.field(object, "TaskTemplate"), "Networks"));
-        UPDATE_PARTS.forEach(part -> defaultParallelism(JsonBody.field(object, part)));
-        return JsonBody.readStrictly(object, Services.ServiceSpec.class);
-      }
-    } catch (JsonProcessingException _) {
-      // the reader below reports the error and its place
-    } catch (IOException e) {
-      throw new ApiException(400, "invalid JSON: the body cannot be read");
+  /** A spec without a name, as Docker's CLI sends it, gets {@code name}. */
+  private static void fillIn(ObjectNode spec, String name, Consumer<ObjectNode> complete) {
+    if (JsonBody.isUnset(spec.path("Name"))) {
+      spec.put("Name", name);
     }
-    return JsonBody.readStrictly(body, Services.ServiceSpec.class);
+    ServiceEnumCase.toLowerCase(spec);
+    complete.accept(spec);
+    withoutBridge(spec.path("Networks"));
+    withoutBridge(spec.path("TaskTemplate").path("Networks"));
+    UPDATE_PARTS.forEach(part -> defaultParallelism(spec.path(part)));
   }
 }

@@ -8,7 +8,6 @@ import io.meshd.api.Extension;
 import io.meshd.api.Json;
 import io.meshd.api.Services;
 import io.meshd.daemon.http.Exchange;
-import io.meshd.daemon.http.JsonBody;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -50,20 +49,20 @@ final class ServiceExtensions {
       return;
     }
     ObjectNode before = Json.MAPPER.valueToTree(old.endpointSpec());
-    JsonNode endpoint = JsonBody.field(requested, "EndpointSpec");
+    JsonNode endpoint = requested.path("EndpointSpec");
     if (endpoint.isMissingNode() || endpoint.isNull()) {
       requested.remove(List.of("EndpointSpec"));
       endpoint = requested.putObject("EndpointSpec");
     }
     if (endpoint instanceof ObjectNode object) {
       copy(ENDPOINT_FIELDS, before, object);
-      ports(JsonBody.field(object, "Ports"), before.path("Ports"));
+      ports(object.path("Ports"), before.path("Ports"));
     }
   }
 
   private static void copy(List<String> names, JsonNode from, ObjectNode to) {
     for (String name : names) {
-      if (from.has(name) && JsonBody.field(to, name).isMissingNode()) {
+      if (from.has(name) && to.path(name).isMissingNode()) {
         to.set(name, from.get(name));
       }
     }
@@ -85,8 +84,7 @@ final class ServiceExtensions {
     }
     List<ObjectNode> plain =
         ports.stream()
-            .filter(
-                port -> PORT_FIELDS.stream().allMatch(n -> JsonBody.field(port, n).isMissingNode()))
+            .filter(port -> PORT_FIELDS.stream().allMatch(n -> port.path(n).isMissingNode()))
             .toList();
     List<JsonNode> unmatched = new ArrayList<>();
     old.forEach(unmatched::add);
@@ -131,11 +129,11 @@ final class ServiceExtensions {
     }
 
     private static int number(JsonNode port, String name) {
-      return JsonBody.field(port, name).asInt();
+      return port.path(name).asInt();
     }
 
     private static String word(JsonNode port, String name, String otherwise) {
-      String word = JsonBody.field(port, name).textValue();
+      String word = port.path(name).textValue();
       return word == null || word.isEmpty() ? otherwise : word;
     }
   }

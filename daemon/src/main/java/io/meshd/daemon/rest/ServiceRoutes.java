@@ -109,7 +109,9 @@ final class ServiceRoutes {
   }
 
   void create(Exchange exchange, Proposer proposer) throws InterruptedException {
-    Services.ServiceSpec spec = ServiceBody.created(exchange, names.next(), proposer.state());
+    RequestFields fields = new RequestFields();
+    Services.ServiceSpec spec =
+        ServiceBody.created(exchange, fields, names.next(), proposer.state());
     requireName(spec.name(), proposer.state());
     requireEngine(spec, proposer.state());
     survey.refuseTaken(spec, List.of(), proposer.state());
@@ -118,7 +120,8 @@ final class ServiceRoutes {
         ClusterAccess.propose(
             proposer,
             new Command.CreateService(cluster.now(), ids.next(), spec, forImage(spec, auth)));
-    List<String> warnings = PlacementWarnings.of(spec);
+    List<String> warnings = new ArrayList<>(fields.warnings());
+    warnings.addAll(PlacementWarnings.of(spec));
     exchange.respond(201, new Services.CreateResponse(id, warnings.isEmpty() ? null : warnings));
   }
 
@@ -166,8 +169,9 @@ final class ServiceRoutes {
     Services.ServiceSpec previous = service.rollbackSpec();
     String why = null;
     RegistryAuth auth = null;
+    RequestFields fields = new RequestFields();
     if (rollback == null || rollback.isEmpty() || rollback.equals("none")) {
-      spec = ServiceBody.updated(exchange, service, proposer.state());
+      spec = ServiceBody.updated(exchange, fields, service, proposer.state());
       auth = forImage(spec, registryAuth(exchange, service));
     } else if (!rollback.equals("previous")) {
       throw new ApiException(400, "unrecognized rollback option " + rollback);
@@ -194,7 +198,8 @@ final class ServiceRoutes {
         newest ->
             new Command.UpdateService(
                 cluster.now(), service.id(), newest, spec, rolledBack, credentials));
-    List<String> warnings = new ArrayList<>(PlacementWarnings.of(spec));
+    List<String> warnings = new ArrayList<>(fields.warnings());
+    warnings.addAll(PlacementWarnings.of(spec));
     warnings.addAll(warnings(service, proposer.state()));
     exchange.respond(200, new Services.UpdateResponse(warnings.isEmpty() ? null : warnings));
   }

@@ -14,7 +14,6 @@ import io.meshd.daemon.control.certs.AuthorityRotation;
 import io.meshd.daemon.control.certs.ManagerLock;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
-import io.meshd.daemon.http.JsonBody;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.state.Authority;
@@ -23,6 +22,7 @@ import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.Heap;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.SwarmSettings;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -68,7 +68,7 @@ final class SwarmRoutes {
   }
 
   private void unlock(Exchange exchange) {
-    String key = JsonBody.readStrictly(exchange.body(), Swarm.UnlockKey.class).key();
+    String key = RequestFields.readAndLog(exchange, Swarm.UnlockKey.class).key();
     var _ =
         audited(
             exchange,
@@ -81,7 +81,7 @@ final class SwarmRoutes {
   }
 
   private void init(Exchange exchange) {
-    Swarm.InitRequest request = JsonBody.readStrictly(exchange.body(), Swarm.InitRequest.class);
+    Swarm.InitRequest request = RequestFields.readAndLog(exchange, Swarm.InitRequest.class);
     NewSwarmSpec spec = new NewSwarmSpec(request);
     String nodeId =
         audited(
@@ -175,11 +175,13 @@ final class SwarmRoutes {
   }
 
   private void join(Exchange exchange) {
-    Swarm.JoinRequest request = JsonBody.readStrictly(exchange.body(), Swarm.JoinRequest.class);
+    RequestFields fields = new RequestFields();
+    Swarm.JoinRequest request = fields.read(exchange, Swarm.JoinRequest.class);
     if (request.remoteAddrs().isEmpty()) {
       throw new ApiException(400, "at least 1 RemoteAddr is required to join");
     }
-    List<String> warnings = control().join(request);
+    List<String> warnings = new ArrayList<>(fields.warnings());
+    warnings.addAll(control().join(request));
     exchange.respond(200, warnings.isEmpty() ? null : new Swarm.JoinResponse(warnings));
   }
 

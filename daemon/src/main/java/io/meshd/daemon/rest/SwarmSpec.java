@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Docker's spec of a cluster, with times in nanoseconds. Task history, certificate lifetime, CA,
- * autolock and the {@link SwarmSettings} can be changed. A change to any other field is refused,
- * not ignored.
+ * autolock and the {@link SwarmSettings} can be changed. A change to another of Docker's fields is
+ * refused, not ignored.
  */
 final class SwarmSpec {
   private static final String KEEP_SNAPSHOTS = "KeepOldSnapshots";
@@ -204,7 +204,12 @@ final class SwarmSpec {
   static JsonNode read(Exchange exchange) {
     byte[] body = exchange.body();
     try {
-      return body.length == 0 ? Json.MAPPER.createObjectNode() : Json.MAPPER.readTree(body);
+      JsonNode spec =
+          body.length == 0 ? Json.MAPPER.createObjectNode() : Json.MAPPER.readTree(body);
+      RequestFields fields = new RequestFields();
+      fields.normalize(spec, RequestShapes.SWARM_SPEC);
+      fields.log(exchange);
+      return spec;
     } catch (IOException e) {
       throw new ApiException(400, "invalid JSON: the body cannot be read");
     }
@@ -225,9 +230,7 @@ final class SwarmSpec {
       String path = place + field.getKey();
       JsonNode value = field.getValue();
       JsonNode known = now.path(field.getKey());
-      if (KEPT.contains(path)
-          || CHANGED_BY_UPDATE.contains(path)
-          || JsonBody.isClientsOwn(field.getKey())) {
+      if (KEPT.contains(path) || CHANGED_BY_UPDATE.contains(path)) {
         continue;
       }
       if (value.isObject()) {

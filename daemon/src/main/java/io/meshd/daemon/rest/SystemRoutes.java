@@ -3,6 +3,7 @@ package io.meshd.daemon.rest;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.api.ApiVersion;
 import io.meshd.api.Json;
 import io.meshd.api.Paths;
 import io.meshd.daemon.control.SwarmControl;
@@ -70,7 +71,7 @@ final class SystemRoutes {
 
   /** The lower of both API versions, as an older Engine would silently ignore newer fields. */
   private static String commonVersion(EngineVersion engine) {
-    return EngineVersion.lower(Paths.API_VERSION, engine.newest());
+    return ApiVersion.lower(Paths.API_VERSION, engine.newest());
   }
 
   private void version(Exchange exchange) {

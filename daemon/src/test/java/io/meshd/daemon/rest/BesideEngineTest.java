@@ -93,7 +93,7 @@ final class BesideEngineTest extends ApiOnSocket {
   void answersForItselfWhileEngineRefuses() throws IOException {
     engine.starting();
     assertEquals(200, call("GET", "/_ping", "").status());
-    assertEquals("1.47", get("/version").path("ApiVersion").asText());
+    assertEquals("1.55", get("/version").path("ApiVersion").asText());
     JsonNode info = get("/info");
     assertEquals("active", info.at("/Swarm/LocalNodeState").asText());
     assertTrue(info.path("Warnings").toString().contains("WARNING: starting"), info.toString());

@@ -5,7 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.http.RawHttpClient;
+import io.meshd.daemon.state.GenericResources;
 import java.io.IOException;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,10 +22,11 @@ final class RequestFieldsTest extends ApiOnSocket {
     createNetwork();
     assertRefused(
         400,
-        "TaskTemplate.ContainerSpec.CredentialSpec is not supported by meshd: omit it",
+        "TaskTemplate.ContainerSpec.Privileges.CredentialSpec is not supported by meshd: omit it",
         "POST",
         "/services/create",
-        SERVICE.replace("[\"serve\"]", "[\"serve\"],\"CredentialSpec\":[{\"File\":\"s\"}]"));
+        SERVICE.replace(
+            "[\"serve\"]", "[\"serve\"],\"privileges\":{\"credentialspec\":{\"File\":\"s\"}}"));
     assertRefused(
         400,
         "TaskTemplate.Resources is supported only for containers, not for process tasks",
@@ -166,6 +170,69 @@ final class RequestFieldsTest extends ApiOnSocket {
     JsonNode port = shown.at("/EndpointSpec/Ports/0");
     assertEquals(
         "tcp host", port.path("Protocol").asText() + " " + port.path("PublishMode").asText());
+  }
+
+  /** CapRover's installer sends {@code Reservation} without its s. */
+  @Test
+  void warnsOfFieldsThatDockerIgnores() throws IOException {
+    machine.engines();
+    String spec =
+        """
+        {"name":"captain","TaskTemplate":{"ContainerSpec":{"Image":"busybox","Mounts":[
+        {"Type":"tmpfs","Target":"/a","Sise":1}]},"Resources":{"Reservation":{"MemoryBytes":1}}}}""";
+    List<String> expected =
+        List.of(
+            "unknown field TaskTemplate.ContainerSpec.Mounts[0].Sise is ignored, as in Docker",
+            "unknown field TaskTemplate.Resources.Reservation is ignored, as in Docker");
+    assertEquals(expected, warnings(call("POST", "/services/create", spec)));
+    JsonNode service = get("/services/captain");
+    assertEquals("{}", service.at("/Spec/TaskTemplate/Resources").toString());
+    String update = "/services/captain/update?version=" + service.at("/Version/Index");
+    assertEquals(expected, warnings(call("POST", update, spec)));
+
+    String network = "{\"name\":\"ov2\",\"driver\":\"overlay\",\"Subnet\":\"10.9.0.0/24\"}";
+    assertEquals(
+        "unknown field Subnet is ignored, as in Docker",
+        call("POST", "/networks/create", network).json().path("Warning").asText());
+  }
+
+  private static List<String> warnings(RawHttpClient.Answer answer) throws IOException {
+    assertEquals(2, answer.status() / 100, answer.text());
+    return answer.json().path("Warnings").valueStream().map(JsonNode::asText).toList();
+  }
+
+  @Test
+  void ignoresUnknownFieldsWhereResponsesHaveNoWarnings() throws IOException {
+    String payload = "{\"name\":\"a\",\"data\":\"eA==\",\"Mode\":292}";
+    assertEquals(201, call("POST", "/secrets/create", payload).status());
+    assertEquals(201, call("POST", "/configs/create", payload).status());
+    String node = "/nodes/n2/update?version=" + get("/nodes/n2").at("/Version/Index");
+    String drain = "{\"role\":\"worker\",\"availability\":\"drain\",\"Zone\":\"a\"}";
+    assertEquals(200, call("POST", node, drain).status());
+    assertEquals("drain", get("/nodes/n2").at("/Spec/Availability").asText());
+    String swarm = "/swarm/update?version=" + get("/swarm").at("/Version/Index");
+    String history = "{\"orchestration\":{\"taskHistoryRetentionLimit\":2,\"Keep\":1},\"X\":1}";
+    assertEquals(200, call("POST", swarm, history).status());
+    assertEquals(2, get("/swarm").at("/Spec/Orchestration/TaskHistoryRetentionLimit").asInt());
+  }
+
+  /** The state keeps these parts as untyped maps, and nodes look them up by Docker's spelling. */
+  @Test
+  void storesNestedNamesInDockersSpelling() throws IOException {
+    machine.engines();
+    String spec =
+        """
+        {"Name":"web","tasktemplate":{"containerspec":{"image":"busybox","labels":{"a":"","A":""},
+        "dnsconfig":{"nameservers":["10.1.1.1"]}},"logdriver":{"name":"local"},
+        "resources":{"limits":{"pids":9}},"Resources":{"reservations":{"genericresources":[
+        {"discreteresourcespec":{"kind":"gpu","value":2}}]}}}}""";
+    assertEquals(List.of(), warnings(call("POST", "/services/create", spec)));
+    var task = machine.state().services().values().iterator().next().spec().taskTemplate();
+    assertEquals(Map.of("gpu", 2L), GenericResources.reserved(task));
+    assertEquals(Map.of("Nameservers", List.of("10.1.1.1")), task.containerSpec().dnsConfig());
+    assertEquals(Map.of("Name", "local"), task.logDriver());
+    assertEquals(Map.of("a", "", "A", ""), task.containerSpec().labels());
+    assertEquals(9, get("/services/web").at("/Spec/TaskTemplate/Resources/Limits/Pids").asInt());
   }
 
   /** Go's clients send unset fields too. */

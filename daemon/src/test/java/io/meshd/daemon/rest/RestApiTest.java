@@ -23,14 +23,14 @@ final class RestApiTest extends ApiOnSocket {
   void servesPingVersionAndInfo() throws IOException {
     RawHttpClient.Answer ping = call("HEAD", "/_ping", "");
     assertEquals("active/manager", ping.headers().get("swarm"));
-    assertEquals("1.47", ping.headers().get("api-version"));
+    assertEquals("1.55", ping.headers().get("api-version"));
     assertEquals("OK", call("GET", "/_ping", "").text());
-    assertEquals("1.47", get("/version").path("ApiVersion").asText());
-    assertEquals("27.5.1", get("/version").path("Version").asText());
+    assertEquals("1.55", get("/version").path("ApiVersion").asText());
+    assertEquals("29.7.0", get("/version").path("Version").asText());
     JsonNode component = get("/version").path("Components").path(0);
     assertEquals(
         "meshd 0.1.0", component.path("Name").asText() + " " + component.path("Version").asText());
-    assertEquals("27.5.1", get("/info").path("ServerVersion").asText());
+    assertEquals("29.7.0", get("/info").path("ServerVersion").asText());
     assertEquals("0.1.0", get("/info").path("MeshdVersion").asText());
     JsonNode swarm = get("/v1.47/info").path("Swarm");
     assertEquals("n1", swarm.path("NodeID").asText());

@@ -171,8 +171,11 @@ final class EngineImages {
         while (each.hasNextValue()) {
           JsonNode line = each.nextValue();
           last = tell(heard, last);
-          boolean failed = line.has("error");
-          pulled = new Pulled(line.path(failed ? "error" : "status").asText(), failed);
+          // "error" is deprecated since API 1.48.
+          String error =
+              line.path("errorDetail").path("message").asText(line.path("error").asText());
+          pulled =
+              new Pulled(error.isEmpty() ? line.path("status").asText() : error, !error.isEmpty());
         }
       }
     } catch (ApiException e) {

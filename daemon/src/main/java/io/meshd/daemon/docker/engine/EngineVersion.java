@@ -1,6 +1,7 @@
 package io.meshd.daemon.docker.engine;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.meshd.api.ApiVersion;
 import org.jspecify.annotations.Nullable;
 
 /** The range of API versions that an Engine speaks, such as 1.24 and 1.41. */
@@ -17,26 +18,11 @@ public record EngineVersion(
       return path;
     }
     String spoken = version;
-    if (compare(version, oldest) < 0) {
+    if (ApiVersion.isBefore(version, oldest)) {
       spoken = oldest;
-    } else if (compare(version, newest) > 0) {
+    } else if (ApiVersion.isBefore(newest, version)) {
       spoken = newest;
     }
     return "/v" + spoken + path;
-  }
-
-  /** The lower of two versions. */
-  public static String lower(String a, String b) {
-    return compare(a, b) <= 0 ? a : b;
-  }
-
-  private static int compare(String a, String b) {
-    int order = Integer.compare(part(a, 0), part(b, 0));
-    return order != 0 ? order : Integer.compare(part(a, 1), part(b, 1));
-  }
-
-  private static int part(String version, int i) {
-    String[] parts = version.split("\\.", -1);
-    return i < parts.length && parts[i].matches("[0-9]{1,6}") ? Integer.parseInt(parts[i]) : 0;
   }
 }
