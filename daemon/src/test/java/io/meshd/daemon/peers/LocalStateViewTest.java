@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.pcollections.PMap;
 
 class LocalStateViewTest {
-  private static final int STEPS = 1500;
+  private static final int STEPS = Boolean.getBoolean("meshd.long") ? 1500 : 750;
   private static final String SELF = "n1";
 
   private PMap<String, Life> lives = RecordMap.empty();
