@@ -1,5 +1,6 @@
 package io.meshd.daemon;
 
+import java.util.List;
 import ch.qos.logback.classic.Level;
 import io.meshd.daemon.config.ConfigReader;
 import io.meshd.daemon.config.DataDirLock;
@@ -42,6 +43,8 @@ public final class Meshd {
 
   /** Pause before a failed start exits: the service manager starts meshd again at once. */
   private static final Duration AFTER_FAILURE = Duration.ofSeconds(1);
+
+  private static final Duration ADDRESS_POLL = Duration.ofMillis(500);
 
   private Meshd() {}
 
@@ -119,8 +122,31 @@ public final class Meshd {
                       ended.countDown();
                     }));
     LOG.info("ready in {} ms", (System.nanoTime() - begun) / 1_000_000);
-    manager.ready("API listening on " + config.socket());
+    awaitAddresses(node, manager, "API listening on " + config.socket());
     ended.await();
+  }
+
+  /**
+   * Reports readiness, even without the node's addresses: Docker's start waits for that. Then shows
+   * the missing ones as the service's status, until all have appeared.
+   */
+  private static void awaitAddresses(MeshdNode node, ServiceManager manager, String usual)
+      throws StartupException, InterruptedException {
+    List<String> awaited = node.awaited();
+    manager.ready(awaited.isEmpty() ? usual : String.join("; ", awaited));
+    while (!awaited.isEmpty()) {
+      Thread.sleep(ADDRESS_POLL);
+      try {
+        node.checkAddress();
+      } catch (IOException | RuntimeException e) {
+        throw new StartupException(e instanceof IOException ? "" + e.getMessage() : e.toString());
+      }
+      List<String> now = node.awaited();
+      if (!now.equals(awaited)) {
+        manager.status(now.isEmpty() ? usual : String.join("; ", now));
+      }
+      awaited = now;
+    }
   }
 
   /** Logs the missing privileges once; {@code meshctl doctor} shows them too. */

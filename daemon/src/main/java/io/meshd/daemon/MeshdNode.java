@@ -1,5 +1,7 @@
 package io.meshd.daemon;
 
+import io.meshd.daemon.observe.doctor.SelfExamination;
+import io.meshd.daemon.docker.plugin.StandbyPlugin;
 import io.meshd.api.Nodes;
 import io.meshd.api.Version;
 import io.meshd.daemon.config.MeshdConfig;
@@ -83,7 +85,13 @@ final class MeshdNode implements AutoCloseable {
             config.taskSocket() == MeshdConfig.TaskSocket.SWARM);
     this.membership =
         new NodeMembership(
-            config, new ControlListener(server), swarmSocket, new Description(), events);
+            config,
+            new ControlListener(server),
+            swarmSocket,
+            new StandbyPlugin(
+                engine, config.pluginSocket(), config.dataDir().resolve("docker-plugin.json")),
+            new Description(),
+            events);
     this.overview =
         new OverviewRoutes(
             membership,
@@ -117,7 +125,7 @@ final class MeshdNode implements AutoCloseable {
                 cluster, this::readFrom, () -> ofComponents(parts -> parts.trace()::answer)))
         .addTo(routes);
     new DoctorRoutes(
-            cluster, this::readFrom, () -> ofActive(node -> node::examine), host.hostname(), clock)
+            cluster, this::readFrom, this::examination, host.hostname(), clock)
         .addTo(routes);
     new TrafficRoutes(cluster, this::readFrom, () -> ofActive(ActiveNode::traffic)).addTo(routes);
     new ManagedPluginRoutes(() -> ofComponents(NodeComponents::managedPlugin)).addTo(routes);
@@ -144,6 +152,32 @@ final class MeshdNode implements AutoCloseable {
     open(config.healthAddr(), new HealthRoutes(() -> ofComponents(NodeComponents::served))::addTo);
     open(config.metricsAddr(), metrics::addToPlain);
     servePage(config.pageAddr());
+  }
+
+  /** The addresses that the node waits for, each as "waiting for ..."; empty for none. */
+  List<String> awaited() {
+    List<String> all = new ArrayList<>(membership.warnings());
+    AddressWait wait = membership.waiting();
+    if (wait != null) {
+      all.addFirst(wait.reason());
+    }
+    return all;
+  }
+
+  /**
+   * Continues the membership if the awaited address has appeared.
+   *
+   * @throws IOException as {@link #start} does
+   */
+  void checkAddress() throws IOException, InterruptedException {
+    membership.checkAddress();
+  }
+
+  private @Nullable SelfExamination examination() {
+    AddressWait wait = membership.waiting();
+    return wait == null
+        ? ofActive(node -> node::examine)
+        : (_, _) -> List.of(wait.finding(host.hostname()));
   }
 
   /** Opens a server without TLS, if an address is configured for it. */

@@ -1,5 +1,9 @@
 package io.meshd.daemon;
 
+import java.util.LinkedHashMap;
+import io.meshd.daemon.config.LocalAddress;
+import io.meshd.daemon.host.linux.LinuxException;
+import io.meshd.daemon.docker.plugin.StandbyPlugin;
 import io.meshd.api.Swarm;
 import io.meshd.daemon.backup.Backup;
 import io.meshd.daemon.backup.LockedBackupException;
@@ -66,7 +70,8 @@ import org.slf4j.LoggerFactory;
  *   worker --promoted--> manager --demoted--> worker       while the node's work goes on
  *   manager with autolock --restart--> locked --unlock--> manager
  *   manager --init --force-new-cluster--> manager, the only one
- *   active --leave--> inactive
+ *   active --restart without its address--> pending --the address appears--> active
+ *   active, pending --leave--> inactive
  * </pre>
  *
  * <p>Longer than other files: these changes exclude one another by the lock of this object.
@@ -85,6 +90,10 @@ final class NodeMembership implements SwarmControl, AutoCloseable {
   private static final String LOCKED_LEAVE =
       "Swarm is encrypted and locked. Please unlock it first or use `--force` to ignore this"
           + " message.";
+  private static final String PENDING_LEAVE =
+      "This manager is waiting for its address. Leaving now erases its copy of the swarm's state,"
+          + " which may be the only one, and the other managers keep counting it for their quorum."
+          + " See \"meshctl info\" for how to move it, or use `--force` to ignore this message.";
   private static final String NOT_IN_SWARM = "This node is not part of a swarm";
 
   private static final Duration REOPEN_PAUSE = Duration.ofSeconds(1);
@@ -97,7 +106,9 @@ final class NodeMembership implements SwarmControl, AutoCloseable {
   private final SwarmSocket swarmSocket;
   private final StateListener stateListener;
   private final RoleFollower roles = new RoleFollower(this::changeRole);
+  private final StandbyPlugin standby;
   private volatile @Nullable ActiveNode active;
+  private volatile @Nullable AddressWait waiting;
 
   /**
    * @param swarmSocket for tasks that mount the Docker Engine's
@@ -107,6 +118,7 @@ final class NodeMembership implements SwarmControl, AutoCloseable {
       MeshdConfig config,
       ControlListener control,
       SwarmSocket swarmSocket,
+      StandbyPlugin standby,
       SelfDescription.Source description,
       StateListener stateListener) {
     this.stateListener = stateListener;
@@ -114,15 +126,47 @@ final class NodeMembership implements SwarmControl, AutoCloseable {
     this.identities = new IdentityStore(config.dataDir());
     this.control = control;
     this.swarmSocket = swarmSocket;
+    this.standby = standby;
     this.description = description;
   }
 
-  /** Continues the membership that is on disk, if there is one. */
+  /** Continues the membership that is on disk, if there is one and the machine has its address. */
   synchronized void start() throws IOException, InterruptedException {
     NodeIdentity identity = identities.load();
-    if (identity != null) {
-      activate(asWorkerWithoutLog(identity), this::member);
+    if (identity == null) {
+      standby.open(NOT_IN_SWARM);
+    } else {
+      resume(asWorkerWithoutLog(identity));
     }
+  }
+
+  /** Continues the membership if the awaited address has appeared. */
+  synchronized void checkAddress() throws IOException, InterruptedException {
+    AddressWait wait = waiting;
+    if (wait != null) {
+      resume(wait.identity());
+    }
+  }
+
+  private void resume(NodeIdentity identity) throws IOException, InterruptedException {
+    AddressWait before = waiting;
+    AddressWait wait =
+        AddressWait.of(identity, listenAddress(identity.listenAddress()).getAddress());
+    if (wait == null) {
+      if (before != null) {
+        LOG.info("no longer {}", before.reason());
+      }
+      activate(identity, this::member);
+    } else if (before == null || !before.reason().equals(wait.reason())) {
+      LOG.warn("{}", wait.message());
+      standby.open(wait.reason());
+    }
+    waiting = wait;
+  }
+
+  /** What keeps the membership on disk from starting, or null. */
+  @Nullable AddressWait waiting() {
+    return waiting;
   }
 
   /**
@@ -146,15 +190,7 @@ final class NodeMembership implements SwarmControl, AutoCloseable {
   /** Opens data plane, :2377 and membership in this order: a manager's log needs :2377. */
   private void activate(NodeIdentity identity, ActiveNode.MemberFactory factory)
       throws IOException, InterruptedException {
-    NodeContext context =
-        new NodeContext(
-            identity,
-            new NodeCredentials(identity, identities.roots(identity)),
-            identities,
-            description,
-            files(),
-            roles::want,
-            this::reopenLater);
+    NodeContext context = context(identity);
     Forwarding forwarding = Forwarding.open(config, context);
     try {
       openControl(context.identity(), context.credentials());
@@ -173,11 +209,23 @@ final class NodeMembership implements SwarmControl, AutoCloseable {
           };
       ActiveNode node = new ActiveNode(config, context, forwarding, swarmSocket, factory, onLook);
       active = node;
+      standby.close();
       node.start();
     } catch (IOException | InterruptedException | RuntimeException e) {
       control.close();
       throw e;
     }
+  }
+
+  private NodeContext context(NodeIdentity identity) throws IOException {
+    return new NodeContext(
+        identity,
+        new NodeCredentials(identity, identities.roots(identity)),
+        identities,
+        description,
+        files(),
+        roles::want,
+        this::reopenLater);
   }
 
   /** Opens :2377. A locked manager has no certificate and stays closed. */
@@ -471,6 +519,18 @@ final class NodeMembership implements SwarmControl, AutoCloseable {
 
   @Override
   public synchronized void leave(boolean force) {
+    AddressWait wait = waiting;
+    if (wait != null) {
+      if (wait.identity().manager() && !force) {
+        throw new ApiException(503, PENDING_LEAVE);
+      }
+      withApiErrors(
+          () -> {
+            end(wait);
+            return "";
+          });
+      return;
+    }
     ActiveNode now = requireActive();
     if (now.member() instanceof LockedMember && !force) {
       throw new ApiException(503, LOCKED_LEAVE);
@@ -493,6 +553,37 @@ final class NodeMembership implements SwarmControl, AutoCloseable {
     roles.follow("", NodeRole.WORKER);
     now.leave();
     control.close();
+    finishLeaving();
+  }
+
+  /**
+   * Ends a membership that has not started, and removes what earlier daemons made for it. Tells no
+   * manager: this machine may be a clone of a node that works.
+   */
+  private void end(AddressWait wait) throws IOException {
+    NodeIdentity identity = wait.onLoopback();
+    try (NodeComponents left =
+        new NodeComponents(
+            config,
+            identity,
+            Forwarding.open(config, context(identity)),
+            swarmSocket,
+            _ -> {},
+            _ -> null,
+            _ -> List.of())) {
+      identities.delete();
+      waiting = null;
+      try {
+        left.leave();
+      } catch (LinuxException e) {
+        LOG.warn("left the swarm, but cleanup was incomplete: {}", e.getMessage());
+      }
+    }
+    finishLeaving();
+  }
+
+  private void finishLeaving() throws IOException {
+    standby.open(NOT_IN_SWARM);
     DurableFiles.deleteFolder(logFolder());
     files().delete();
   }
@@ -579,7 +670,15 @@ final class NodeMembership implements SwarmControl, AutoCloseable {
     }
   }
 
+  private void refuseWhileWaiting() {
+    AddressWait wait = waiting;
+    if (wait != null) {
+      throw new ApiException(503, PENDING + wait.message());
+    }
+  }
+
   private ActiveNode requireActive() {
+    refuseWhileWaiting();
     ActiveNode now = active;
     if (now == null) {
       throw new ApiException(503, NOT_IN_SWARM);
@@ -588,6 +687,7 @@ final class NodeMembership implements SwarmControl, AutoCloseable {
   }
 
   private void requireInactive() {
+    refuseWhileWaiting();
     if (active != null) {
       throw new ApiException(503, IN_SWARM);
     }
@@ -621,6 +721,18 @@ final class NodeMembership implements SwarmControl, AutoCloseable {
 
   @Override
   public Membership membership() {
+    AddressWait wait = waiting;
+    if (wait != null) {
+      NodeIdentity stored = wait.identity();
+      return new Membership(
+          "pending",
+          stored.nodeId(),
+          stored.advertiseAddress(),
+          stored.manager(),
+          stored.clusterId(),
+          wait.message(),
+          stored.managers());
+    }
     ClusterMember member = ofActive(ActiveNode::member);
     if (member == null) {
       return new Membership("inactive", "", "", false, "", "", List.of());
@@ -634,6 +746,11 @@ final class NodeMembership implements SwarmControl, AutoCloseable {
         identity.clusterId(),
         member.error(),
         member.managers());
+  }
+
+  @Override
+  public List<String> warnings() {
+    return AddressWait.ofOptionalServers(config);
   }
 
   @Override
@@ -683,6 +800,8 @@ final class NodeMembership implements SwarmControl, AutoCloseable {
   @Override
   public synchronized void close() {
     roles.close();
+    waiting = null;
+    standby.close();
     ActiveNode now = active;
     active = null;
     if (now != null) {

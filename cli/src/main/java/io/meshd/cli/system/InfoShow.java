@@ -56,6 +56,11 @@ public final class InfoShow extends CliCommand {
     line(" Total Memory", HumanText.bytes(info.path("MemTotal").asLong()));
     line(" Name", info.path("Name").asText());
     line(" ID", info.path("ID").asText());
+    for (JsonNode warning : info.path("Warnings")) {
+      if (warning.asText().startsWith("WARNING: meshd ")) { // the others are the Docker Engine's
+        session().err().println(warning.asText());
+      }
+    }
     return 0;
   }
 

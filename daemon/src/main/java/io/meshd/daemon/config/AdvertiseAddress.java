@@ -179,25 +179,17 @@ public record AdvertiseAddress(String ip, int port) {
    * Explains why the data plane cannot open when this machine no longer has the node's address.
    *
    * @param ip by which the cluster knows the node
-   * @return what to do about it; null while the machine has the address, even with its cable
-   *     unplugged
+   * @return null while the machine has the address, even with its cable unplugged
    */
   public static @Nullable String explainLost(String ip) throws SocketException {
     return NetworkInterface.getByInetAddress(InetAddress.ofLiteral(ip)) != null
         ? null
-        : ("this node's address in the cluster is %1$s, which this machine no longer has"
-                + " (it has %2$s). Restore the address on its interface and start meshd. If this"
-                + " machine is a copy of that node, such as a cloned virtual machine, delete"
-                + " meshd's data-dir here and join again; do not leave from the copy, which would"
-                + " remove the original from the swarm. To change a node's address, add the old"
-                + " one temporarily (ip addr add %1$s/%3$d dev lo), start meshd, leave (meshctl"
-                + " swarm leave) and rejoin with the new address. If this is the only manager,"
-                + " move the swarm with: meshctl swarm backup FILE, swarm leave --force, swarm"
-                + " restore --advertise-addr NEW FILE")
-            .formatted(ip, describeOwn(), ip.indexOf(':') < 0 ? 32 : 128);
+        : "this node's address in the cluster is %s, which this machine no longer has (it has %s)"
+            .formatted(ip, describeOwn());
   }
 
-  private static String describeOwn() {
+  /** This machine's addresses, each with its interface. */
+  public static String describeOwn() {
     return candidates(true).stream()
         .map(candidate -> candidate.ip() + " on " + candidate.device())
         .collect(Collectors.joining(", "));

@@ -75,18 +75,12 @@ final class ConfigCheck {
     }
   }
 
-  /** Asks the kernel whether the address is local, by binding a UDP socket that gets nothing. */
   private static void checkLocal(ConfigKey key, InetAddress address) throws StartupException {
-    try (DatagramChannel channel =
-        DatagramChannel.open(
-            address instanceof Inet6Address
-                ? StandardProtocolFamily.INET6
-                : StandardProtocolFamily.INET)) {
-      channel.bind(new InetSocketAddress(address, 0));
-    } catch (IOException | UnsupportedOperationException e) {
+    String error = LocalAddress.bindError(address);
+    if (error != null) {
       throw new StartupException(
           "%s must be an address of this machine, not %s (%s)"
-              .formatted(key.key(), address.getHostAddress(), e.getMessage()));
+              .formatted(key.key(), address.getHostAddress(), error));
     }
   }
 

@@ -162,6 +162,9 @@ public final class ClusterAccess {
     if (control.membership().localNodeState().equals("locked")) {
       throw new ApiException(503, SwarmControl.LOCKED);
     }
+    if (control.membership().localNodeState().equals("pending")) {
+      throw new ApiException(503, SwarmControl.PENDING + control.membership().error());
+    }
     if (!active()) {
       throw new ApiException(503, NO_SWARM);
     }

@@ -15,6 +15,9 @@ public interface SwarmControl {
       "Swarm is encrypted and needs to be unlocked before it can be used. Please use \"docker swarm"
           + " unlock\" to unlock it.";
 
+  /** Begins the error of a node that waits for its address; the reason follows. */
+  String PENDING = "This node is part of a swarm, but is ";
+
   /**
    * Creates a cluster with this node as its only manager.
    *
@@ -98,5 +101,10 @@ public interface SwarmControl {
   /** What the orchestrator could not do, by service ID; empty unless this node leads. */
   default Map<String, String> schedulingProblems() {
     return Map.of();
+  }
+
+  /** What is wrong on this node without keeping it from its work, for {@code /info}. */
+  default List<String> warnings() {
+    return List.of();
   }
 }

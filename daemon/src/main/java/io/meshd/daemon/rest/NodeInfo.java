@@ -29,6 +29,9 @@ final class NodeInfo {
     ObjectNode info = engines.deepCopy();
     ObjectNode own = Json.MAPPER.valueToTree(own(DockerVersion.of(engines, "ServerVersion")));
     info.setAll(own);
+    for (String warning : control.warnings()) {
+      info.withArray("/Warnings").add("WARNING: meshd is " + warning);
+    }
     long running =
         containers.list().stream().filter(task -> task.state().equals("running")).count();
     long all = containers.list().size();

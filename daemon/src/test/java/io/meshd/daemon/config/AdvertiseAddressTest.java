@@ -78,7 +78,7 @@ class AdvertiseAddressTest {
   }
 
   @Test
-  void explainsWhatToDoWhenAddressIsLost() throws SocketException {
+  void namesLostAddress() throws SocketException {
     assertNull(AdvertiseAddress.explainLost("127.0.0.1"));
     assertNull(AdvertiseAddress.explainLost("::1"));
     String explanation = String.valueOf(AdvertiseAddress.explainLost("192.0.2.7"));
@@ -86,8 +86,5 @@ class AdvertiseAddressTest {
         explanation.startsWith(
             "this node's address in the cluster is 192.0.2.7, which this machine no longer has (it has "),
         explanation);
-    assertTrue(explanation.contains("(ip addr add 192.0.2.7/32 dev lo)"), explanation);
-    int copy = explanation.indexOf("a cloned virtual machine, delete meshd's data-dir");
-    assertTrue(copy > 0 && copy < explanation.indexOf("swarm leave"), explanation);
   }
 }

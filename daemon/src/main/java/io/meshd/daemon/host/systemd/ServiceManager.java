@@ -56,6 +56,11 @@ public final class ServiceManager {
     notify("READY=1\nSTATUS=" + line(status));
   }
 
+  /** Replaces the text that {@code systemctl status} shows. */
+  public void status(String status) {
+    notify("STATUS=" + line(status));
+  }
+
   public void stopping(String status) {
     notify("STOPPING=1\nSTATUS=" + line(status));
   }
