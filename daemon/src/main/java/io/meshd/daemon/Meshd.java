@@ -56,7 +56,11 @@ public final class Meshd {
         System.out.print(answer.get());
         return;
       }
-      run(reader.read(arguments));
+      MeshdConfig config = reader.read(arguments);
+      if (reader.stopsTasks(arguments)) {
+        System.exit(NodeShutdown.stopTasks(config) ? 0 : 1);
+      }
+      run(config);
     } catch (StartupException e) {
       printFailure("meshd: " + e.getMessage());
       if (ServiceManager.of(System.getenv(), ProcessHandle.current().pid()).isPresent()) {

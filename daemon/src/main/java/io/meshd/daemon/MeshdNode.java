@@ -1,5 +1,6 @@
 package io.meshd.daemon;
 
+import io.meshd.dataplane.sys.PeriodicCheck;
 import io.meshd.daemon.observe.doctor.SelfExamination;
 import io.meshd.daemon.docker.plugin.StandbyPlugin;
 import io.meshd.api.Nodes;
@@ -69,6 +70,7 @@ final class MeshdNode implements AutoCloseable {
   private final NodeMembership membership;
   private final OverviewRoutes overview;
   private final PlainServers plainServers;
+  private @Nullable PeriodicCheck shutdownWatch;
 
   MeshdNode(MeshdConfig config) {
     this.config = config;
@@ -146,6 +148,7 @@ final class MeshdNode implements AutoCloseable {
                 new MetricsSnapshot(
                     Version.TEXT, host.hostname(), counters(), ofActive(ActiveNode::readings)));
     metrics.addToSocket(server.routes());
+    shutdownWatch = NodeShutdown.watch(config, membership::prepareShutdown);
     membership.start();
     server.openUnix(config.socket());
     swarmSocket.start();
@@ -299,6 +302,9 @@ final class MeshdNode implements AutoCloseable {
   /** Closes the API, then the membership; tasks and devices stay. */
   @Override
   public synchronized void close() {
+    if (shutdownWatch != null) {
+      shutdownWatch.close();
+    }
     try {
       plainServers.close();
       server.close();

@@ -109,6 +109,7 @@ final class NodeMembership implements SwarmControl, AutoCloseable {
   private final StandbyPlugin standby;
   private volatile @Nullable ActiveNode active;
   private volatile @Nullable AddressWait waiting;
+  private volatile boolean shuttingDown;
 
   /**
    * @param swarmSocket for tasks that mount the Docker Engine's
@@ -209,6 +210,9 @@ final class NodeMembership implements SwarmControl, AutoCloseable {
           };
       ActiveNode node = new ActiveNode(config, context, forwarding, swarmSocket, factory, onLook);
       active = node;
+      if (shuttingDown) {
+        prepareShutdown();
+      }
       standby.close();
       node.start();
     } catch (IOException | InterruptedException | RuntimeException e) {
@@ -786,6 +790,15 @@ final class NodeMembership implements SwarmControl, AutoCloseable {
   @Override
   public @Nullable Managers managers() {
     return ofActive(node -> node.member().managersSeen());
+  }
+
+  /** From now on starts no task, and keeps new connections away from the tasks. Does not block. */
+  void prepareShutdown() {
+    shuttingDown = true;
+    ActiveNode now = active;
+    if (now != null) {
+      now.components().reconciler().prepareShutdown();
+    }
   }
 
   /** Starts nothing new and lets connections and calls finish; takes a second in a cluster. */

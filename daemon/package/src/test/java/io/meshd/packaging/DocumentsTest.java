@@ -42,7 +42,7 @@ class DocumentsTest {
     assertEquals(new ConfigReader().read("--config=/dev/null"), read(text));
     Set<String> flags = new TreeSet<>();
     new ConfigReader().spec().options().forEach(option -> flags.add(option.longestName()));
-    flags.removeAll(Set.of("--config", "--check", "--help", "--version"));
+    flags.removeAll(Set.of("--config", "--check", "--stop-tasks", "--help", "--version"));
     String set = text.replaceAll("(?m)^#(?=[a-z])", "");
     assertEquals(
         flags,

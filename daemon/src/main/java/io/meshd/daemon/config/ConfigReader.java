@@ -26,6 +26,7 @@ public final class ConfigReader {
   private static final Path DEFAULT_FILE = Path.of("/etc/meshd/meshd.yaml");
   private static final String CONFIG = "--config";
   private static final String CHECK = "--check";
+  private static final String STOP_TASKS = "--stop-tasks";
   private static final int MAX_LOOPS = 64;
   private static final int LAST_PORT = 65_535;
   private static final int DEFAULT_LOOPS = 4;
@@ -61,6 +62,11 @@ public final class ConfigReader {
       return Optional.of("meshd version " + Version.TEXT + "\n");
     }
     return flags.hasMatchedOption(CHECK) ? Optional.of(check(arguments)) : Optional.empty();
+  }
+
+  /** Whether to stop the node's tasks instead of running the daemon. */
+  public boolean stopsTasks(String... arguments) throws StartupException {
+    return parse(arguments).hasMatchedOption(STOP_TASKS);
   }
 
   private String check(String... arguments) throws StartupException {
@@ -130,6 +136,14 @@ public final class ConfigReader {
             .type(boolean.class)
             .arity("0")
             .description("Validate the configuration and exit")
+            .build());
+    spec.addOption(
+        OptionSpec.builder(STOP_TASKS)
+            .type(boolean.class)
+            .arity("0")
+            .description(
+                "Stop this node's tasks for a shutdown and exit; meshd then starts no tasks until"
+                    + " it is restarted")
             .build());
     spec.addOption(
         OptionSpec.builder("-h", "--help")

@@ -26,6 +26,9 @@ public abstract class ManagedTask {
   private static final Logger LOG = LoggerFactory.getLogger(ManagedTask.class);
   protected static final String NOT_STARTED = "starting container failed: ";
 
+  /** The error of a task that {@link ShutdownStop} has stopped, even if it exited with 0. */
+  protected static final String INTERRUPTED = "task: stopped by the node's shutdown";
+
   private final TaskStatus.Listener listener;
   private volatile StoredTask stored;
 

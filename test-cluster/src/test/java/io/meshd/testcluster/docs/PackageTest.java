@@ -170,7 +170,7 @@ class PackageTest {
   @Test
   @Order(3)
   void systemdUnitIsValidAndSandboxed() {
-    assertEquals("", run("systemd-analyze verify --man=no meshd.service 2>&1"));
+    assertEquals("", run("systemd-analyze verify --man=no meshd.service meshd-tasks.service 2>&1"));
     run("systemd-analyze security --offline=true --threshold=65 meshd.service");
   }
 
@@ -211,7 +211,8 @@ class PackageTest {
   void tasksSurviveRestartOfDaemon() {
     String before = run("pgrep -xf 'busybox httpd -f -p 80'");
     String meshd = mainPid();
-    run("systemctl restart meshd");
+    assertEquals("active", run("systemctl is-active meshd-tasks"));
+    run("systemctl restart meshd meshd-tasks");
     awaitPage();
     assertEquals(before, run("pgrep -xf 'busybox httpd -f -p 80'"));
     assertNotEquals(meshd, mainPid());

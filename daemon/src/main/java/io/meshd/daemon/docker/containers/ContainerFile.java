@@ -1,5 +1,6 @@
 package io.meshd.daemon.docker.containers;
 
+import io.meshd.daemon.tasks.TaskStatus;
 import io.meshd.api.Json;
 import io.meshd.daemon.host.disk.DurableFiles;
 import io.meshd.daemon.tasks.StoredTask;
@@ -23,9 +24,13 @@ record ContainerFile(Path path) {
     Files.createDirectories(folder);
     List<ContainerFile> all = new ArrayList<>();
     try (Stream<Path> files = Files.list(folder)) {
-      files.filter(file -> file.toString().endsWith(END)).map(ContainerFile::new).forEach(all::add);
+      files.filter(ContainerFile::isTask).map(ContainerFile::new).forEach(all::add);
     }
     return all;
+  }
+
+  static boolean isTask(Path file) {
+    return file.toString().endsWith(END);
   }
 
   StoredTask read() throws IOException {
@@ -33,10 +38,31 @@ record ContainerFile(Path path) {
   }
 
   void write(StoredTask task) throws IOException {
+    if (task.phase() == TaskStatus.Phase.ACCEPTED) {
+      clearInterrupted(); // of an earlier run
+    }
     DurableFiles.write(path, Json.bytes(TaskSpecFiles.outline(task)));
   }
 
+  /** Records that the machine's shutdown stops this run. */
+  void markInterrupted() throws IOException {
+    DurableFiles.write(mark(), new byte[0]);
+  }
+
+  boolean interrupted() {
+    return Files.exists(mark());
+  }
+
+  private void clearInterrupted() throws IOException {
+    Files.deleteIfExists(mark());
+  }
+
+  private Path mark() {
+    return path.resolveSibling(path.getFileName() + ".interrupted");
+  }
+
   void delete() throws IOException {
+    clearInterrupted();
     DurableFiles.delete(path);
   }
 }

@@ -338,10 +338,13 @@ final class ContainerTask extends ManagedTask {
                   ? "starting"
                   : "started";
         };
-    change(
-        stored().stopRequested()
-            ? stored().ended(Phase.SHUTDOWN, "shutdown", null, code)
-            : stored().ended(how, message, error, code));
+    if (stored().stopRequested()) {
+      change(stored().ended(Phase.SHUTDOWN, "shutdown", null, code));
+    } else if (file.interrupted()) {
+      change(stored().ended(Phase.FAILED, "started", INTERRUPTED, code));
+    } else {
+      change(stored().ended(how, message, error, code));
+    }
   }
 
   @Override

@@ -335,6 +335,8 @@ final class ProcessTask extends ManagedTask {
         change(stored().ended(Phase.SHUTDOWN, "shutdown", null, exit));
       } else if (!hadProcess) {
         change(stored().ended(Phase.FAILED, "starting", NOT_STARTED + folder.shimError(), exit));
+      } else if (folder.interrupted()) {
+        change(stored().ended(Phase.FAILED, "started", INTERRUPTED, exit));
       } else if (exit == null) {
         change(stored().ended(Phase.FAILED, "started", "task: process no longer exists", null));
       } else if (exit == 0) {

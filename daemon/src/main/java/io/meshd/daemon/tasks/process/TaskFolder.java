@@ -95,9 +95,18 @@ public record TaskFolder(Path path) {
     return words.length < 1 ? null : Integer.valueOf(words[0]);
   }
 
+  /** Records that the machine's shutdown stops this run. */
+  void markInterrupted() throws IOException {
+    DurableFiles.write(path.resolve("interrupted"), new byte[0]);
+  }
+
+  boolean interrupted() {
+    return Files.exists(path.resolve("interrupted"));
+  }
+
   /** Lets another shim start, after the first has ended; the logs continue. */
   void clear() throws IOException {
-    for (String file : List.of("run", "pid", "started", "exit", "ended")) {
+    for (String file : List.of("run", "pid", "started", "exit", "ended", "interrupted")) {
       Files.deleteIfExists(path.resolve(file));
     }
   }
