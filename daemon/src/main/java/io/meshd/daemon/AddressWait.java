@@ -1,18 +1,18 @@
 package io.meshd.daemon;
 
-import java.net.SocketException;
-import java.net.InetSocketAddress;
-import java.util.ArrayList;
-import java.util.List;
-import io.meshd.daemon.config.MeshdConfig;
 import io.meshd.api.Checkups;
 import io.meshd.daemon.config.AdvertiseAddress;
 import io.meshd.daemon.config.LocalAddress;
+import io.meshd.daemon.config.MeshdConfig;
 import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.ipam.Ipv6;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
+import java.net.SocketException;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**

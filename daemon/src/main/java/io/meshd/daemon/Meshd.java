@@ -1,6 +1,5 @@
 package io.meshd.daemon;
 
-import java.util.List;
 import ch.qos.logback.classic.Level;
 import io.meshd.daemon.config.ConfigReader;
 import io.meshd.daemon.config.DataDirLock;
@@ -20,6 +19,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;

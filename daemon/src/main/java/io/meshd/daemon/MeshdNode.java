@@ -1,17 +1,16 @@
 package io.meshd.daemon;
 
-import io.meshd.dataplane.sys.PeriodicCheck;
-import io.meshd.daemon.observe.doctor.SelfExamination;
-import io.meshd.daemon.docker.plugin.StandbyPlugin;
 import io.meshd.api.Nodes;
 import io.meshd.api.Version;
 import io.meshd.daemon.config.MeshdConfig;
 import io.meshd.daemon.control.ClusterAccess;
 import io.meshd.daemon.control.SelfDescription;
+import io.meshd.daemon.docker.containers.ContainerSocket;
 import io.meshd.daemon.docker.containers.SwarmSocket;
 import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.docker.engine.EngineLabels;
 import io.meshd.daemon.docker.plugin.ManagedPluginRoutes;
+import io.meshd.daemon.docker.plugin.StandbyPlugin;
 import io.meshd.daemon.host.linux.PortHolder;
 import io.meshd.daemon.host.systemd.Watchdog;
 import io.meshd.daemon.http.ApiException;
@@ -20,6 +19,7 @@ import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.membership.ControlListener;
 import io.meshd.daemon.membership.ControlRoutes;
 import io.meshd.daemon.observe.doctor.DoctorRoutes;
+import io.meshd.daemon.observe.doctor.SelfExamination;
 import io.meshd.daemon.observe.metrics.MetricsRoutes;
 import io.meshd.daemon.observe.metrics.MetricsSnapshot;
 import io.meshd.daemon.observe.overview.HealthRoutes;
@@ -36,6 +36,7 @@ import io.meshd.daemon.rest.RestApi;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.StateLimit;
+import io.meshd.dataplane.sys.PeriodicCheck;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
@@ -67,6 +68,7 @@ final class MeshdNode implements AutoCloseable {
   private final EngineLabels engineLabels;
   private final ClusterEvents events = new ClusterEvents(Clock.systemUTC());
   private final SwarmSocket swarmSocket;
+  private final ContainerSocket containerSocket;
   private final NodeMembership membership;
   private final OverviewRoutes overview;
   private final PlainServers plainServers;
@@ -85,6 +87,9 @@ final class MeshdNode implements AutoCloseable {
             config.runDir().resolve("task-socket"),
             config.dockerSocket(),
             config.taskSocket() == MeshdConfig.TaskSocket.SWARM);
+    this.containerSocket =
+        new ContainerSocket(
+            swarmSocket, config.dockerSocket(), config.dataDir().resolve("container-socket"));
     this.membership =
         new NodeMembership(
             config,
@@ -120,14 +125,13 @@ final class MeshdNode implements AutoCloseable {
             engine,
             events,
             clock)
-        .addTo(routes, () -> ofComponents(NodeComponents::endpoints));
+        .addTo(routes, () -> ofComponents(NodeComponents::endpoints), containerSocket::mountSource);
     new TraceRoutes(
             cluster,
             new NodeQuestions(
                 cluster, this::readFrom, () -> ofComponents(parts -> parts.trace()::answer)))
         .addTo(routes);
-    new DoctorRoutes(
-            cluster, this::readFrom, this::examination, host.hostname(), clock)
+    new DoctorRoutes(cluster, this::readFrom, this::examination, host.hostname(), clock)
         .addTo(routes);
     new TrafficRoutes(cluster, this::readFrom, () -> ofActive(ActiveNode::traffic)).addTo(routes);
     new ManagedPluginRoutes(() -> ofComponents(NodeComponents::managedPlugin)).addTo(routes);
@@ -152,6 +156,7 @@ final class MeshdNode implements AutoCloseable {
     membership.start();
     server.openUnix(config.socket());
     swarmSocket.start();
+    containerSocket.start();
     open(config.healthAddr(), new HealthRoutes(() -> ofComponents(NodeComponents::served))::addTo);
     open(config.metricsAddr(), metrics::addToPlain);
     servePage(config.pageAddr());
@@ -305,6 +310,7 @@ final class MeshdNode implements AutoCloseable {
     if (shutdownWatch != null) {
       shutdownWatch.close();
     }
+    containerSocket.close();
     try {
       plainServers.close();
       server.close();

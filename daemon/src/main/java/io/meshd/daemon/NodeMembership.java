@@ -1,9 +1,5 @@
 package io.meshd.daemon;
 
-import java.util.LinkedHashMap;
-import io.meshd.daemon.config.LocalAddress;
-import io.meshd.daemon.host.linux.LinuxException;
-import io.meshd.daemon.docker.plugin.StandbyPlugin;
 import io.meshd.api.Swarm;
 import io.meshd.daemon.backup.Backup;
 import io.meshd.daemon.backup.LockedBackupException;
@@ -20,7 +16,9 @@ import io.meshd.daemon.control.join.ClusterBootstrap;
 import io.meshd.daemon.control.join.JoinClient;
 import io.meshd.daemon.control.watch.StateFiles;
 import io.meshd.daemon.docker.containers.SwarmSocket;
+import io.meshd.daemon.docker.plugin.StandbyPlugin;
 import io.meshd.daemon.host.disk.DurableFiles;
+import io.meshd.daemon.host.linux.LinuxException;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.membership.ClusterMember;

@@ -1,12 +1,8 @@
 package io.meshd.daemon.config;
 
 import io.meshd.daemon.host.linux.PortHolder;
-import java.io.IOException;
-import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.StandardProtocolFamily;
-import java.nio.channels.DatagramChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.EnumMap;

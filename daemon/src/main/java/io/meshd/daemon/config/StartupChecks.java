@@ -1,6 +1,6 @@
 package io.meshd.daemon.config;
 
-import io.meshd.daemon.host.linux.PortHolder;
+import io.meshd.daemon.host.linux.PortConflict;
 import io.meshd.daemon.host.linux.ToolRun;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -120,11 +120,12 @@ public record StartupChecks(Path processStatus, Path tun, String searchPath) {
     try (ServerSocketChannel channel = ServerSocketChannel.open()) {
       channel.bind(address);
     } catch (IOException e) {
-      String holder =
-          PortHolder.find("tcp", address.getPort())
-              .map(process -> "is already in use by " + process)
-              .orElse("cannot be bound: " + e.getMessage());
-      throw new StartupException("port " + address.getPort() + "/tcp " + holder);
+      int port = address.getPort();
+      String setting = "listen-addr or gossip-port in meshd.yaml";
+      throw new StartupException(
+          PortConflict.isCauseOf(e)
+              ? String.valueOf(PortConflict.explain(e, port, setting, "tcp").getMessage())
+              : "port " + port + "/tcp cannot be bound: " + e.getMessage());
     }
   }
 }

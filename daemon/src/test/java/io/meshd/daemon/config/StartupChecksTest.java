@@ -87,7 +87,11 @@ class StartupChecksTest {
     try (ServerSocketChannel server = ServerSocketChannel.open().bind(any)) {
       InetSocketAddress taken = (InetSocketAddress) server.getLocalAddress();
       assertSays(
-          "port " + taken.getPort() + "/tcp is already in use by java (PID " + PID + ")",
+          "port "
+              + taken.getPort()
+              + "/tcp is already in use by java (PID "
+              + PID
+              + "): stop it, or choose another port with listen-addr or gossip-port in meshd.yaml",
           () -> StartupChecks.checkPort(taken));
     }
   }

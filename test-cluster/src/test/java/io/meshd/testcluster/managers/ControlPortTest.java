@@ -215,7 +215,9 @@ class ControlPortTest {
                     + "while ! ss -Hltn 'sport = :7946' | grep -q .; do sleep 0.1; done")
             .strip();
     assertEquals(
-        "Error response from daemon: port 7946/tcp is already in use by busybox (PID " + pid + ")",
+        "Error response from daemon: port 7946/tcp is already in use by busybox (PID "
+            + pid
+            + "): stop it, or choose another port with listen-addr or gossip-port in meshd.yaml",
         cluster.meshctl("n3", "swarm", "join", "--token", newToken, CONTROL_ADDRESS).err());
     cluster.sh(
         "n3", "kill " + pid + "; while ss -Hltn 'sport = :7946' | grep -q .; do sleep 0.1; done");

@@ -1,10 +1,10 @@
 package io.meshd.daemon.docker.containers;
 
-import io.meshd.daemon.tasks.TaskStatus;
 import io.meshd.api.Json;
 import io.meshd.daemon.host.disk.DurableFiles;
 import io.meshd.daemon.tasks.StoredTask;
 import io.meshd.daemon.tasks.TaskSpecFiles;
+import io.meshd.daemon.tasks.TaskStatus;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

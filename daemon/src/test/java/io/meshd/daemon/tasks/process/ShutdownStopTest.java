@@ -1,11 +1,11 @@
 package io.meshd.daemon.tasks.process;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
 import io.meshd.daemon.tasks.DesiredTask;
 import io.meshd.daemon.tasks.RunningTask;
@@ -54,7 +54,8 @@ class ShutdownStopTest {
 
   @Test
   void stopSignalAndGracePeriodCountWithoutDaemonAndExitCodeZeroFails() throws Exception {
-    ObjectNode spec = Json.MAPPER.valueToTree(TaskNode.task("sh", "-c", "trap 'exit 0' USR1" + LOOP));
+    ObjectNode spec =
+        Json.MAPPER.valueToTree(TaskNode.task("sh", "-c", "trap 'exit 0' USR1" + LOOP));
     RunningTask polite =
         start(Json.MAPPER.treeToValue(spec.put("stopSignal", "SIGUSR1"), DesiredTask.class));
     RunningTask deaf =
