@@ -118,7 +118,10 @@ is_jdk() { # FOLDER: of version 25
   return 1
 }
 
-# Exports JAVA_HOME for a JDK 25, so that Maven itself runs on it too.
+JDK_PACKAGE=openjdk-25-jdk-headless
+apt_has() { [ -n "$(apt-cache madison "$1" 2>/dev/null)" ]; }
+
+# Exports JAVA_HOME for a JDK 25, so that Maven itself runs on it too. Installs the distribution's if there is none.
 need_jdk() {
   local d
   ! is_jdk "${JAVA_HOME:-}" || { export JAVA_HOME; return 0; }
@@ -126,6 +129,12 @@ need_jdk() {
     /usr/lib/jvm/* /opt/*jdk* /opt/java/* /usr/local/*jdk* "${HOME:-/root}"/.sdkman/candidates/java/* "${HOME:-/root}"/.jdks/*; do
     ! is_jdk "$d" || { export JAVA_HOME=$d; return 0; }
   done
+  # Debian has it since version 13.
+  if [ "$EUID" = 0 ] && [ -z "${MESHD_USERNS:-}" ] && command -v apt-get >/dev/null &&
+    { apt_has "$JDK_PACKAGE" || { apt-get update -qq >&2 && apt_has "$JDK_PACKAGE"; }; }; then
+    need_packages "$JDK_PACKAGE"
+    for d in /usr/lib/jvm/*; do ! is_jdk "$d" || { export JAVA_HOME=$d; return 0; }; done
+  fi
   die "no JDK 25 found: install one (for example Temurin 25) and set JAVA_HOME to its folder"
 }
 
@@ -394,13 +403,11 @@ start_docker() {
     --state /run/containerd --address /run/containerd/containerd.sock
   [ ! -x "$RUN/engine/docker-proxy" ] || proxy=(--userland-proxy-path "$RUN/engine/docker-proxy")
   await_answer "$node" containerd test -S "/proc/$pid/root/run/containerd/containerd.sock"
-  # meshd answers names there, for containers on its networks and on others.
-  # Its storage driver is what the file system below can bear: overlay2, or vfs. A registry on the
-  # client speaks plain HTTP.
+  # Only paths are set: a test that is about a setting writes the node's /etc/docker/daemon.json.
+  # Its storage driver is what the file system below can bear: overlay2, or vfs.
   start_program "$node" dockerd dockerd --data-root "$data/data" --exec-root /run/docker \
     --pidfile /run/docker.pid --host unix:///run/docker.sock \
-    --containerd /run/containerd/containerd.sock "${proxy[@]}" --dns 169.254.53.53 \
-    --insecure-registry "$(at "$CLIENT_IP" 5000)"
+    --containerd /run/containerd/containerd.sock "${proxy[@]}"
   await_answer "$node" dockerd \
     curl -fs -m 5 --unix-socket "/proc/$pid/root/run/docker.sock" -o /dev/null http://docker/_ping
 }

@@ -204,7 +204,7 @@ final class NodeComponents implements AutoCloseable {
               states,
               reconciler.served(),
               new ContainerTaps(dataplane, plumbing.hostNetns()),
-              names::isolate);
+              names);
     } catch (IOException | RuntimeException e) {
       closeOpened();
       throw e;

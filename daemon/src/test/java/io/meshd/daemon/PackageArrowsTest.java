@@ -81,6 +81,7 @@ class PackageArrowsTest {
           Map.entry(
               "docker.plugin",
               Set.of(
+                  "dns",
                   "docker.engine",
                   "host.disk",
                   "host.linux",

@@ -2,7 +2,10 @@ package io.meshd.daemon.dns;
 
 import java.net.Inet4Address;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A task, container or endpoint that sends queries, and what it may see.
@@ -14,20 +17,45 @@ import java.util.List;
  * @param resolvers for names outside the swarm; empty for the node's own
  * @param isolated whether all its networks are internal: the node's resolvers would carry data out
  *     of them, so without resolvers it learns no names of the outside
+ * @param sandbox the network namespace of a container that a user runs, else null. It may have
+ *     networks of the Engine too, so for it {@code isolated} has yet to be confirmed
+ * @param viaEngine whether other names are left to the Engine's DNS server in {@code sandbox}
  */
-public record DnsClient(String name, List<Zone> zones, List<String> resolvers, boolean isolated) {
+public record DnsClient(
+    String name,
+    List<Zone> zones,
+    List<String> resolvers,
+    boolean isolated,
+    @Nullable Path sandbox,
+    boolean viaEngine) {
   public DnsClient(String name, List<Zone> zones, List<String> resolvers) {
-    this(name, zones, resolvers, false);
+    this(name, zones, resolvers, false, null, false);
   }
 
   DnsClient with(List<String> otherResolvers) {
-    return new DnsClient(name, zones, otherResolvers, isolated);
+    return new DnsClient(name, zones, otherResolvers, isolated, sandbox, viaEngine);
+  }
+
+  DnsClient inSandbox(@Nullable Path netns) {
+    return new DnsClient(name, zones, resolvers, isolated, netns, viaEngine);
+  }
+
+  /** This container when it asks at 127.0.0.11. The Engine itself handles internal networks. */
+  DnsClient beforeEngine() {
+    return new DnsClient(name, zones, resolvers, false, sandbox, true);
   }
 
   /** This client on internal networks only, with those of its resolvers that are there. */
   DnsClient isolate() {
-    return new DnsClient(
-        name, zones, resolvers.stream().filter(this::reachesOnNetwork).toList(), true);
+    List<String> reached = resolvers.stream().filter(this::reachesOnNetwork).toList();
+    return new DnsClient(name, zones, reached, true, sandbox, viaEngine);
+  }
+
+  /** This client without doubt about its isolation. {@code isolation} gets the sandbox. */
+  DnsClient confirm(Predicate<Path> isolation) {
+    return sandbox == null || !isolated
+        ? this
+        : new DnsClient(name, zones, resolvers, isolation.test(sandbox), null, false);
   }
 
   /** Whether a resolver has an address on one of the client's networks. */

@@ -138,6 +138,7 @@ final class Forwarder {
     UpstreamExchange exchange =
         new UpstreamExchange(
             loop,
+            UpstreamExchange.Sockets.OF_LOOP,
             query,
             servers,
             rounds,

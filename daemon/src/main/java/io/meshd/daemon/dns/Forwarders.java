@@ -2,9 +2,12 @@ package io.meshd.daemon.dns;
 
 import io.meshd.daemon.host.linux.ResolvConf;
 import io.netty.channel.EventLoop;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -14,10 +17,19 @@ import org.jspecify.annotations.Nullable;
  * a network of the client are asked from the node namespace, which is on all networks of the node;
  * all others from the host's. If a client has both kinds, the kind of its first resolver is asked
  * first, and the other one if none answers. Resolvers on the client's own loopback are left to the
- * client, which has them in its resolv.conf after this server. Any thread.
+ * client, which has them in its resolv.conf after this server. Queries that a container sends to
+ * 127.0.0.11 go to {@link EngineForwarder}. Any thread.
  */
 final class Forwarders {
+  /** Limit for the queries that wait for {@link #isolation}. */
+  private static final int MAX_UNCONFIRMED = 256;
+
   private final Forwarder networks;
+  private final EngineForwarder engine;
+  private final EventLoop outside;
+  private final DnsCounters counters;
+  private final Semaphore unconfirmed = new Semaphore(MAX_UNCONFIRMED);
+  private volatile Predicate<Path> isolation = _ -> true;
   private final Forwarder host;
   private final Supplier<List<String>> nodeResolvers;
   private final LimitedClients limitedClients = new LimitedClients();
@@ -35,13 +47,57 @@ final class Forwarders {
       TimeLimits limits) {
     this.networks = new Forwarder(inside, List::of, limitedClients, counters, limits);
     this.host = new Forwarder(outside, nodeResolvers, limitedClients, counters, limits);
+    this.engine = new EngineForwarder(outside, limitedClients, counters);
+    this.outside = outside;
+    this.counters = counters;
     this.nodeResolvers = nodeResolvers;
+  }
+
+  /** See {@link NodeNames#confirmIsolationBy}. */
+  void confirmIsolationBy(Predicate<Path> test) {
+    isolation = test;
+  }
+
+  /** Returns the client without doubt about its isolation; may block. */
+  DnsClient confirm(DnsClient client) {
+    return client.confirm(isolation);
   }
 
   /**
    * @param callback called once, on any thread; null: no resolver answered
    */
-  void ask(DnsQuery query, DnsClient asking, Consumer<@Nullable UpstreamAnswer> callback) {
+  void ask(DnsQuery query, DnsClient client, Consumer<@Nullable UpstreamAnswer> callback) {
+    Path sandbox = client.sandbox();
+    if (sandbox != null && client.viaEngine()) {
+      engine.ask(query, client.name(), sandbox, callback);
+    } else if (sandbox == null || !client.isolated()) {
+      askResolvers(query, client, callback);
+    } else if (unconfirmed.tryAcquire()) {
+      // From the host's namespace, because starting a virtual thread may create its carrier.
+      outside.execute(
+          () -> Thread.startVirtualThread(() -> askUnlessIsolated(query, client, callback)));
+    } else {
+      counters.count(DnsCounter.FORWARD_OVERFLOW);
+      callback.accept(null);
+    }
+  }
+
+  private void askUnlessIsolated(
+      DnsQuery query, DnsClient client, Consumer<@Nullable UpstreamAnswer> callback) {
+    try {
+      if (confirm(client).isolated()) {
+        counters.count(DnsCounter.FORWARD_FAILED);
+        callback.accept(null);
+      } else {
+        askResolvers(query, client, callback);
+      }
+    } finally {
+      unconfirmed.release();
+    }
+  }
+
+  private void askResolvers(
+      DnsQuery query, DnsClient asking, Consumer<@Nullable UpstreamAnswer> callback) {
     List<String> own = ResolvConf.loopback(asking.resolvers());
     DnsClient client =
         asking.with(asking.resolvers().stream().filter(one -> !own.contains(one)).toList());
@@ -81,7 +137,7 @@ final class Forwarders {
   }
 
   boolean hasResolver(DnsClient client) {
-    return !client.resolvers().isEmpty() || !nodeResolvers.get().isEmpty();
+    return client.viaEngine() || !client.resolvers().isEmpty() || !nodeResolvers.get().isEmpty();
   }
 
   /** Tasks and containers whose queries were refused because too many were waiting. */

@@ -1,6 +1,8 @@
 package io.meshd.daemon.dns;
 
 import io.meshd.dataplane.sys.Libc;
+import io.meshd.dataplane.sys.Netns;
+import io.meshd.dataplane.sys.SocketBuffers;
 import io.netty.bootstrap.AbstractBootstrap;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
@@ -19,6 +21,7 @@ import io.netty.channel.unix.UnixChannel;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
@@ -29,8 +32,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Serves DNS on one address, over UDP and TCP. The sockets are made on the event loop's thread, so
- * they belong to its namespace, or come from the previous process. They may be bound before the
- * address exists.
+ * they belong to its namespace unless another is named, or come from the previous process. They may
+ * be bound before the address exists.
  */
 final class NameListener {
   /** Longest UDP query in bytes; a longer one is cut off and so malformed. */
@@ -44,6 +47,7 @@ final class NameListener {
   private static final String TCP = "/tcp";
 
   private final EventLoop loop;
+  private final @Nullable Path netns;
   private final NameSockets sockets;
   private final String name;
   private final Channel udp;
@@ -53,12 +57,14 @@ final class NameListener {
   /**
    * Returns when it listens.
    *
+   * @param netns of the sockets; null for that of the loop
    * @param name of the two sockets in the keeper
    * @param address with port 0, each transport gets a free port
    * @param idleSeconds as {@link TcpQueries} takes it
    */
   NameListener(
       EventLoop loop,
+      @Nullable Path netns,
       NameSockets sockets,
       String name,
       InetSocketAddress address,
@@ -68,6 +74,7 @@ final class NameListener {
       int idleSeconds)
       throws IOException {
     this.loop = loop;
+    this.netns = netns;
     this.sockets = sockets;
     this.name = name;
     this.clients = clients;
@@ -128,13 +135,13 @@ final class NameListener {
             // Allows a new socket beside a closed one that the keeper's process still holds. A port
             // of the kernel's choice must be free for us alone.
             .option(ChannelOption.SO_REUSEADDR, address.getPort() != 0)
-            .option(ChannelOption.SO_RCVBUF, SOCKET_BUFFER)
-            .option(ChannelOption.SO_SNDBUF, SOCKET_BUFFER)
             .option(EpollChannelOption.MAX_DATAGRAM_PAYLOAD_SIZE, MAX_QUERY_BYTES)
             .handler(
                 new ChannelInitializer<EpollDatagramChannel>() {
                   @Override
                   protected void initChannel(EpollDatagramChannel channel) {
+                    SocketBuffers.RECEIVE.set(descriptor(channel), SOCKET_BUFFER);
+                    SocketBuffers.SEND.set(descriptor(channel), SOCKET_BUFFER);
                     channel
                         .config()
                         .setRecvByteBufAllocator(
@@ -171,7 +178,8 @@ final class NameListener {
       bootstrap.channelFactory(() -> left.apply(socket.getAsInt()));
       return bound(bootstrap::register, address);
     }
-    bootstrap.channelFactory(unbound);
+    bootstrap.channelFactory(
+        () -> netns == null ? unbound.newChannel() : Netns.socketIn(netns, unbound::newChannel));
     Channel channel = bound(() -> bootstrap.bind(address), address);
     sockets.keep(name + transport, descriptor(channel));
     return channel;

@@ -29,8 +29,8 @@ import java.util.function.Supplier;
  *
  * <p>Threads. One event loop runs in the node namespace and has the listeners of the networks.
  * Another runs in the namespace of the caller of {@link #open} and has the listeners for clients
- * without a network. Each asks the resolvers that its namespace reaches. Calls come from one thread
- * at a time.
+ * without a network, and those in containers. Each asks the resolvers that its namespace reaches.
+ * Calls come from one thread at a time.
  */
 public final class NameServer implements AutoCloseable {
   private final int port;
@@ -57,7 +57,7 @@ public final class NameServer implements AutoCloseable {
       TimeLimits limits) {
     this.port = port;
     this.limits = limits;
-    this.sockets = new NameSockets(keeper);
+    this.sockets = new NameSockets(keeper, "names");
     this.inside = group(inner);
     this.namespace =
         inside
@@ -142,6 +142,7 @@ public final class NameServer implements AutoCloseable {
             names.gateway(),
             new NameListener(
                 inside.next(),
+                null,
                 sockets,
                 names.gateway() + " in " + namespace,
                 address,
@@ -176,6 +177,7 @@ public final class NameServer implements AutoCloseable {
     NameListener listener =
         new NameListener(
             outside.next(),
+            null,
             sockets,
             address + " of " + subnet,
             new InetSocketAddress(InetAddress.ofLiteral(address), 0),
@@ -187,6 +189,25 @@ public final class NameServer implements AutoCloseable {
             counters,
             limits.idleSeconds());
     return new OutsidePorts(listener.udpPort(), listener.tcpPort());
+  }
+
+  /** Listens on free ports in a container's network namespace; any thread. */
+  NameListener listenInContainer(Path sandbox, NameSockets kept, QueryHandler.Clients clients)
+      throws IOException {
+    return new NameListener(
+        outside.next(),
+        sandbox,
+        kept,
+        sandbox.toString(),
+        new InetSocketAddress(InetAddress.ofLiteral(EngineForwarder.ADDRESS), 0),
+        clients,
+        forwarders,
+        counters,
+        limits.idleSeconds());
+  }
+
+  Forwarders forwarders() {
+    return forwarders;
   }
 
   /**

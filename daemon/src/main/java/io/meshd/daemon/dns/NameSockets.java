@@ -14,21 +14,23 @@ import java.util.OptionalInt;
  * Keeps the server's sockets for the next process, so that queries sent during a restart wait
  * there. Otherwise clients would retry after seconds, or not at all after a refusal.
  *
- * <p>Used by one thread at a time.
+ * <p>Thread-safe.
  */
 final class NameSockets {
-  private static final String PREFIX = "names\t";
   private static final int SOL_SOCKET = 1;
   private static final int SO_ACCEPTCONN = 30;
 
   private final DescriptorKeeper keeper;
+  private final String prefix;
 
   /** Sockets of the previous process that nobody took yet, by name. */
   private final Map<String, Integer> previous;
 
-  NameSockets(DescriptorKeeper keeper) {
+  /** {@code group}: sets these sockets apart from all others of the keeper. */
+  NameSockets(DescriptorKeeper keeper, String group) {
     this.keeper = keeper;
-    previous = new HashMap<>(keeper.takeAll(PREFIX));
+    this.prefix = group + "\t";
+    previous = new HashMap<>(keeper.takeAll(prefix));
   }
 
   /**
@@ -37,8 +39,8 @@ final class NameSockets {
    * @param listening whether the socket must listen; it does not if its network was removed just
    *     before the process ended
    */
-  OptionalInt take(String name, boolean listening) {
-    Integer socket = previous.remove(PREFIX + name);
+  synchronized OptionalInt take(String name, boolean listening) {
+    Integer socket = previous.remove(prefix + name);
     if (socket == null) {
       return OptionalInt.empty();
     }
@@ -61,16 +63,21 @@ final class NameSockets {
   }
 
   void keep(String name, int socket) {
-    keeper.keep(PREFIX + name, socket);
+    keeper.keep(prefix + name, socket);
   }
 
   /** Removes a socket from the keeper; call it before close, unless the next process needs it. */
   void drop(String name) {
-    keeper.drop(PREFIX + name);
+    keeper.drop(prefix + name);
+  }
+
+  /** Has the keeper close the dropped sockets now. */
+  void letGo() {
+    keeper.letGo();
   }
 
   /** Closes the previous process's sockets that nobody took. */
-  void dropUntaken() {
+  synchronized void dropUntaken() {
     previous.forEach(
         (name, socket) -> {
           keeper.drop(name);

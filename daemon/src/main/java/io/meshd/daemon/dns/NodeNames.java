@@ -12,13 +12,15 @@ import io.meshd.dataplane.sys.DescriptorKeeper;
 import io.meshd.dataplane.sys.Failures;
 import io.meshd.dataplane.sys.Supervisor;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,6 +39,7 @@ public final class NodeNames implements StateListener, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(NodeNames.class);
   private static final int PORT = 53;
   private static final long RETRY_MILLIS = 1000;
+  private static final Duration APPLY_LIMIT = Duration.ofSeconds(10);
   private static final String FAMILY = "ip";
   private static final String TABLE = "meshd_names";
 
@@ -44,16 +47,20 @@ public final class NodeNames implements StateListener, AutoCloseable {
   private final HostTables tables;
   private final NodeResolvers resolvers;
   private final NameServer server;
+  private final ContainerResolvers containers;
   private final Thread thread;
 
   // Guarded by this.
   private @Nullable ClusterState newest;
   private boolean changed;
-  private Set<String> isolated = Set.of();
+  private Map<String, Path> sandboxes = Map.of();
+
+  /** The {@link #sandboxes} of the last pass, whether it succeeded or not. */
+  private Map<String, Path> applied = Map.of();
 
   // Used on the thread only.
   private @Nullable ClusterState compiled;
-  private Set<String> compiledIsolated = Set.of();
+  private Map<String, Path> compiledSandboxes = Map.of();
   private final CompiledZones zones;
   private volatile List<NetworkNames> names = List.of();
   private String lastProblem = "";
@@ -68,6 +75,7 @@ public final class NodeNames implements StateListener, AutoCloseable {
     this.tables = tables;
     this.resolvers = new NodeResolvers(ResolvConf.HOST);
     this.server = NameServer.open(PORT, nodeNamespaceThreads, resolvers, keeper);
+    this.containers = new ContainerResolvers(server, keeper);
     // A virtual thread would keep one of the few carriers from the API's calls while it compiles.
     this.thread =
         Thread.ofPlatform().daemon().name("names").unstarted(Supervisor.restarting(this::run));
@@ -158,30 +166,49 @@ public final class NodeNames implements StateListener, AutoCloseable {
   }
 
   /**
-   * Sets the containers of this node that learn no outside names, as they are only on internal
-   * networks. The cluster's state does not have a container's other networks.
+   * Sets the containers that users run on this node's overlays. Returns when they have their names,
+   * or after ten seconds; immediately while there is no state. One thread at a time.
    *
-   * @param endpoints IDs of these containers' endpoints
+   * @param byEndpoint their network namespaces, by the cluster's IDs of their endpoints
    */
-  public synchronized void isolate(Set<String> endpoints) {
-    if (!endpoints.equals(isolated)) {
-      isolated = Set.copyOf(endpoints);
-      changed = true;
-      notifyAll();
+  public synchronized void setContainers(Map<String, Path> byEndpoint) {
+    if (byEndpoint.equals(sandboxes)) {
+      return;
+    }
+    sandboxes = Map.copyOf(byEndpoint);
+    changed = true;
+    notifyAll();
+    long until = System.nanoTime() + APPLY_LIMIT.toNanos();
+    try {
+      while (newest != null && !applied.equals(sandboxes) && until - System.nanoTime() > 0) {
+        TimeUnit.NANOSECONDS.timedWait(this, until - System.nanoTime());
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     }
   }
 
-  private synchronized Set<String> isolated() {
-    return isolated;
+  /**
+   * Sets who knows whether a container on internal overlays has no other network either; the
+   * cluster's state does not have the Engine's networks.
+   *
+   * @param test gets the container's network namespace, and may block
+   */
+  public void confirmIsolationBy(Predicate<Path> test) {
+    server.forwarders().confirmIsolationBy(test);
   }
 
   private void run() {
     boolean done = true;
     try {
       for (; ; ) {
-        ClusterState state = next(done ? 0 : RETRY_MILLIS);
-        if (state != null) {
-          done = apply(state);
+        Input input = next(done ? 0 : RETRY_MILLIS);
+        if (input != null) {
+          done = apply(input.state(), input.sandboxes());
+          synchronized (this) {
+            applied = input.sandboxes();
+            notifyAll();
+          }
         }
       }
     } catch (InterruptedException e) {
@@ -189,8 +216,10 @@ public final class NodeNames implements StateListener, AutoCloseable {
     }
   }
 
-  /** The newest state, when it changed or after {@code millis}; 0 waits without a limit. */
-  private synchronized @Nullable ClusterState next(long millis) throws InterruptedException {
+  private record Input(ClusterState state, Map<String, Path> sandboxes) {}
+
+  /** The newest input, when it changed or after {@code millis}; 0 waits without a limit. */
+  private synchronized @Nullable Input next(long millis) throws InterruptedException {
     long until = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
     while (!changed) {
       if (millis == 0) {
@@ -204,17 +233,17 @@ public final class NodeNames implements StateListener, AutoCloseable {
       TimeUnit.NANOSECONDS.timedWait(this, left);
     }
     changed = false;
-    return newest;
+    return newest == null ? null : new Input(newest, sandboxes);
   }
 
-  private boolean apply(ClusterState state) {
+  private boolean apply(ClusterState state, Map<String, Path> here) {
     try {
-      Set<String> alone = isolated();
-      if (compiled == null || !sameNames(compiled, state) || !alone.equals(compiledIsolated)) {
-        names = ZoneCompiler.compile(state, nodeId, zones, alone);
+      if (compiled == null || !sameNames(compiled, state) || !here.equals(compiledSandboxes)) {
+        names = ZoneCompiler.compile(state, nodeId, zones, here);
         compiled = state;
-        compiledIsolated = alone;
+        compiledSandboxes = here;
       }
+      containers.apply(names);
       server.apply(withResolver(names));
       lastProblem = "";
       return true;
@@ -261,7 +290,8 @@ public final class NodeNames implements StateListener, AutoCloseable {
     return names.stream()
         .filter(network -> network.gateway().equals(gateway))
         .findFirst()
-        .map(network -> NameTrial.of(network.clients().get(ReverseNames.ipv4(client)), name))
+        .map(network -> network.clients().get(ReverseNames.ipv4(client)))
+        .map(known -> NameTrial.of(server.forwarders().confirm(known), name))
         .orElse(new NameTrial(DnsCounter.REFUSED.label(), List.of()));
   }
 
@@ -274,8 +304,9 @@ public final class NodeNames implements StateListener, AutoCloseable {
     return server.counters();
   }
 
-  /** Removes the bridges' NAT rules, which {@link #close} leaves in place. */
+  /** Removes the NAT rules of bridges and containers, which {@link #close} leaves in place. */
   public void remove() throws LinuxException {
+    containers.remove();
     ErrorList problems = new ErrorList();
     problems.attempt(() -> tables.remove(FAMILY, TABLE));
     problems.throwIfAny();
@@ -285,6 +316,7 @@ public final class NodeNames implements StateListener, AutoCloseable {
   public void close() {
     thread.interrupt();
     resolvers.close();
+    containers.close();
     server.close();
   }
 }

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Never forwarded are: names in the client's zones; {@code _port._proto} below such a name; and
  * reverse names of the zones' subnets, IPv4 and IPv6. Negative answers carry no SOA, so that
- * clients do not cache them (RFC 2308 section 5) and see a new service at once.
+ * clients do not cache them (RFC 2308 section 5) and see a new service at once. The Engine's DNS
+ * server in a container gets all that the zones do not have.
  */
 final class Responder {
   /** Time in seconds for which clients may cache an answer. */
@@ -66,6 +67,9 @@ final class Responder {
         return true;
       }
     }
+    if (client.viaEngine()) {
+      return false; // it knows the container's own address before the cluster has its name
+    }
     if (isLocalName(query, client)
         || (reversed != null && client.zones().stream().anyMatch(z -> z.contains(reversed)))) {
       counters.count(DnsCounter.NO_SUCH_NAME);
@@ -77,7 +81,7 @@ final class Responder {
       write(query, DnsResponseCode.REFUSED, false, out);
       return true;
     }
-    if (client.isolated() && client.resolvers().isEmpty()) {
+    if (client.isolated() && client.sandbox() == null && client.resolvers().isEmpty()) {
       counters.count(DnsCounter.FORWARD_FAILED);
       write(query, DnsResponseCode.SERVFAIL, false, out);
       return true;

@@ -39,6 +39,7 @@ final class UpstreamExchange {
   private static final SecureRandom RANDOM = new SecureRandom();
 
   private final EventLoop loop;
+  private final Sockets sockets;
   private final DnsQuery query;
   private final List<InetSocketAddress> servers;
   private final int rounds;
@@ -57,6 +58,15 @@ final class UpstreamExchange {
   /** The best answer so far: an error of the server, or a truncated answer. */
   private @Nullable UpstreamAnswer best;
 
+  /** Decides where an attempt's socket is opened. */
+  interface Sockets {
+    /** In the namespace of the loop. */
+    Sockets OF_LOOP =
+        tcp -> new Bootstrap().channel(tcp ? EpollSocketChannel.class : EpollDatagramChannel.class);
+
+    Bootstrap bootstrap(boolean tcp);
+  }
+
   /**
    * @param servers in the order to ask; if empty, the exchange ends at once
    * @param rounds how often each server is asked
@@ -66,6 +76,7 @@ final class UpstreamExchange {
    */
   UpstreamExchange(
       EventLoop loop,
+      Sockets sockets,
       DnsQuery query,
       List<InetSocketAddress> servers,
       int rounds,
@@ -74,6 +85,7 @@ final class UpstreamExchange {
       DnsCounters counters,
       Consumer<@Nullable UpstreamAnswer> callback) {
     this.loop = loop;
+    this.sockets = sockets;
     this.query = query;
     this.servers = servers;
     this.rounds = rounds;
@@ -107,23 +119,18 @@ final class UpstreamExchange {
     counters.count(DnsCounter.FORWARDED);
     int limit = attemptMillis.getAsInt();
     timeout = loop.schedule(this::timedOut, limit, TimeUnit.MILLISECONDS);
-    Bootstrap bootstrap = new Bootstrap().group(loop);
+    Bootstrap bootstrap = sockets.bootstrap(tcp).group(loop);
     if (tcp) {
-      bootstrap
-          .channel(EpollSocketChannel.class)
-          .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, limit)
-          .handler(new TcpAnswers());
+      bootstrap.option(ChannelOption.CONNECT_TIMEOUT_MILLIS, limit).handler(new TcpAnswers());
     } else {
-      bootstrap
-          .channel(EpollDatagramChannel.class)
-          .handler(
-              new ChannelInitializer<EpollDatagramChannel>() {
-                @Override
-                protected void initChannel(EpollDatagramChannel udp) {
-                  udp.config().setRecvByteBufAllocator(new FixedRecvByteBufAllocator(MAX_BYTES));
-                  udp.pipeline().addLast(new UdpAnswers());
-                }
-              });
+      bootstrap.handler(
+          new ChannelInitializer<EpollDatagramChannel>() {
+            @Override
+            protected void initChannel(EpollDatagramChannel udp) {
+              udp.config().setRecvByteBufAllocator(new FixedRecvByteBufAllocator(MAX_BYTES));
+              udp.pipeline().addLast(new UdpAnswers());
+            }
+          });
     }
     ChannelFuture connected = bootstrap.connect(server());
     channel = connected.channel();

@@ -14,6 +14,7 @@ import io.meshd.daemon.state.TaskTemplates;
 import io.meshd.daemon.state.view.NamedBackends;
 import io.meshd.ipam.Cidr6;
 import io.meshd.ipam.DualStackSubnet;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -37,7 +38,7 @@ final class ZoneCompiler {
 
   private final ClusterState state;
   private final String nodeId;
-  private final Set<String> isolated;
+  private final Map<String, Path> sandboxes;
 
   /** The zones that are being compiled, by network ID. */
   private final Map<String, Zone.Builder> builders = new HashMap<>();
@@ -48,13 +49,13 @@ final class ZoneCompiler {
   /** Client keys of the containers on this node that are not tasks. */
   private final Set<String> containers = new HashSet<>();
 
-  /** Client keys of the {@link #containers} that are only on internal networks. */
-  private final Set<String> isolatedContainers = new HashSet<>();
+  /** Network namespaces of the {@link #containers}, by client key. */
+  private final Map<String, Path> clientSandboxes = new HashMap<>();
 
-  private ZoneCompiler(ClusterState state, String nodeId, Set<String> isolated) {
+  private ZoneCompiler(ClusterState state, String nodeId, Map<String, Path> sandboxes) {
     this.state = state;
     this.nodeId = nodeId;
-    this.isolated = isolated;
+    this.sandboxes = sandboxes;
   }
 
   /** Sorted by network ID. */
@@ -66,15 +67,15 @@ final class ZoneCompiler {
    * Like {@link #compile(ClusterState, String)}, with zones that may be there from the last time.
    */
   static List<NetworkNames> compile(ClusterState state, String nodeId, CompiledZones zones) {
-    return compile(state, nodeId, zones, Set.of());
+    return compile(state, nodeId, zones, Map.of());
   }
 
   /**
-   * @param isolated IDs of endpoints whose containers are only on internal networks
+   * @param sandboxes network namespaces of this node's containers, by the IDs of their endpoints
    */
   static List<NetworkNames> compile(
-      ClusterState state, String nodeId, CompiledZones zones, Set<String> isolated) {
-    return new ZoneCompiler(zones.withRemoved(state), nodeId, isolated).compile(zones);
+      ClusterState state, String nodeId, CompiledZones zones, Map<String, Path> sandboxes) {
+    return new ZoneCompiler(zones.withRemoved(state), nodeId, sandboxes).compile(zones);
   }
 
   /**
@@ -83,7 +84,7 @@ final class ZoneCompiler {
    * @param part of the state, with everything on that network
    */
   static Zone zone(ClusterState part, NetworkRecord network) {
-    ZoneCompiler compiler = new ZoneCompiler(part, "", Set.of());
+    ZoneCompiler compiler = new ZoneCompiler(part, "", Map.of());
     Zone.Builder builder = builder(network);
     compiler.builders.put(network.id(), builder);
     ServiceNames services = new ServiceNames(part, network.id());
@@ -105,9 +106,9 @@ final class ZoneCompiler {
           String name =
               task == null ? endpointNames.getOrDefault(clientKey, clientKey) : task.name();
           List<String> resolvers = resolvers(task);
+          Path sandbox = clientSandboxes.get(clientKey);
           boolean inside =
-              (task != null || isolatedContainers.contains(clientKey))
-                  && attachments.stream().allMatch(this::isInternal);
+              (task != null || sandbox != null) && attachments.stream().allMatch(this::isInternal);
           boolean container =
               task == null
                   ? containers.contains(clientKey)
@@ -116,7 +117,8 @@ final class ZoneCompiler {
             if (zones.containsKey(attachment.networkId())) {
               List<Attachment> order =
                   container ? inDockerOrder(attachments) : beginWith(attachment, attachments);
-              DnsClient client = new DnsClient(name, zonesOf(order, zones), resolvers);
+              DnsClient client =
+                  new DnsClient(name, zonesOf(order, zones), resolvers).inSandbox(sandbox);
               clients
                   .computeIfAbsent(attachment.networkId(), id -> new HashMap<>())
                   .put(ReverseNames.ipv4(attachment.address()), inside ? client.isolate() : client);
@@ -192,14 +194,16 @@ final class ZoneCompiler {
         .sorted(Comparator.comparing(EndpointRecord::id))
         .forEach(
             endpoint -> {
-              String clientKey = endpoint.namespaceKey();
+              // The cluster learns only after a container's start which endpoints belong to it.
+              Path sandbox = sandboxes.get(endpoint.id());
+              String clientKey = sandbox == null ? endpoint.namespaceKey() : sandbox.toString();
               here.computeIfAbsent(clientKey, netns -> new ArrayList<>())
                   .add(endpoint.attachment());
               if (endpoint.container() != null) {
                 containers.add(clientKey);
               }
-              if (isolated.contains(endpoint.id())) {
-                isolatedContainers.add(clientKey);
+              if (sandbox != null) {
+                clientSandboxes.put(clientKey, sandbox);
               }
               if (!endpoint.name().isEmpty()) {
                 endpointNames.putIfAbsent(clientKey, endpoint.name());

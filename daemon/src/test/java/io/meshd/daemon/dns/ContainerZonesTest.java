@@ -8,13 +8,15 @@ import io.meshd.api.Services.NetworkAttachmentConfig;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.TestCluster;
 import io.netty.handler.codec.dns.DnsRecordType;
+import java.nio.file.Path;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Two stacks with the same service names on one shared network, as behind a common proxy. */
 class ContainerZonesTest {
   private static final String CONTAINER = "0123456789abcdef0123456789abcdef";
+  private static final Path SANDBOX = Path.of("/run/docker/netns/0123456789ab");
 
   private final TestCluster cluster = TestCluster.of(1);
 
@@ -45,6 +47,22 @@ class ContainerZonesTest {
     assertEquals(4, clients);
   }
 
+  @Test
+  void containerHasAllItsNetworksBeforeTheClusterKnowsItsName() {
+    for (String network : List.of("first", "second")) {
+      cluster.done(TestCluster.createNetwork(network, network));
+      cluster.done(new Command.AttachContainer(TestCluster.AT, "e" + network, "n1", network, null));
+    }
+    create("api", TestCluster.spec("api", 1, "second").taskTemplate());
+    Map<String, Path> sandboxes = Map.of("efirst", SANDBOX, "esecond", SANDBOX);
+    List<String> codes =
+        ZoneCompiler.compile(cluster.state(), "n1", new CompiledZones("n1"), sandboxes).stream()
+            .flatMap(names -> names.clients().values().stream())
+            .map(client -> TestQuery.of("api", DnsRecordType.A).ask(client).code())
+            .toList();
+    assertEquals(List.of("NOERROR", "NOERROR"), codes);
+  }
+
   /** Its node says whether a container is on other networks than the cluster's too. */
   @Test
   void containerOnlyOnInternalNetworkLearnsNoOutsideNames() {
@@ -55,15 +73,15 @@ class ContainerZonesTest {
     cluster.done(new Command.AttachContainer(TestCluster.AT, "e1", "n1", "secret", null));
     var name = new Command.ContainerName("e1", CONTAINER, "box", List.of());
     cluster.done(new Command.NameContainers(TestCluster.AT, "n1", List.of(name)));
-    assertEquals("OUTSIDE", askOutside(Set.of()));
-    assertEquals("SERVFAIL", askOutside(Set.of("e1")));
+    assertEquals("OUTSIDE", askOutside(false));
+    assertEquals("SERVFAIL", askOutside(true));
   }
 
-  private String askOutside(Set<String> isolated) {
+  private String askOutside(boolean isolated) {
     List<NetworkNames> names =
-        ZoneCompiler.compile(cluster.state(), "n1", new CompiledZones("n1"), isolated);
+        ZoneCompiler.compile(cluster.state(), "n1", new CompiledZones("n1"), Map.of("e1", SANDBOX));
     DnsClient client = names.getFirst().clients().values().iterator().next();
-    return TestQuery.of("example.com", DnsRecordType.A).ask(client).code();
+    return TestQuery.of("example.com", DnsRecordType.A).ask(client.confirm(_ -> isolated)).code();
   }
 
   private void create(String name, Services.TaskSpec task) {

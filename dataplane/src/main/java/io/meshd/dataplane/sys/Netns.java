@@ -9,13 +9,14 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Runs code in network namespaces. setns(2) moves one thread, and a socket belongs to the namespace
  * of the thread that created it. Code for a namespace therefore runs on threads that enter it first
- * and never leave it. They are platform threads, because a virtual thread would move its carrier
- * too.
+ * and, but for {@link #socketIn}, never leave it. They are platform threads, because a virtual
+ * thread would move its carrier too.
  */
 public final class Netns {
   private static final Path OWN = Path.of("/proc/self/ns/net");
@@ -92,6 +93,29 @@ public final class Netns {
       throw new IOException("interrupted while working in a network namespace", e);
     } catch (Exception e) {
       throw new IOException(e);
+    }
+  }
+
+  /**
+   * Opens a socket in a namespace without another thread: the caller is there only meanwhile. For
+   * event loops, which cannot wait for {@link #call}; not for virtual threads.
+   *
+   * @param opener must not block, or start or wake a thread
+   * @throws UncheckedIOException if the namespace is missing
+   */
+  public static <T> T socketIn(Path netns, Supplier<T> opener) {
+    try {
+      int own = open(Path.of("/proc/thread-self/ns/net"));
+      try {
+        enter(netns);
+        return opener.get();
+      } finally {
+        int result = Libc.setns(own, Libc.CLONE_NEWNET);
+        Libc.close(own);
+        Errno.check(result, "cannot return from network namespace " + netns);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e.getMessage(), e);
     }
   }
 

@@ -62,6 +62,7 @@ public final class NftTable {
   private static final int OWNED = 2;
 
   private static final int REGISTER = 1;
+  private static final int PORT_REGISTER = 2;
   private static final int VERDICT = 0;
   private static final int EQUAL = 0;
   private static final int NOT_EQUAL = 1;
@@ -263,7 +264,7 @@ public final class NftTable {
 
   private static byte[] store(int offset, byte[] value) {
     return join(
-        immediate(value),
+        immediate(REGISTER, value),
         expression(
             "payload",
             number(5, REGISTER),
@@ -272,8 +273,8 @@ public final class NftTable {
             number(4, value.length)));
   }
 
-  private static byte[] immediate(byte[] value) {
-    return expression("immediate", number(1, REGISTER), nested(2, attribute(1, value)));
+  private static byte[] immediate(int register, byte[] value) {
+    return expression("immediate", number(1, register), nested(2, attribute(1, value)));
   }
 
   /** Keeps the packet from connection tracking, and so from NAT. */
@@ -289,10 +290,16 @@ public final class NftTable {
     return nat(1, address);
   }
 
-  private static byte[] nat(int type, String address) {
+  public static byte[] destinationNat(String address, int port) {
     return join(
-        immediate(bytes(address)),
-        expression("nat", number(1, type), number(2, Libc.AF_INET), number(3, REGISTER)));
+        immediate(PORT_REGISTER, portBytes(port)), nat(1, address, number(5, PORT_REGISTER)));
+  }
+
+  private static byte[] nat(int type, String address, byte[]... more) {
+    return join(
+        immediate(REGISTER, bytes(address)),
+        expression(
+            "nat", number(1, type), number(2, Libc.AF_INET), number(3, REGISTER), join(more)));
   }
 
   /** An element of a rule's list: a name, and attributes that only this kind has. */

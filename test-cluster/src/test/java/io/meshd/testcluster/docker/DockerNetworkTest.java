@@ -279,6 +279,7 @@ class DockerNetworkTest {
     // Docker retries each call to an absent plugin for 15 seconds.
     docker("n2", "stop", "-t", "0", "stopped").orFail();
     assertEquals(1, devices("n2"), "Docker has given the device back");
+    awaitReached("n2", "two", "two"); // the Engine answers its own names again
     cluster.start("n2");
     awaitInventory(new Inventory(4, List.of(2, 2), List.of(0, 0)));
     awaitReached("n1", "one", "two", "there");

@@ -35,7 +35,7 @@ final class MeshdContainer extends GenericContainer<MeshdContainer> {
         echo $process >/sys/fs/cgroup/first/cgroup.procs
       done 2>/dev/null
       rm -rf /run/docker /run/docker.pid /run/containerd
-      dockerd --userland-proxy-path "$(command -v docker-proxy)" --dns 169.254.53.53 >/var/log/dockerd.log 2>&1 &
+      dockerd --userland-proxy-path "$(command -v docker-proxy)" >/var/log/dockerd.log 2>&1 &
       exec meshd
       """;
 

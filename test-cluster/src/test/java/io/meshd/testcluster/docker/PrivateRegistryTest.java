@@ -40,7 +40,7 @@ class PrivateRegistryTest {
   /** Nodes that take tasks: n3 is paused. */
   private static final List<String> NODES = List.of("n1", "n2");
 
-  /** Every dockerd of test-cluster is configured to use plain HTTP with this registry. */
+  /** Speaks plain HTTP, which the Engines accept only during this test. */
   private static final String REGISTRY = "10.99.0.254:5000";
 
   private static final String IMAGE = REGISTRY + "/team/web";
@@ -57,6 +57,7 @@ class PrivateRegistryTest {
   @BeforeAll
   void registryWithTwoImages() throws IOException {
     cluster.meshctl(List.of("node", "update", "--availability", "pause", "n3"));
+    configureEngines("\"" + REGISTRY + "\"");
     Files.createDirectories(logins);
     Files.writeString(
         folder.resolve("config.yml"),
@@ -91,6 +92,25 @@ class PrivateRegistryTest {
     push("2", "2");
   }
 
+  /** Sets {@code insecure-registries}, which dockerd reads again on SIGHUP. */
+  private void configureEngines(String registries) {
+    for (String node : NODES) {
+      cluster.sh(
+          node,
+          """
+          mkdir -p /etc/docker
+          echo '{"insecure-registries": [%s]}' >/etc/docker/daemon.json
+          kill -HUP "$(cat /run/docker.pid)"
+          """
+              .formatted(registries));
+      String info = "curl -s --unix-socket /run/docker.sock http://docker/info";
+      await()
+          .atMost(TIMEOUT)
+          .until(() -> cluster.sh(node, info).contains(REGISTRY) != registries.isEmpty());
+      cluster.sh(node, "rm /etc/docker/daemon.json");
+    }
+  }
+
   /** Pushes an image that has this label under the tag. */
   private void push(String tag, String label) {
     String made = cluster.sh("n1", "docker create busybox true").strip();
@@ -118,6 +138,7 @@ class PrivateRegistryTest {
   void down() {
     processes.forEach(Process::destroy);
     forgetImages();
+    configureEngines("");
     cluster.close();
   }
 

@@ -26,7 +26,8 @@ public final class ClusterCleanup {
         all=$(docker ps -aq)
         [ -z "$all" ] || docker rm -f $all
         docker network prune -f
-        docker volume prune -f
+        all=$(docker volume ls -q)
+        [ -z "$all" ] || docker volume rm $all
       fi
       """;
 

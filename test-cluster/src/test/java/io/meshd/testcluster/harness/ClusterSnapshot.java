@@ -41,7 +41,7 @@ record ClusterSnapshot(List<String> records, List<String> hosts) {
   /**
    * Lines that say nothing: processes of this listing and ended ones, the programs by which meshd
    * looks at the firewall twice a minute, link-local addresses, and a node's bridges and meshd's
-   * tables, which come with its first task and stay.
+   * tables, which come with its first task and stay, as do the raw tables of Engine 28.
    *
    * @see ScriptShells
    */
@@ -51,7 +51,7 @@ record ClusterSnapshot(List<String> records, List<String> hosts) {
               + "|runs /.*/(nft|ip6?tables[a-z-]*|jspawnhelper) .*"
               + "|device .*(gwbridge|mesh_bridge|docker0).*"
               + "|address fe80.*"
-              + "|nft .*meshd.*"
+              + "|nft .*meshd.*|nft table ip6? raw"
               + "|group .*docker.*"
               + "|docker .*gwbridge.*");
 

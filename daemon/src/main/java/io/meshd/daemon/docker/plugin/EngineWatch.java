@@ -7,6 +7,7 @@ import io.meshd.daemon.docker.engine.EngineEvents;
 import io.meshd.daemon.docker.plugin.ContainerNames.Shown;
 import io.meshd.dataplane.sys.Supervisor;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -14,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,7 +36,7 @@ final class EngineWatch implements AutoCloseable {
   private final OverlayLookup overlays;
   private final OrphanEndpoints orphans;
   private final ContainerNames names;
-  private final IsolatedContainers isolated;
+  private final HostsFiles hostsFiles;
   private final MissedStarts missedStarts;
   private final EngineEvents events;
   private final Thread comparing =
@@ -46,22 +46,24 @@ final class EngineWatch implements AutoCloseable {
   private boolean wanted;
   private boolean present;
 
+  /** Whether the Engine has told its data directory since it was last away. */
+  private volatile boolean rootKnown;
+
   private String lastError = "";
 
-  /** {@code isolated}: see {@link IsolatedContainers}. */
   EngineWatch(
       Engine engine,
       Bindings bindings,
       OverlayLookup overlays,
       OrphanEndpoints orphans,
       ClusterCalls cluster,
-      Consumer<Set<String>> isolated) {
+      HostsFiles hostsFiles) {
     this.engine = engine;
     this.bindings = bindings;
     this.overlays = overlays;
     this.orphans = orphans;
     this.names = new ContainerNames(engine, cluster, this::soon);
-    this.isolated = new IsolatedContainers(engine, isolated);
+    this.hostsFiles = hostsFiles;
     this.missedStarts = new MissedStarts(engine, overlays, cluster);
     this.events = new EngineEvents(engine, "engine-events", EVENTS, this::present, _ -> soon());
   }
@@ -85,6 +87,7 @@ final class EngineWatch implements AutoCloseable {
     if (now && !present) {
       LOG.info("connected to the Docker Engine");
       missedStarts.repeat();
+      rootKnown = false;
     }
     present = now;
     wanted |= now;
@@ -134,11 +137,15 @@ final class EngineWatch implements AutoCloseable {
   }
 
   private void compare() throws IOException {
+    if (!rootKnown) {
+      hostsFiles.setRoot(Path.of(engine.document("/info").path("DockerRootDir").asText()));
+      rootKnown = true;
+    }
     List<BoundEndpoint> known = bindings.endpoints();
     Set<String> all = new HashSet<>();
     Map<String, Shown> shown = new HashMap<>();
     for (String id : overlays.learn()) {
-      containersOn(id)
+      containersOn(engine, id)
           .properties()
           .forEach(
               entry -> {
@@ -151,13 +158,12 @@ final class EngineWatch implements AutoCloseable {
                 }
               });
     }
-    isolated.report(known, shown, overlays.state());
     names.report(known, shown, overlays.state());
     orphans.remove(known, all);
   }
 
   /** The containers on a network; none if the network is gone. */
-  private JsonNode containersOn(String network) throws IOException {
+  static JsonNode containersOn(Engine engine, String network) throws IOException {
     JsonNode found = engine.find("/networks/" + network);
     return found == null ? MissingNode.getInstance() : found.path("Containers");
   }

@@ -1,5 +1,6 @@
 package io.meshd.daemon.docker.plugin;
 
+import io.meshd.daemon.dns.NodeNames;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.NodeNamespace;
 import io.meshd.daemon.reconcile.ContainerTaps;
@@ -46,6 +47,8 @@ final class NetworkDriver {
   private final IpamDriver addresses;
   private final ContainerTaps taps;
   private final StateHolder served;
+  private final NodeNames names;
+  private final HostsFiles hostsFiles;
 
   /** When this daemon made each endpoint, in nanoseconds. Guarded by itself. */
   private final Map<String, Long> made = new HashMap<>();
@@ -56,12 +59,16 @@ final class NetworkDriver {
       OverlayLookup overlays,
       IpamDriver addresses,
       ContainerTaps taps,
-      StateHolder served) {
+      StateHolder served,
+      NodeNames names,
+      HostsFiles hostsFiles) {
     this.bindings = bindings;
     this.overlays = overlays;
     this.addresses = addresses;
     this.taps = taps;
     this.served = served;
+    this.names = names;
+    this.hostsFiles = hostsFiles;
   }
 
   void createNetwork(PluginMessages.NetworkRequest request) throws IOException {
@@ -223,6 +230,8 @@ final class NetworkDriver {
     bindings.put(endpoint.joined(request.sandboxKey(), prefix));
     taps.make(endpoint.port(), endpoint.device(), network);
     taps.follow(endpoint.port(), Path.of(request.sandboxKey()), endpoint.mac());
+    updateNames();
+    hostsFiles.joined(endpoint);
     List<PluginMessages.StaticRoute> routes = new ArrayList<>();
     if (prefix != 0) {
       routes.add(onLink(Cidr.parse(NodeNamespace.RESOLVER + "/" + prefix).toString()));
@@ -263,6 +272,8 @@ final class NetworkDriver {
     if (endpoint != null) {
       taps.remove(endpoint.port(), endpoint.device());
       bindings.put(endpoint.left());
+      updateNames();
+      hostsFiles.left(endpoint);
     }
   }
 
@@ -276,13 +287,32 @@ final class NetworkDriver {
     if (endpoint != null) {
       taps.remove(endpoint.port(), endpoint.device());
       bindings.removeEndpoint(id);
+      updateNames();
+      hostsFiles.left(endpoint);
     }
     synchronized (made) {
       made.remove(id);
     }
   }
 
+  /**
+   * Tells the DNS server which containers users run. Tasks are created with its address, and a
+   * Docker Swarm, whose networks are not bound, has DNS of its own.
+   */
+  synchronized void updateNames() {
+    Map<String, Path> sandboxes = new HashMap<>();
+    for (BoundEndpoint endpoint : bindings.endpoints()) {
+      if (endpoint.endpointId() != null
+          && endpoint.sandbox() != null
+          && bindings.network(endpoint.networkId()) != null) {
+        sandboxes.put(endpoint.endpointId(), Path.of(endpoint.sandbox()));
+      }
+    }
+    names.setContainers(sandboxes);
+  }
+
   Map<String, Object> info(PluginMessages.Reference request) {
+    hostsFiles.correct(Objects.requireNonNull(request.endpointId()));
     BoundEndpoint endpoint = bindings.endpoint(Objects.requireNonNull(request.endpointId()));
     return Map.of(
         "Value",

@@ -1,5 +1,6 @@
 package io.meshd.daemon.docker.plugin;
 
+import io.meshd.daemon.dns.NodeNames;
 import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.docker.plugin.PluginMessages.AddressRequest;
 import io.meshd.daemon.docker.plugin.PluginMessages.EndpointRequest;
@@ -16,8 +17,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
-import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,8 +50,7 @@ public final class NetworkPlugin implements AutoCloseable {
    *
    * @param states the cluster's state
    * @param served the state by which frames are forwarded
-   * @param isolated gets the cluster's endpoints, by their IDs, of all containers of this node that
-   *     are only on internal networks
+   * @param names serves the containers
    */
   public NetworkPlugin(
       String nodeId,
@@ -60,7 +58,7 @@ public final class NetworkPlugin implements AutoCloseable {
       StateHolder states,
       StateHolder served,
       ContainerTaps taps,
-      Consumer<Set<String>> isolated)
+      NodeNames names)
       throws IOException {
     this.socket = locations.plugin();
     this.taps = taps;
@@ -70,10 +68,13 @@ public final class NetworkPlugin implements AutoCloseable {
     OverlayLookup overlays = new OverlayLookup(states, bindings, engine);
     EndpointRemovals removals = new EndpointRemovals(cluster);
     addresses = new IpamDriver(nodeId, overlays, bindings, cluster, removals);
-    driver = new NetworkDriver(bindings, overlays, addresses, taps, served);
+    HostsFiles hostsFiles = new HostsFiles();
+    driver = new NetworkDriver(bindings, overlays, addresses, taps, served, names, hostsFiles);
+    names.confirmIsolationBy(new IsolatedContainers(engine, bindings::endpoints));
+    driver.updateNames(); // before the first state, with which unknown containers lose their names
     OrphanEndpoints orphans =
         new OrphanEndpoints(bindings, overlays, addresses, driver, removals, taps);
-    watch = new EngineWatch(engine, bindings, overlays, orphans, cluster, isolated);
+    watch = new EngineWatch(engine, bindings, overlays, orphans, cluster, hostsFiles);
     server = new PluginServer(watch::refused);
     SwarmDriver swarmDriver =
         new SwarmDriver(driver, bindings, overlays, cluster, removals, engine);

@@ -22,14 +22,15 @@
  *       container, while the data plane keeps its descriptor. The answer has no gateway, so the
  *       container's default route is Docker's own bridge; on an {@code --internal} network it has
  *       none.
+ *   <li>{@code EndpointOperInfo}: HostsFiles corrects the container's /etc/hosts, if need be.
  *   <li>EngineWatch gets an event of the start, and ContainerNames tells the cluster the
  *       container's name and aliases.
  * </ol>
  *
- * <p>Containers ask Docker's own name server, 127.0.0.11, which forwards questions to the servers
- * in the Engine's {@code dns} setting. With {@code "dns": ["169.254.53.53"]} in {@code
- * /etc/docker/daemon.json} these reach meshd: the switch answers for that address on every overlay,
- * and containers on Docker's bridges can resolve outside names there.
+ * <p>Containers ask Docker's own name server, 127.0.0.11. For those that users run, Join has {@code
+ * dns.NodeNames} answer there first. For tasks Docker forwards to 169.254.53.53, their {@code
+ * --dns}: the switch answers for that address on every overlay. Earlier versions needed it in the
+ * Engine's {@code dns} setting, so containers on Docker's bridges still have external DNS there.
  *
  * <p>Docker announces an endpoint once, so both sides compare after an absence. A restarted meshd
  * finds its TAPs in the containers by their MACs. OrphanEndpoints compares with the Engine's

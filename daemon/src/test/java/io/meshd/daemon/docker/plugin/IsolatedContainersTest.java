@@ -1,20 +1,16 @@
 package io.meshd.daemon.docker.plugin;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.meshd.api.Networks;
 import io.meshd.daemon.docker.engine.Engine;
-import io.meshd.daemon.docker.plugin.ContainerNames.Shown;
 import io.meshd.daemon.http.ApiServer;
 import io.meshd.daemon.http.Routes.Access;
-import io.meshd.daemon.state.TestCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -24,21 +20,10 @@ import org.junit.jupiter.api.io.TempDir;
 /** Asks a socket that answers as an Engine does. */
 @Tag("root")
 class IsolatedContainersTest {
-  private final TestCluster cluster = TestCluster.of(1);
-
   @Test
   void containerThatIsOnBridgeTooIsNotIsolated(@TempDir Path folder) throws IOException {
-    var secret =
-        new Networks.CreateRequest(
-            "secret", null, null, null, null, null, null, true, true, null, null, null, null, null);
-    cluster.done(TestCluster.createNetwork("secret", secret));
-    cluster.done(TestCluster.createNetwork("open", "open"));
-    Map<String, Shown> docker =
-        Map.of(
-            "e-inside", new Shown("inside", "a"),
-            "e-both", new Shown("both", "b"),
-            "e-other", new Shown("other", "c"));
-    List<Set<String>> reported = new ArrayList<>();
+    Engine engine = new Engine(folder.resolve("engine"), folder.resolve("own"));
+    List<BoundEndpoint> known = List.of(endpoint("inside"), endpoint("both"));
     try (ApiServer server =
         new ApiServer(new ApiServer.Settings(Map.of(), "1.12", "1.41", Duration.ofMinutes(1)))) {
       answer(server, "/version", Map.of("ApiVersion", "1.41", "MinAPIVersion", "1.12"));
@@ -53,35 +38,31 @@ class IsolatedContainersTest {
       answer(server, "/networks/bridge", containers("both"));
       answer(server, "/networks/closed", containers("inside"));
       server.openUnix(folder.resolve("engine"));
-      Engine engine = new Engine(folder.resolve("engine"), folder.resolve("own"));
-      IsolatedContainers isolated = new IsolatedContainers(engine, reported::add);
-      BoundEndpoint other = endpoint("other", "open");
-      isolated.report(
-          List.of(endpoint("inside", "secret"), endpoint("both", "secret"), other),
-          docker,
-          cluster.state());
-      isolated.report(List.of(other), docker, cluster.state());
+      IsolatedContainers isolated = new IsolatedContainers(engine, () -> known);
+      assertTrue(isolated.test(Path.of("/netns/inside")));
+      assertFalse(isolated.test(Path.of("/netns/both")));
     }
-    assertEquals(List.of(Set.of("inside-1"), Set.of()), reported);
+    assertTrue(new IsolatedContainers(engine, () -> known).test(Path.of("/netns/both")), "unknown");
   }
 
-  private static BoundEndpoint endpoint(String container, String network) {
+  private static BoundEndpoint endpoint(String container) {
     return new BoundEndpoint(
         "e-" + container,
-        "on-" + network,
-        network,
-        container + "-1",
+        "on-secret",
+        "secret",
+        "e1",
         null,
         "10.0.1.2",
         "",
         "",
-        null,
+        "/netns/" + container,
         0);
   }
 
   private static Map<String, Object> containers(String... ids) {
     return Map.of(
-        "Containers", Stream.of(ids).collect(Collectors.toMap(id -> id, id -> Map.of("Name", id))));
+        "Containers",
+        Stream.of(ids).collect(Collectors.toMap(id -> id, id -> Map.of("EndpointID", "e-" + id))));
   }
 
   private static void answer(ApiServer server, String path, Object document) {
