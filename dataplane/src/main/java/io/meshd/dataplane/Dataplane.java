@@ -99,6 +99,9 @@ public interface Dataplane extends AutoCloseable {
    */
   @Nullable FlowCarrier carrier(String port, Ipv4Address other);
 
+  /** Reads the fast path's tc filters and devices from the kernel; changes nothing. */
+  FastPathStatus fastPath() throws IOException;
+
   /** Visits the flows to virtual IPs, also those that ended lately, while they may change. */
   void flows(Consumer<VirtualFlow> visitor);
 

@@ -9,6 +9,7 @@ public enum FlowCarrier {
       "by meshd, because the kernel or missing privileges prevent the eBPF fast path (see"
           + " the log)"),
   WATCHED("by meshd, because trace --live is running on the node"),
+  DETACHED("by meshd, because its tc filter is missing on the interface with this node's address"),
   ENCRYPTED("by meshd, because the network is encrypted"),
   PUBLISHED("by meshd, because one end of the flow is the node itself"),
   OLD_INTERFACE(

@@ -198,6 +198,41 @@ class FlowCacheTest {
     }
   }
 
+  @Test
+  void repairsFiltersAndDevicesThatAnotherProgramChanged() throws Exception {
+    assertEquals(new FastPathStatus("u0", List.of()), node.dataplane().fastPath());
+    List<String> veths =
+        TestNamespaces.in(node.namespace, "ls", "/sys/class/net").lines().filter(name -> name.startsWith("mfcv")).toList();
+    String first = veths.getFirst();
+    String second = veths.getLast();
+    String script =
+        """
+        tc qdisc del dev u0 clsact; tc qdisc add dev u0 ingress
+        tc filter del dev %s ingress
+        tc qdisc del dev %s clsact
+        ip link set %s down
+        ip link set %s mtu 500
+        """
+            .formatted(first, first.replace("mfcv", "mfct"), second, second.replace("mfcv", "mfct"));
+    synchronized (node.dataplane()) { // holds up the repair
+      TestNamespaces.in(node.namespace, "sh", "-ec", script);
+      List<String> faults =
+          node.dataplane().fastPath().faults().stream().map(FastPathStatus.Fault::text).toList();
+      assertEquals(5, faults.size(), faults.toString());
+      assertTrue(faults.contains("the tc filter meshd_port is missing on " + first), faults.toString());
+      assertTrue(faults.contains(second + " is down"), faults.toString());
+    }
+    await().until(() -> node.dataplane().fastPath().faults().isEmpty());
+    assertTrue(underlayFilters().contains("meshd_underlay"));
+    Transfer.check(task, neighbour, NEIGHBOUR, 1_000_000);
+    Transfer.check(kernel, task, "10.0.1.3", 1_000_000);
+
+    node.dataplane().detachTap("cA");
+    node.dataplane().detachTap("cB");
+    assertEquals("", underlayFilters());
+    assertTrue(TestNamespaces.in(node.namespace, "tc", "qdisc").contains("qdisc ingress"));
+  }
+
   private String underlayFilters() {
     return TestNamespaces.in(node.namespace, "tc", "filter", "show", "dev", "u0", "ingress");
   }

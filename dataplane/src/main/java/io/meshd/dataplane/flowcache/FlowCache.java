@@ -1,5 +1,9 @@
 package io.meshd.dataplane.flowcache;
 
+import java.util.ArrayList;
+import java.util.List;
+import io.meshd.dataplane.flowcache.Hooks.Hook;
+import io.meshd.dataplane.FastPathStatus;
 import io.meshd.dataplane.FlowCarrier;
 import io.meshd.dataplane.ForwardingSpec;
 import io.meshd.dataplane.IpAddress;
@@ -38,11 +42,13 @@ public final class FlowCache implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(FlowCache.class);
 
   private static final String UNDERLAY_FILTER = "meshd_underlay";
+  private static final String TAP_FILTER = "meshd_tap";
+  private static final String PORT_FILTER = "meshd_port";
 
   /** Its index is the same in every network namespace. */
   private static final int LOOPBACK = 1;
 
-  /** Seconds after which the routes to other nodes are looked at again. */
+  /** Seconds after which the routes to other nodes and the filters are checked again. */
   private static final int ROUTES_EVERY = 5;
 
   /** How long new ports get no veth after a refusal, whose cause may pass. */
@@ -56,11 +62,12 @@ public final class FlowCache implements AutoCloseable {
   private final Path host;
   private final DeviceSocket devices;
   private final TrafficControl trafficControl;
+  private final Hooks hooks;
 
   /** Ports with a veth, by name. */
   private final Map<String, Devices> ports = new HashMap<>();
 
-  /** Those of them whose devices have this process's programs. */
+  /** Those of them whose devices were given this process's programs. */
   private final Set<String> attached = new HashSet<>();
 
   private volatile @Nullable Programs programs;
@@ -94,6 +101,7 @@ public final class FlowCache implements AutoCloseable {
     host = Path.of("/proc/self/fd/" + namespace);
     devices = DeviceSocket.open();
     trafficControl = new TrafficControl(host);
+    hooks = new Hooks(host);
   }
 
   /**
@@ -386,9 +394,9 @@ public final class FlowCache implements AutoCloseable {
       loaded.port(both.veth, both.tap, vni);
       if (!attached.contains(name)) {
         loaded.port(both.tap, both.veth, 0);
-        trafficControl.attach(both.tap, loaded.fromTap, "meshd_tap");
-        trafficControl.attach(both.veth, loaded.fromPort, "meshd_port");
-        attached.add(name);
+        attached.add(name); // after a failure, Hooks retries and reports
+        trafficControl.attach(both.tap, loaded.fromTap, TAP_FILTER);
+        trafficControl.attach(both.veth, loaded.fromPort, PORT_FILTER);
       }
     } catch (IOException e) {
       LOG.warn("flow-cache: cannot attach the eBPF programs to port {}: {}", name, e.getMessage());
@@ -444,7 +452,8 @@ public final class FlowCache implements AutoCloseable {
   }
 
   /**
-   * Renews the lease; to be called every second. Without it, all frames go by the switch.
+   * Renews the lease, and repairs filters; to be called every second. Without the lease, all frames
+   * go by the switch.
    *
    * @return whether routes have changed, so that the tables must be compiled again
    */
@@ -452,7 +461,41 @@ public final class FlowCache implements AutoCloseable {
     renew();
     // An interface that was made anew has lost the program, and has another index.
     boolean gone = routes.device() != 0 && devices.index(routes.name()) != routes.device();
-    return (gone || ++seconds % ROUTES_EVERY == 0) && !findRoutes(vteps).equals(routes);
+    if (!gone && ++seconds % ROUTES_EVERY != 0) {
+      return false;
+    }
+    try {
+      hooks.repair(wantedHooks());
+    } catch (IOException e) {
+      LOG.warn("flow-cache: {}", e.getMessage());
+    }
+    return !findRoutes(vteps).equals(routes);
+  }
+
+  /** Reads the filters and devices from the kernel. */
+  public FastPathStatus status() throws IOException {
+    return new FastPathStatus(
+        routes.device() == 0 ? null : routes.name(), hooks.faults(wantedHooks()));
+  }
+
+  private List<Hook> wantedHooks() {
+    List<Hook> all = new ArrayList<>();
+    Programs loaded = programs;
+    if (loaded == null) {
+      return all;
+    }
+    if (routes.device() != 0 && devices.index(routes.name()) == routes.device()) {
+      all.add(new Hook(null, routes.name(), routes.device(), loaded.fromUnderlay, UNDERLAY_FILTER));
+    }
+    for (String name : attached) {
+      Devices both = ports.get(name);
+      if (both != null && isWhole(name)) {
+        VethPair pair = pair(name);
+        all.add(new Hook(name, pair.tapName(), both.tap, loaded.fromTap, TAP_FILTER));
+        all.add(new Hook(name, pair.vethName(), both.veth, loaded.fromPort, PORT_FILTER));
+      }
+    }
+    return all;
   }
 
   private void renew() {

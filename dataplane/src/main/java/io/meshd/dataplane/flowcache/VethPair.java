@@ -1,5 +1,6 @@
 package io.meshd.dataplane.flowcache;
 
+import org.jspecify.annotations.Nullable;
 import static io.meshd.dataplane.sys.NetlinkAttributes.attribute;
 import static io.meshd.dataplane.sys.NetlinkAttributes.nested;
 
@@ -52,6 +53,7 @@ record VethPair(String port, Path host) {
   private static final int GET_LINK = 18;
   private static final int SET_LINK = 19;
   private static final int LINK_HEADER = 16;
+  private static final int LINK_FLAGS = 8;
   private static final int IS_UP = 1;
 
   private static final int NAME = 3;
@@ -196,6 +198,21 @@ record VethPair(String port, Path host) {
           }
           return true;
         });
+  }
+
+  /** How one of the host's ends differs from what {@link #up} set; null if it does not. */
+  static @Nullable String fault(NetlinkSocket socket, String device) throws IOException {
+    ByteBuffer link;
+    try {
+      link = socket.get(GET_LINK, header(0), attribute(NAME, device));
+    } catch (NetlinkSocket.Refusal e) {
+      return "cannot read " + device + ": " + e.getMessage();
+    }
+    if ((link.getInt(LINK_FLAGS) & IS_UP) == 0) {
+      return device + " is down";
+    }
+    int mtu = NetlinkAttributes.after(LINK_HEADER, link).number(MTU, 0);
+    return mtu == LARGEST_MTU ? null : "%s has MTU %d, not %d".formatted(device, mtu, LARGEST_MTU);
   }
 
   /** Keeps the host from looking for IPv6 routers and neighbours there. */

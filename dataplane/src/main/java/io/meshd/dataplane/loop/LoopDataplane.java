@@ -1,5 +1,6 @@
 package io.meshd.dataplane.loop;
 
+import io.meshd.dataplane.FastPathStatus;
 import io.meshd.dataplane.BackendFlows;
 import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.DataplaneConfig;
@@ -564,6 +565,11 @@ public final class LoopDataplane implements Dataplane {
   @Override
   public synchronized @Nullable FlowCarrier carrier(String port, Ipv4Address other) {
     return flowCache.carrier(port, other);
+  }
+
+  @Override
+  public synchronized FastPathStatus fastPath() throws IOException {
+    return flowCache.status();
   }
 
   private FrameDryRun trial() {

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 
 /**
  * Has BPF programs see each frame that a device receives, before the network stack does: a filter
- * of tc-bpf(8) at the device's clsact. A message is a struct tcmsg (linux/rtnetlink.h), then
+ * of tc-bpf(8) at the device's clsact, or at an ingress qdisc that it has already. A message is a struct tcmsg (linux/rtnetlink.h), then
  * attributes.
  *
  * <pre>
@@ -92,19 +92,32 @@ public record TrafficControl(Path netns) {
           socket.change(
               DELETE_FILTER, 0, header(device, HANDLE, INGRESS, WHICH), attribute(KIND, "bpf"));
           if (filters(socket, device, INGRESS) + filters(socket, device, EGRESS) == 0) {
-            socket.change(DELETE_QDISC, 0, header(device, CLSACT_HANDLE, CLSACT, 0));
+            deleteClsact(socket, device);
           }
           return true;
         });
   }
 
-  private static boolean has(NetlinkSocket socket, int device, String name) throws IOException {
+  /** Whether the device has our program; {@code socket} must be in the device's namespace. */
+  public static boolean has(NetlinkSocket socket, int device, String name) throws IOException {
     try {
       ByteBuffer filter =
           socket.get(GET_FILTER, header(device, HANDLE, INGRESS, WHICH), attribute(KIND, "bpf"));
       return NetlinkAttributes.after(HEADER_BYTES, filter).in(OPTIONS).text(BPF_NAME).equals(name);
     } catch (NetlinkSocket.Refusal e) {
       return false; // no device, no clsact or no filter
+    }
+  }
+
+  /** Leaves an ingress qdisc, which has the same handle and is the administrator's. */
+  private static void deleteClsact(NetlinkSocket socket, int device) throws IOException {
+    try {
+      socket.change(
+          DELETE_QDISC, 0, header(device, CLSACT_HANDLE, CLSACT, 0), attribute(KIND, "clsact"));
+    } catch (NetlinkSocket.Refusal e) {
+      if (e.errno() != Errno.EINVAL) {
+        throw e;
+      }
     }
   }
 

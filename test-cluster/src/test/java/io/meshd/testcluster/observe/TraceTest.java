@@ -169,6 +169,24 @@ class TraceTest {
     services.remove("inside");
   }
 
+  /** Another filter has taken the place of meshd's, so that meshd cannot repair it yet. */
+  @Test
+  void traceFindsMissingFilterOfFastPath() throws IOException {
+    String there = services.address(Task.on("n3", services.running("web")), "eth0");
+    String each = "cd /sys/class/net; for veth in mfcv*; do printf '%s' $veth $veth; done | tc -batch -";
+    String remove = "filter del dev %s ingress\\n";
+    cluster.sh(
+        "n3",
+        each.formatted(remove + "filter add dev %s ingress pref 4789 protocol ip u32 match u32 0 0\\n"));
+    try {
+      awaitEnd("fast_path_broken", "asker.1", there + ":80");
+    } finally {
+      cluster.sh("n3", each.formatted(remove));
+    }
+    arrives("asker.1", there + ":80");
+    await().until(() -> services.exec(asker, "curl", "-fsm", "1", there).ok());
+  }
+
   @Test
   void traceFindsBlockedUnderlay() throws IOException {
     arrives("asker.1", "web:80");

@@ -1,5 +1,7 @@
 package io.meshd.daemon.observe.trace;
 
+import java.util.Objects;
+import io.meshd.dataplane.FastPathStatus;
 import io.meshd.api.Traces;
 import io.meshd.daemon.dns.NameTrial;
 import io.meshd.daemon.dns.NodeNames;
@@ -25,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  * except the probes of {@link UnderlayPath}.
  */
 public final class NodeTrace {
+  /** The reason of a trace that ends at a port whose tc filter or device is out of order. */
+  private static final String FAST_PATH_BROKEN = "fast_path_broken";
+
   private final Dataplane dataplane;
   private final NodeNames names;
   private final Ingress ingress;
@@ -61,15 +66,14 @@ public final class NodeTrace {
       }
       case Traces.Send send -> {
         ProbeStep step = dataplane.tryFromPort(port(send), probe(send));
-        yield frame(step, carrier(port(send), step.destination(), step.balanced() != null));
+        yield frame(step, port(send), step.destination(), step.balanced() != null);
       }
       case Traces.Receive receive -> {
         ProbeStep step =
             dataplane.tryFromUnderlay(
                 IpAddress.parse(receive.vtep()), Base64.getDecoder().decode(receive.datagram()));
-        yield frame(
-            step,
-            step.ports().isEmpty() ? null : carrier(step.ports().getFirst(), step.source(), false));
+        String port = step.ports().isEmpty() ? null : step.ports().getFirst();
+        yield frame(step, port, step.source(), false);
       }
       case Traces.Connect connect -> new Traces.Found(null, null, connect(connect), null);
       case Traces.Listen listen -> new Traces.Found(null, null, null, server(listen));
@@ -103,16 +107,40 @@ public final class NodeTrace {
         send.answer());
   }
 
-  private @Nullable String carrier(String port, Ipv4Address other, boolean balanced) {
+  private @Nullable String carrier(
+      String port, Ipv4Address other, boolean balanced, boolean detached) {
     FlowCarrier carrier = dataplane.carrier(port, other);
-    if (carrier == null) {
-      return null;
+    if (carrier == FlowCarrier.KERNEL && detached) {
+      carrier = FlowCarrier.DETACHED;
+    } else if (carrier == FlowCarrier.KERNEL && balanced) {
+      carrier = FlowCarrier.KERNEL_SOON;
     }
-    return (balanced && carrier == FlowCarrier.KERNEL ? FlowCarrier.KERNEL_SOON : carrier)
-        .meaning();
+    return carrier == null ? null : carrier.meaning();
   }
 
-  private Traces.Found frame(ProbeStep step, @Nullable String carrier) throws InterruptedException {
+  /**
+   * Adds the kernel's state to the switch's decision: frames of a port with a veth reach the switch
+   * only through tc filters.
+   *
+   * @param port this node's end of the flow; null if the frame reaches none
+   * @param other the address of the other end
+   */
+  private Traces.Found frame(
+      ProbeStep step, @Nullable String port, Ipv4Address other, boolean viaVirtualIp)
+      throws IOException, InterruptedException {
+    String dropped = step.dropped() == null ? null : "dropped." + step.dropped();
+    String meaning = step.meaning();
+    boolean detached = false;
+    for (FastPathStatus.Fault fault : dataplane.fastPath().faults()) {
+      if (fault.port() == null) {
+        // The underlay matters unless the frame goes from this port to another one of the node.
+        detached = step.ports().isEmpty() || step.ports().getFirst().equals(port);
+      } else if (Objects.equals(fault.port(), port) || step.ports().contains(fault.port())) {
+        dropped = FAST_PATH_BROKEN;
+        meaning = fault.text() + "; meshd tries to repair this every 5 seconds";
+      }
+    }
+    String carrier = port == null ? null : carrier(port, other, viaVirtualIp, detached);
     UnderlayPath path =
         step.vteps().isEmpty() ? null : UnderlayPath.ask(dataplane, step.vteps().getFirst());
     ProbeStep.Balanced balanced = step.balanced();
@@ -137,8 +165,8 @@ public final class NodeTrace {
             path == null ? null : path.loss(),
             Base64.getEncoder().encodeToString(step.datagram()),
             step.answer(),
-            step.dropped() == null ? null : "dropped." + step.dropped(),
-            step.meaning(),
+            dropped,
+            meaning,
             carrier);
     return new Traces.Found(null, frame, null, null);
   }
