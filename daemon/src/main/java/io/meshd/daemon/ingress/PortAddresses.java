@@ -33,7 +33,7 @@ final class PortAddresses<S extends PortAddresses.Sockets> {
   private static final String ALL = "";
   private static final String ADDRESS_GONE = Libc.strerror(Errno.EADDRNOTAVAIL);
 
-  /** How long a loopback address stays free for the program that had the port there. */
+  /** How long an address stays free for the program that had the port there. */
   private static final long RESTART_NANOS = TimeUnit.MINUTES.toNanos(5);
 
   /** The sockets of one address. */
@@ -72,7 +72,7 @@ final class PortAddresses<S extends PortAddresses.Sockets> {
 
   private final Set<String> taken = new TreeSet<>();
 
-  /** Since when the port is free on loopback addresses of {@link #taken}. */
+  /** Since when the port is free on addresses of {@link #taken}. */
   private final Map<String, Long> freeSince = new HashMap<>();
 
   /** {@code binder}: binds as {@code opener} does, to test whether an address is free. */
@@ -84,9 +84,10 @@ final class PortAddresses<S extends PortAddresses.Sockets> {
   /**
    * Opens the sockets that are missing.
    *
+   * @param main the address that this node advertises
    * @throws IOException when the port is taken on all addresses
    */
-  void hold(IngressPort port) throws IOException {
+  void hold(IngressPort port, InetAddress main) throws IOException {
     if (open.containsKey(ALL)) {
       return;
     }
@@ -104,7 +105,7 @@ final class PortAddresses<S extends PortAddresses.Sockets> {
         servers.stream().filter(InetAddress::isLoopbackAddress).forEach(a -> others.add(text(a)));
       }
     }
-    holdEach(port.publishedPort());
+    holdEach(port.publishedPort(), text(main));
   }
 
   private static List<InetAddress> servers(IngressPort port) throws IOException {
@@ -115,7 +116,7 @@ final class PortAddresses<S extends PortAddresses.Sockets> {
         .toList();
   }
 
-  private void holdEach(int port) throws IOException {
+  private void holdEach(int port, String main) throws IOException {
     Set<String> wanted = new TreeSet<>(others);
     NetworkInterface.networkInterfaces()
         .flatMap(NetworkInterface::inetAddresses)
@@ -135,7 +136,11 @@ final class PortAddresses<S extends PortAddresses.Sockets> {
     for (String address : wanted) {
       if (!open.containsKey(address)) {
         try {
-          if (before.contains(address) && mayRestart(address, port)) {
+          // Behind NAT no interface has the advertised address, and clients may use any.
+          boolean spare =
+              InetAddress.ofLiteral(address).isLoopbackAddress()
+                  || (wanted.contains(main) && !address.equals(main));
+          if (spare && before.contains(address) && mayRestart(address, port)) {
             taken.add(address);
           } else {
             open.put(address, opener.open(address, " on " + address));
@@ -155,15 +160,12 @@ final class PortAddresses<S extends PortAddresses.Sockets> {
   }
 
   /**
-   * Whether the program that had the port on a loopback address ended only lately. The port stays
+   * Whether the program that had the port on an address ended only lately. The port stays
    * free for that program, so that it can start again.
    *
    * @throws IOException when the program still has the port
    */
   private boolean mayRestart(String address, int port) throws IOException {
-    if (!InetAddress.ofLiteral(address).isLoopbackAddress()) {
-      return false;
-    }
     Libc.close(binder.bind(address, port));
     long now = System.nanoTime();
     boolean lately = now - freeSince.computeIfAbsent(address, _ -> now) < RESTART_NANOS;

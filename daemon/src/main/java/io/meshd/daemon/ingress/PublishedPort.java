@@ -20,7 +20,7 @@ abstract sealed class PublishedPort permits TcpPort, UdpPort {
 
   final ProxyLoops loops;
   final SocketKeeper keeper;
-  private final InetAddress main;
+  final InetAddress main;
   final BackendPool pool = new BackendPool();
   final Preservation preservation;
   IngressPort desired;

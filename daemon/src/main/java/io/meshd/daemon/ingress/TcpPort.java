@@ -107,7 +107,7 @@ final class TcpPort extends PublishedPort {
     if (preserved && !preservation.isEnabled()) {
       resetPreserved();
     }
-    addresses.hold(desired);
+    addresses.hold(desired, main);
     if (pool.size() > 0) {
       for (Held held : addresses.sockets()) {
         held.listen();

@@ -85,7 +85,7 @@ final class UdpPort extends PublishedPort {
     boolean preserved = preservation.isEnabled();
     preservation.apply(desired);
     pool.replace(desired.backends(), desired.balancing());
-    addresses.hold(desired);
+    addresses.hold(desired, main);
     for (Held held : addresses.sockets()) {
       held.server.keepOnly(desired.backends());
       if (preserved != preservation.isEnabled()) {

@@ -142,7 +142,7 @@ public final class PortSurvey {
     if (requested.isEmpty()) {
       return;
     }
-    for (var answer : NodeRequests.ask(ready(state), limit, node -> ask(node, requested))) {
+    for (var answer : NodeRequests.ask(ready(state), limit, node -> ask(node, on(node, requested)))) {
       String node = answer.target().hostname();
       if (answer.answer() == null) {
         LOG.info("node {} cannot check whether ports are free: {}", node, answer.failure());
@@ -163,6 +163,16 @@ public final class PortSurvey {
                 }
               });
     }
+  }
+
+  /**
+   * The ports at the node's advertised address, unless they have their own. A process on another
+   * single address, such as a resolver on 127.0.0.53, is no conflict: the node binds the others.
+   */
+  private static List<Port> on(NodeRecord node, List<Port> ports) {
+    return ports.stream()
+        .map(one -> one.address == null ? new Port(one.protocol, one.port, node.address()) : one)
+        .toList();
   }
 
   /**

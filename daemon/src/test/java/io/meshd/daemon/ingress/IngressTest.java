@@ -414,6 +414,14 @@ class IngressTest {
       assertNull(problemOn("10.78.0.1"));
       assertNotNull(problemOn("10.78.0.2"));
     }
+    await()
+        .atMost(Duration.ofSeconds(60))
+        .until(
+            () -> {
+              publish(named("a").backend());
+              return ingress.bindErrors().getFirst().message().contains("left unbound");
+            });
+    listenAsAnother("10.78.0.2", false).close(); // the program has restarted
     ingress.apply(List.of());
     try (ServerSocketChannel _ = listenAsAnother("10.78.0.1", false)) {
       publish(named("a").backend());

@@ -193,6 +193,40 @@ class PublishedPortsTest {
     services.remove("web");
   }
 
+  /** As on Ubuntu, where systemd-resolved listens on 127.0.0.53. */
+  @Test
+  void port53IsPublishedBesideResolver() {
+    String resolver =
+        "dnsmasq -C /dev/null --no-resolv --listen-address=127.0.0.53 --bind-interfaces"
+            + " --address=/who.test/10.1.1.1 --user=root --pid-file=/run/stub.pid";
+    String stop = "kill $(cat /run/stub.pid); while ss -Hltun | grep -q 127.0.0.53; do sleep 0.1; done";
+    cluster.sh("n1", resolver);
+    try {
+      for (String mode : List.of("ingress", "host")) {
+        String port = "published=53,target=53,mode=" + mode;
+        services.create(
+            "dns-" + mode,
+            List.of("--constraint", "node.hostname==n1", "-p", port, "-p", port + ",protocol=udp"),
+            ServiceCommands.nameServer("--address=/who.test/10.2.2.2"));
+        cluster.sh("n1", stop + "; " + resolver);
+        for (String protocol : List.of("+tcp", "+notcp")) {
+          await().until(() -> who("client", protocol, Cluster.address("n1")).equals("10.2.2.2"));
+          assertEquals("10.1.1.1", who("n1", protocol, "127.0.0.53"));
+        }
+        services.remove("dns-" + mode);
+      }
+    } finally {
+      cluster.run("n1", "sh", "-c", stop);
+    }
+  }
+
+  private String who(String from, String protocol, String server) {
+    return cluster
+        .run(from, "dig", "+short", "+tries=1", "+time=1", protocol, "@" + server, "who.test")
+        .out()
+        .strip();
+  }
+
   @Test
   void takenHostPortMovesTaskAndNamesHolder() {
     String pid =

@@ -1,5 +1,6 @@
 package io.meshd.daemon.host.linux;
 
+import java.util.List;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -29,19 +30,26 @@ public final class HostPortRules {
   /**
    * @param hostIp the host's only address with this port; null for all of them
    * @param address the task's, dotted IPv4
+   * @param except addresses of the host on which another program has the port
    */
   public record Rule(
-      String protocol, @Nullable String hostIp, int published, String address, int target)
+      String protocol, @Nullable String hostIp, int published, String address, int target, List<String> except)
       implements Comparable<Rule> {
+    /** A port that no other program has. */
+    public Rule(String protocol, @Nullable String hostIp, int published, String address, int target) {
+      this(protocol, hostIp, published, address, target, List.of());
+    }
+
     @Override
     public int compareTo(Rule other) {
       return toString().compareTo(other.toString());
     }
 
     private String statement() {
-      return "    %s %s dport %d dnat to %s:%d\n"
+      return "    %s%s %s dport %d dnat to %s:%d\n"
           .formatted(
               hostIp == null ? "fib daddr type local" : "ip daddr " + hostIp,
+              except.isEmpty() ? "" : " ip daddr != { " + String.join(", ", except) + " }",
               protocol,
               published,
               address,
@@ -84,10 +92,11 @@ public final class HostPortRules {
     StringBuilder statements = new StringBuilder();
     rules.forEach(rule -> statements.append(rule.statement()));
     // NAT comes before the kernel refuses loopback addresses from other machines, so prerouting
-    // has to leave them alone.
+    // has to leave them alone. It comes after the rules for tasks' DNS queries, which a task with
+    // port 53 must not get.
     return """
       chain prerouting {
-        type nat hook prerouting priority dstnat; policy accept;
+        type nat hook prerouting priority dstnat + 1; policy accept;
         ip daddr 127.0.0.0/8 accept
     %1$s  }
       chain output {

@@ -1,5 +1,7 @@
 package io.meshd.daemon.host.linux;
 
+import java.util.ArrayList;
+import java.util.List;
 import io.meshd.dataplane.sys.DualUdpSocket;
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
@@ -19,10 +21,11 @@ import org.jspecify.annotations.Nullable;
 public final class PortReservation implements AutoCloseable {
   private static final String IN_USE = Libc.strerror(Errno.EADDRINUSE);
 
-  private final AutoCloseable socket;
+  private final List<AutoCloseable> sockets = new ArrayList<>();
+  private final List<String> except;
 
-  private PortReservation(AutoCloseable socket) {
-    this.socket = socket;
+  private PortReservation(List<String> except) {
+    this.except = except;
   }
 
   /**
@@ -32,17 +35,45 @@ public final class PortReservation implements AutoCloseable {
    */
   public static PortReservation hold(
       @Nullable Path netns, String protocol, @Nullable String hostIp, int port) throws IOException {
-    return NetworkNamespaces.call(netns, () -> hold(protocol, hostIp, port));
+    PortReservation reservation = new PortReservation(List.of());
+    reservation.sockets.add(NetworkNamespaces.call(netns, () -> bind(protocol, hostIp, port)));
+    return reservation;
   }
 
-  private static PortReservation hold(String protocol, @Nullable String hostIp, int port)
+  /**
+   * Like {@link #hold}, but if the port is a {@link SharedPort}, reserves it on the node's other
+   * present addresses.
+   */
+  public static PortReservation holdOrShare(
+      @Nullable Path netns, String protocol, @Nullable String hostIp, int port) throws IOException {
+    SharedPort shared = hostIp == null ? SharedPort.find(netns, protocol, port) : null;
+    if (shared == null) {
+      return hold(netns, protocol, hostIp, port);
+    }
+    PortReservation reservation = new PortReservation(shared.theirs());
+    try {
+      for (String address : shared.free()) {
+        reservation.sockets.add(NetworkNamespaces.call(netns, () -> bind(protocol, address, port)));
+      }
+    } catch (IOException e) {
+      reservation.close();
+      throw e;
+    }
+    return reservation;
+  }
+
+  /** The addresses on which another program keeps the port, dotted IPv4. */
+  public List<String> except() {
+    return except;
+  }
+
+  private static AutoCloseable bind(String protocol, @Nullable String hostIp, int port)
       throws IOException {
     InetAddress address = hostIp == null ? null : InetAddress.ofLiteral(hostIp);
     try {
-      return new PortReservation(
-          protocol.equals("udp")
+      return protocol.equals("udp")
               ? DualUdpSocket.bind(address == null ? null : address.getAddress(), port)
-              : tcp(address, port));
+              : tcp(address, port);
     } catch (IOException e) {
       String name = (hostIp == null ? "" : hostIp + ":") + port + "/" + protocol;
       if (address != null && NetworkInterface.getByInetAddress(address) == null) {
@@ -66,7 +97,7 @@ public final class PortReservation implements AutoCloseable {
     try {
       return bound(address, port, false);
     } catch (IOException e) {
-      if (PortHolder.serving("tcp", null, port).isPresent()) {
+      if (PortHolder.serving("tcp", address == null ? null : address.getHostAddress(), port).isPresent()) {
         throw e;
       }
       // Closing connections of an earlier holder block the port. SO_REUSEADDR helps, but is weaker.
@@ -90,7 +121,9 @@ public final class PortReservation implements AutoCloseable {
   @Override
   public void close() throws IOException {
     try {
-      socket.close();
+      for (AutoCloseable socket : sockets) {
+        socket.close();
+      }
     } catch (IOException | RuntimeException e) {
       throw e;
     } catch (Exception e) {

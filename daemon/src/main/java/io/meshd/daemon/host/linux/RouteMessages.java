@@ -33,6 +33,9 @@ record RouteMessages(NetlinkSocket socket) {
   private static final int SIZE = 12;
   private static final int FLAGS = 8;
 
+  /** RTM_F_FIB_MATCH: the response is the table's entry, and an error if there is none. */
+  private static final int MATCHING_ROUTE = 0x2000;
+
   private static final int DESTINATION = 1;
   private static final int DEVICE = 4;
   private static final int GATEWAY = 5;
@@ -105,6 +108,37 @@ record RouteMessages(NetlinkSocket socket) {
         },
         new byte[] {(byte) family, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0});
     return routes;
+  }
+
+  /** The devices of the IPv4 default routes of all tables; 0 for a route with none or several. */
+  List<Integer> defaultDevices() throws IOException {
+    return list(Libc.AF_INET).stream()
+        .filter(route -> route.destination().length() == 0)
+        .map(Found::device)
+        .toList();
+  }
+
+  /**
+   * Whether a route leads to the address: by this device, or to the host itself
+   * for the device's own address. Unlike {@link #list}, this is cheap on a router.
+   *
+   * @param address dotted IPv4
+   * @param own whether the host must have the address
+   */
+  boolean reaches(String address, int device, boolean own) throws IOException {
+    IpPrefix to = IpPrefix.parse(address);
+    try {
+      ByteBuffer route =
+          socket.get(
+              GET,
+              new byte[] {to.family(), (byte) to.length(), 0, 0, 0, 0, 0, 0},
+              NetlinkAttributes.ints(MATCHING_ROUTE),
+              attribute(DESTINATION, to.bytes()),
+              attribute(DEVICE, device));
+      return route.get(7) == (own ? LOCAL : UNICAST);
+    } catch (NetlinkSocket.Refusal _) {
+      return false;
+    }
   }
 
   void add(IpRule rule) throws IOException {

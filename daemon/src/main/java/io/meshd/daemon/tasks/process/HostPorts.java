@@ -1,5 +1,6 @@
 package io.meshd.daemon.tasks.process;
 
+import java.util.HashMap;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.HostPortRules;
 import io.meshd.daemon.host.linux.HostTables;
@@ -36,7 +37,8 @@ final class HostPorts implements AutoCloseable {
   private final Map<String, Held> byTask = new TreeMap<>();
   private int next = FIRST;
 
-  private record Held(List<HostPort> ports, String address, List<PortReservation> reservations) {}
+  /** {@code reservations}: lacks a port that could not be reserved again after a restart. */
+  private record Held(List<HostPort> ports, String address, Map<HostPort, PortReservation> reservations) {}
 
   /**
    * @param nodeName for error messages
@@ -61,12 +63,11 @@ final class HostPorts implements AutoCloseable {
       throw new IOException(
           "ports cannot be published in host mode: all networks of the task are internal");
     }
-    Held held = new Held(new ArrayList<>(), address, new ArrayList<>());
+    Held held = new Held(new ArrayList<>(), address, new HashMap<>());
     try {
       for (HostPort port : wanted) {
         if (port.published() != 0) {
-          held.reservations.add(
-              PortReservation.hold(hostNetns, port.protocol(), port.hostIp(), port.published()));
+          held.reservations.put(port, reserve(port));
           held.ports.add(port);
         }
       }
@@ -86,16 +87,30 @@ final class HostPorts implements AutoCloseable {
     }
   }
 
+  private PortReservation reserve(HostPort port) throws IOException {
+    PortReservation reservation =
+        PortReservation.holdOrShare(hostNetns, port.protocol(), port.hostIp(), port.published());
+    if (!reservation.except().isEmpty()) {
+      LOG.info(
+          "port {}/{} is not published on {}, where another program listens",
+          port.published(),
+          port.protocol(),
+          String.join(" and ", reservation.except()));
+    }
+    return reservation;
+  }
+
   private String onNode() {
     return " on node " + nodeName + " is already in use";
   }
 
-  private HostPort choose(HostPort port, List<PortReservation> reservations) throws IOException {
+  private HostPort choose(HostPort port, Map<HostPort, PortReservation> reservations) throws IOException {
     for (int tries = FIRST; tries <= LAST; tries++) {
       int candidate = next;
       next = candidate == LAST ? FIRST : candidate + 1;
       try {
-        reservations.add(
+        reservations.put(
+            port.at(candidate),
             PortReservation.hold(hostNetns, port.protocol(), port.hostIp(), candidate));
         return port.at(candidate);
       } catch (IOException e) {
@@ -108,11 +123,10 @@ final class HostPorts implements AutoCloseable {
 
   /** Reserves the ports of a task of an earlier daemon; call {@link #apply} afterwards. */
   synchronized void adopt(String taskId, List<HostPort> ports, String address) {
-    List<PortReservation> reservations = new ArrayList<>();
+    Map<HostPort, PortReservation> reservations = new HashMap<>();
     for (HostPort port : ports) {
       try {
-        reservations.add(
-            PortReservation.hold(hostNetns, port.protocol(), port.hostIp(), port.published()));
+        reservations.put(port, reserve(port));
       } catch (IOException e) {
         LOG.warn(
             "task {}: cannot reserve its host port again, the port stays published: {}",
@@ -128,9 +142,10 @@ final class HostPorts implements AutoCloseable {
     List<HostPortRules.Rule> wanted = new ArrayList<>();
     for (Held held : byTask.values()) {
       for (HostPort port : held.ports) {
+        PortReservation reservation = held.reservations.get(port);
         wanted.add(
             new HostPortRules.Rule(
-                port.protocol(), port.hostIp(), port.published(), held.address, port.target()));
+                port.protocol(), port.hostIp(), port.published(), held.address, port.target(), reservation == null ? List.of() : reservation.except()));
       }
     }
     rules.apply(wanted);
@@ -156,7 +171,7 @@ final class HostPorts implements AutoCloseable {
 
   private static void close(Held held) throws IOException {
     ErrorList errors = new ErrorList();
-    held.reservations.forEach(reservation -> errors.attempt(reservation::close));
+    held.reservations.values().forEach(reservation -> errors.attempt(reservation::close));
     errors.throwIfAny();
   }
 

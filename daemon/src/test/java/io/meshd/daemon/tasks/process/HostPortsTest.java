@@ -167,7 +167,7 @@ class HostPortsTest {
 
   @Test
   void rejectsTaskWhosePortIsInUse() throws Exception {
-    try (ServerSocket taken = bindTcp()) {
+    try (ServerSocket taken = Netns.call(node.host, () -> new ServerSocket(5300))) {
       DesiredTask task =
           TaskNode.withPorts(
               TaskNode.task("sleep", "1000"),
@@ -189,6 +189,29 @@ class HostPortsTest {
     assertEquals(
         "port 10.9.9.9:5300/udp cannot be published: the node has no address 10.9.9.9",
         node.awaitPhase(elsewhere.id(), Phase.REJECTED).err());
+  }
+
+  @Test
+  void portBesideResolverIsServedOnTheOtherAddresses() throws Exception {
+    InetAddress stub = InetAddress.ofLiteral("127.0.0.53");
+    String id;
+    try (ServerSocket _ = Netns.call(node.host, () -> new ServerSocket(53, 1, stub));
+        DatagramSocket _ = Netns.call(node.host, () -> new DatagramSocket(53, stub))) {
+      id = started(new HostPort("tcp", null, 53, 53), new HostPort("udp", null, 53, 53));
+      node.restart();
+    }
+    ScratchNamespaces.ip(node.host, "address add 10.78.0.1/32 dev lo");
+    try (Servers _ = new Servers(node, id, 53)) {
+      for (String address : List.of("127.0.0.1", "10.78.0.1")) {
+        assertEquals("tcp", askTcp(address, 53));
+        assertEquals("udp", askUdp(address, 53));
+      }
+      assertThrows(ConnectException.class, () -> askTcp("127.0.0.53", 53));
+      assertThrows(PortUnreachableException.class, () -> askUdp("127.0.0.53", 53));
+      // The resolver restarts.
+      Netns.call(node.host, () -> new ServerSocket(53, 1, stub)).close();
+      Netns.call(node.host, () -> new DatagramSocket(53, stub)).close();
+    }
   }
 
   private String started(HostPort... ports) throws IOException {

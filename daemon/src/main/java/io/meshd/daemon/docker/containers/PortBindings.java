@@ -1,0 +1,52 @@
+package io.meshd.daemon.docker.containers;
+
+import io.meshd.daemon.host.linux.SharedPort;
+import io.meshd.daemon.tasks.HostPort;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A container's host-mode ports, as the Engine's {@code HostConfig.PortBindings}. */
+final class PortBindings {
+  private static final Logger LOG = LoggerFactory.getLogger(PortBindings.class);
+  private static final String ALL_ADDRESSES = "";
+
+  private PortBindings() {}
+
+  static Map<String, List<Map<String, String>>> of(List<HostPort> ports) {
+    Map<String, List<Map<String, String>>> bindings = new LinkedHashMap<>();
+    for (HostPort port : ports) {
+      String number = port.published() == 0 ? "" : Integer.toString(port.published());
+      for (String address : addresses(port)) {
+        bindings
+            .computeIfAbsent(key(port), _ -> new ArrayList<>())
+            .add(Map.of("HostIp", address, "HostPort", number));
+      }
+    }
+    return bindings;
+  }
+
+  /** Such as 80/tcp. */
+  static String key(HostPort port) {
+    return port.target() + "/" + port.protocol();
+  }
+
+  /** The Engine cannot bind all addresses beside a resolver on 127.0.0.53, but each other one. */
+  private static List<String> addresses(HostPort port) {
+    if (port.hostIp() != null) {
+      return List.of(port.hostIp());
+    }
+    try {
+      SharedPort shared =
+          port.published() == 0 ? null : SharedPort.find(null, port.protocol(), port.published());
+      return shared == null ? List.of(ALL_ADDRESSES) : shared.free();
+    } catch (IOException e) {
+      LOG.warn("cannot find the listeners on port {}: {}", port.published(), e.getMessage());
+      return List.of(ALL_ADDRESSES); // the Engine reports a conflict
+    }
+  }
+}
