@@ -60,7 +60,10 @@ public final class Reconciler implements StateListener, AutoCloseable {
   /** Time between passes when nothing changes; repeats lost reports. */
   private static final long IDLE_MILLIS = 5_000;
 
-  /** Time between checks of the host's bridges and firewall, and of all devices. */
+  /** Least time between checks of the host's bridges and their ports: every idle pass has one. */
+  private static final long BRIDGE_CHECK_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  /** Time between checks of the host's firewall, and of all devices. */
   private static final long HOST_CHECK_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /** How long passes may fail before doctor reports it. */
@@ -99,6 +102,7 @@ public final class Reconciler implements StateListener, AutoCloseable {
   private Set<String> lostTasks = Set.of();
 
   private final StateHolder served = new StateHolder();
+  private long bridgesCheckedNanos = System.nanoTime();
   private long hostCheckedNanos = System.nanoTime();
   private long devicesCheckedNanos = System.nanoTime();
 
@@ -377,21 +381,18 @@ public final class Reconciler implements StateListener, AutoCloseable {
     return all;
   }
 
-  /** Restores what others have removed from the host. */
+  /** Restores what others have changed on the host. */
   private void restoreHost() throws IOException {
     long now = System.nanoTime();
-    if (now - hostCheckedNanos < HOST_CHECK_NANOS) {
-      return;
-    }
-    hostCheckedNanos = now;
     ErrorList problems = new ErrorList();
-    problems.attempt(
-        () -> {
-          if (plumbing.bridges().restoreBridges()) {
-            taskPass.reconnect();
-          }
-        });
-    problems.attempt(plumbing.bridges()::restoreRules);
+    if (now - bridgesCheckedNanos >= BRIDGE_CHECK_NANOS) {
+      bridgesCheckedNanos = now;
+      problems.attempt(() -> taskPass.restoreBridges(plumbing.bridges()));
+    }
+    if (now - hostCheckedNanos >= HOST_CHECK_NANOS) {
+      hostCheckedNanos = now;
+      problems.attempt(plumbing.bridges()::restoreRules);
+    }
     problems.throwIfAny();
   }
 

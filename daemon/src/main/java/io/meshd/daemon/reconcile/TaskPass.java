@@ -1,5 +1,6 @@
 package io.meshd.daemon.reconcile;
 
+import io.meshd.daemon.host.linux.NodeBridges;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.peers.Presence;
 import io.meshd.daemon.peers.Presence.Answers;
@@ -197,9 +198,19 @@ final class TaskPass {
     }
   }
 
-  /** Adds the tasks' interfaces to the node's bridges again, which were made anew. */
-  void reconnect() {
-    connected.forEach(tasks::connect);
+  /** Repairs the node's bridges and the veths of process tasks, if others have changed them. */
+  void restoreBridges(NodeBridges bridges) throws IOException {
+    if (bridges.restoreBridges()) {
+      connected.forEach(tasks::connect);
+    }
+    Map<String, String> wanted = new HashMap<>();
+    for (String id : connected) {
+      DesiredTask task = tasks.task(id);
+      if (task != null && task.hasWayOut() && !ended(id) && !tasks.attachesInterfaces(id)) {
+        wanted.put(id, task.networks().isEmpty() ? NodeBridges.LOCAL : NodeBridges.GATEWAY);
+      }
+    }
+    bridges.disconnected(wanted).forEach(tasks::connect);
   }
 
   /** Returns whether a device was opened, which may be new and without an address. */

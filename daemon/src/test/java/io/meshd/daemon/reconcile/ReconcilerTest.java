@@ -1,5 +1,6 @@
 package io.meshd.daemon.reconcile;
 
+import io.meshd.daemon.host.linux.BridgePort;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -369,6 +370,21 @@ class ReconcilerTest {
     awaitAnswer(netns, "10.0.1.1"); // the gateway, which is this node
     String node = ip(n1.nodeNetns(), "address");
     assertTrue(node.contains("inet 10.0.1.1/24"), node);
+  }
+
+  /** As systemd-networkd does with devices that one of its files matches. */
+  @Test
+  void vethsThatAnotherProgramChangedAreConnectedAgain() throws Exception {
+    String detached = task("n1", "10.0.1.3", "sleep", "1000");
+    String deleted = cluster.task("n1", "alone", List.of(), "sleep", "1000");
+    running(detached);
+    running(deleted);
+    ScratchNamespaces.ip(
+        n1.host,
+        "link set dev " + BridgePort.hostDevice(detached) + " nomaster",
+        "link delete " + BridgePort.hostDevice(deleted));
+    awaitAnswer(n1.tasks().netns(detached), "172.18.0.1");
+    awaitAnswer(n1.tasks().netns(deleted), "172.17.0.1");
   }
 
   @Test

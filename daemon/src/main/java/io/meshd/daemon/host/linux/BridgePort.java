@@ -23,11 +23,17 @@ public record BridgePort(
     String address,
     boolean isolated) {
 
+  /** Name of a task's veth on the host, at most 15 bytes; 12 characters of an ID are unique. */
+  public static String hostDevice(String taskId) {
+    return "mv" + taskId.substring(0, Math.min(12, taskId.length()));
+  }
+
   /** Adds the changes on the host: both ends of the veth, and the bridge as master of one. */
   public void hostChanges(IpChanges changes) {
     changes
         .addVeth(hostDevice, NodeBridges.MTU, device, netns)
         .withoutLinkLocal(hostDevice)
+        .mtu(hostDevice, NodeBridges.MTU)
         .master(hostDevice, bridge)
         .up(hostDevice)
         .isolated(hostDevice, isolated);

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps meshd's rules in the host's firewall: {@link ForwardPolicy}, {@link ForwardFilter}, {@link
- * IngressFilter} and the tables of {@link HostTables}.
+ * IngressFilter}, {@link Firewalld} and the tables of {@link HostTables}.
  *
  * <p>Administrators, Docker and firewall reloads change the same chains. So a thread asks the
  * kernel every second whether any rule has changed, which starts no program. If one has, it lists
@@ -214,6 +214,7 @@ public final class HostFirewall implements AutoCloseable {
     }
     policy.finish(byIptables);
     errors.attempt(() -> filterIngress(all, errors));
+    errors.attempt(() -> Firewalld.admitBridges(netns, all));
   }
 
   private void filterIngress(List<FilterTable> all, ErrorList errors) throws IOException {

@@ -33,11 +33,14 @@ record LinkMessages(NetlinkSocket socket) {
 
   private static final int SIZE = 16;
   private static final int INDEX = 4;
+  private static final int FLAGS = 8;
   private static final int IS_UP = 1;
+  private static final int HAS_CARRIER = 0x10000;
 
   private static final int ADDRESS = 1;
   private static final int NAME = 3;
   private static final int MTU = 4;
+  private static final int PEER = 5;
   private static final int MASTER = 10;
   private static final int INFO = 18;
   private static final int INFO_KIND = 1;
@@ -62,11 +65,19 @@ record LinkMessages(NetlinkSocket socket) {
 
   private static Link read(ByteBuffer message) {
     NetlinkAttributes all = NetlinkAttributes.after(SIZE, message);
+    NetlinkAttributes info = all.in(INFO);
+    byte[] isolated = info.in(INFO_PORT_DATA).bytes(BRIDGE_PORT_ISOLATED);
     return new Link(
         message.getInt(INDEX),
         all.text(NAME),
-        all.in(INFO).text(INFO_KIND),
-        HexFormat.ofDelimiter(":").formatHex(all.bytes(ADDRESS)));
+        info.text(INFO_KIND),
+        HexFormat.ofDelimiter(":").formatHex(all.bytes(ADDRESS)),
+        all.number(MTU, 0),
+        (message.getInt(FLAGS) & IS_UP) != 0,
+        (message.getInt(FLAGS) & HAS_CARRIER) != 0,
+        all.number(MASTER, 0),
+        all.number(PEER, 0),
+        isolated.length == 1 && isolated[0] != 0);
   }
 
   /** The number by which addresses and routes name a device. */

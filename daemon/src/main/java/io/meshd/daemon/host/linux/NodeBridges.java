@@ -1,5 +1,8 @@
 package io.meshd.daemon.host.linux;
 
+import java.util.Objects;
+import java.util.HashMap;
+import io.meshd.dataplane.sys.NetlinkSocket;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.meshd.api.Json;
@@ -11,10 +14,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,11 +41,13 @@ public final class NodeBridges {
   public static final int MTU = 1500;
   private static final Logger LOG = LoggerFactory.getLogger(NodeBridges.class);
   private static final String TABLE = "meshd";
+  private static final String CHANGED = "a network manager or another program has changed it";
 
   private final @Nullable Path hostNetns;
   private final Path file;
   private final HostTables tables;
   private final HostFirewall firewall;
+  private volatile @Nullable Subnets ensured;
 
   /** The bridges' subnets, such as 172.17.0.0/16. */
   @JsonIgnoreProperties(ignoreUnknown = true)
@@ -84,41 +87,106 @@ public final class NodeBridges {
   /** Makes bridges and rules, unless they exist; can be repeated. */
   public Subnets ensure() throws IOException {
     Subnets subnets = subnets();
+    ensured = subnets;
     tables.replace("inet", TABLE, rules(subnets));
     firewall.install();
-    makeBridges(subnets);
+    makeBridge(LOCAL, subnets.local());
+    makeBridge(GATEWAY, subnets.gateway());
     return subnets;
   }
 
-  private void makeBridges(Subnets subnets) throws IOException {
-    IpChanges changes = new IpChanges();
-    bridge(changes, LOCAL, subnets.local());
-    bridge(changes, GATEWAY, subnets.gateway());
-    changes.apply(hostNetns);
-    if (Ipv6Interface.possible()) {
-      // Otherwise a task could announce itself as the host's IPv6 router.
-      Sysctls.apply(
-          hostNetns,
-          Map.of(
-              "ipv6/conf/" + LOCAL + "/accept_ra", "0",
-              "ipv6/conf/" + GATEWAY + "/accept_ra", "0"));
+  /**
+   * Repairs the bridges if another program has deleted one, set it down, or changed its address,
+   * route or MTU.
+   *
+   * @return whether one was repaired; the tasks then have to be connected again
+   */
+  public boolean restoreBridges() throws IOException {
+    Subnets subnets = Objects.requireNonNull(ensured, "the bridges were never made");
+    Map<String, Link> links = links();
+    boolean local = restore(LOCAL, subnets.local(), links.get(LOCAL));
+    return restore(GATEWAY, subnets.gateway(), links.get(GATEWAY)) || local;
+  }
+
+  private boolean restore(String name, String subnet, @Nullable Link link) throws IOException {
+    String fault = bridgeFault(link, subnet);
+    if (fault == null) {
+      return false;
     }
+    LOG.warn("repairing the bridge {}, which {}: {}", name, fault, CHANGED);
+    makeBridge(name, subnet);
+    // The kernel adds this route only with a new address.
+    new IpChanges().route(IpRoute.to(subnet, name).from(gatewayOf(subnet))).apply(hostNetns);
+    return true;
+  }
+
+  private @Nullable String bridgeFault(@Nullable Link bridge, String subnet) throws IOException {
+    String fault = linkFault(bridge);
+    if (bridge == null || fault != null) {
+      return fault;
+    }
+    String task = Ipv4.format(Cidr.parse(subnet).at(2));
+    if (!reaches(gatewayOf(subnet), bridge, true)) {
+      return "has lost its address";
+    }
+    // The kernel may ignore routes over a bridge without ports (ignore_routes_with_linkdown).
+    return bridge.carrier() && !reaches(task, bridge, false) ? "has lost its route" : null;
+  }
+
+  private boolean reaches(String address, Link bridge, boolean own) throws IOException {
+    return NetlinkSocket.call(
+        hostNetns,
+        NetlinkSocket.ROUTE,
+        "cannot read routes",
+        socket -> new RouteMessages(socket).reaches(address, bridge.index(), own));
+  }
+
+  private static @Nullable String linkFault(@Nullable Link link) {
+    if (link == null) {
+      return "was deleted";
+    }
+    if (!link.up()) {
+      return "is down";
+    }
+    return link.mtu() == MTU ? null : "has MTU " + link.mtu();
   }
 
   /**
-   * Makes the bridges again if somebody has deleted one.
+   * Finds the tasks whose veths another program has changed, and logs how.
    *
-   * @return whether one was missing; the tasks then have to be connected to it again
+   * @param bridges the bridge of each task, by the task's ID
+   * @return IDs of the tasks that have to be connected again
    */
-  public boolean restoreBridges() throws IOException {
-    Set<String> present = new HashSet<>();
-    Link.list(hostNetns).forEach(link -> present.add(link.name()));
-    if (present.contains(LOCAL) && present.contains(GATEWAY)) {
-      return false;
+  public List<String> disconnected(Map<String, String> bridges) throws IOException {
+    Map<String, Link> links = bridges.isEmpty() ? Map.of() : links();
+    List<String> tasks = new ArrayList<>();
+    bridges.forEach(
+        (task, bridge) -> {
+          String device = BridgePort.hostDevice(task);
+          String fault = portFault(links.get(device), bridge, links.get(bridge));
+          if (fault != null) {
+            LOG.warn("repairing the veth {} of task {}, which {}: {}", device, task, fault, CHANGED);
+            tasks.add(task);
+          }
+        });
+    return tasks;
+  }
+
+  private static @Nullable String portFault(@Nullable Link port, String name, @Nullable Link bridge) {
+    String fault = linkFault(port);
+    if (port == null || fault != null) {
+      return fault;
     }
-    makeBridges(subnets());
-    LOG.warn("restoring a task bridge that another program deleted");
-    return true;
+    if (bridge == null || port.master() != bridge.index()) {
+      return "is not on " + name;
+    }
+    return port.isolated() == name.equals(GATEWAY) ? null : "has the wrong isolation";
+  }
+
+  private Map<String, Link> links() throws IOException {
+    Map<String, Link> links = new HashMap<>();
+    Link.list(hostNetns).forEach(link -> links.put(link.name(), link));
+    return links;
   }
 
   /**
@@ -174,16 +242,21 @@ public final class NodeBridges {
     return new Subnets(local, gateway);
   }
 
-  private static void bridge(IpChanges changes, String name, String subnet) {
+  private void makeBridge(String name, String subnet) throws IOException {
     String gateway = gatewayOf(subnet);
-    changes
+    new IpChanges()
         .addBridge(name)
         // With a MAC of its own: otherwise a bridge takes one from its changing ports.
         .mac(name, Mac.of(Ipv4.parse(gateway)))
         .mtu(name, MTU)
         .withoutLinkLocal(name)
         .up(name)
-        .address(name, withPrefix(gateway, subnet), AddressOption.BROADCAST);
+        .address(name, withPrefix(gateway, subnet), AddressOption.BROADCAST)
+        .apply(hostNetns);
+    if (Ipv6Interface.possible()) {
+      // Otherwise a task could announce itself as the host's IPv6 router.
+      Sysctls.apply(hostNetns, Map.of("ipv6/conf/" + name + "/accept_ra", "0"));
+    }
   }
 
   private static String rules(Subnets subnets) {

@@ -1,5 +1,6 @@
 package io.meshd.daemon.host.linux;
 
+import java.util.Map;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -181,21 +182,25 @@ class NodeBridgesTest {
     var subnets = bridges.ensure();
     Path task = task("l1", NodeBridges.LOCAL, subnets.local(), "172.17.0.2");
     try (ServerSocket names = Netns.call(host, () -> new ServerSocket(0))) {
-      String rules =
-          """
-            chain prerouting {
-              type nat hook prerouting priority dstnat; policy accept;
-              tcp dport { 53, 3128 } redirect to :%d
-            }
-          """
-              .formatted(names.getLocalPort());
-      bridges.tables().replace("ip", "test", rules);
+      redirectTo(names);
       assertTrue(connect(task, 53, 60_000));
       assertThrows(SocketTimeoutException.class, () -> connect(task, names.getLocalPort(), 500));
       assertThrows(SocketTimeoutException.class, () -> connect(task, 3128, 500));
     }
     bridges.remove();
     assertEquals("-P INPUT DROP\n", iptables("-S", "INPUT"));
+  }
+
+  private void redirectTo(ServerSocket names) throws IOException {
+    String rules =
+        """
+          chain prerouting {
+            type nat hook prerouting priority dstnat; policy accept;
+            tcp dport { 53, 3128 } redirect to :%d
+          }
+        """
+            .formatted(names.getLocalPort());
+    bridges.tables().replace("ip", "test", rules);
   }
 
   private static boolean connect(Path task, int port, int millis) throws Exception {
@@ -214,6 +219,68 @@ class NodeBridgesTest {
     List<String> command = new ArrayList<>(List.of("/usr/sbin/iptables"));
     command.addAll(List.of(arguments));
     return ScratchNamespaces.in(host, command.toArray(String[]::new)).out();
+  }
+
+  @Test
+  void repairsBridgeThatAnotherProgramChanged() throws Exception {
+    var subnets = bridges.ensure();
+    assertFalse(bridges.restoreBridges());
+    Path task = task("g1", NodeBridges.GATEWAY, subnets.gateway(), "172.18.0.2");
+    // A route that covers the bridge's subnet must not hide that its own is gone.
+    outside();
+    ScratchNamespaces.ip(host, "route add default via 198.51.100.2");
+    for (String change :
+        List.of(
+            "link set dev mesh_gwbridge down",
+            "link set dev mesh_gwbridge mtu 1300",
+            "address flush dev mesh_gwbridge",
+            "route delete 172.18.0.0/16",
+            "address flush dev mesh_bridge")) {
+      awaitAnswer(task, "172.18.0.1");
+      assertFalse(bridges.restoreBridges(), "before " + change);
+      ScratchNamespaces.ip(host, change);
+      assertTrue(bridges.restoreBridges(), change);
+    }
+    assertFalse(bridges.restoreBridges());
+  }
+
+  @Test
+  void findsVethThatAnotherProgramChanged() throws Exception {
+    var subnets = bridges.ensure();
+    Map<String, String> wanted = Map.of("g1", NodeBridges.GATEWAY);
+    BridgePort port =
+        new BridgePort("mvg1", scratch.make("g1"), "eth1", NodeBridges.GATEWAY, subnets.gateway(), "172.18.0.2", true);
+    for (String change :
+        List.of("nomaster", "master mesh_bridge", "down", "mtu 1300", "type bridge_slave isolated off")) {
+      assertEquals(List.of("g1"), bridges.disconnected(wanted), "before " + change);
+      IpChanges repair = new IpChanges();
+      port.hostChanges(repair);
+      repair.apply(host);
+      assertEquals(List.of(), bridges.disconnected(wanted));
+      ScratchNamespaces.ip(host, "link set dev mvg1 " + change);
+    }
+    assertEquals(List.of("g1"), bridges.disconnected(wanted));
+  }
+
+  /** As on Oracle Cloud's images; the rules are added while meshd runs. */
+  @Test
+  void passesFirewallThatEndsInReject() throws Exception {
+    var subnets = bridges.ensure();
+    outside();
+    Path task = task("l1", NodeBridges.LOCAL, subnets.local(), "172.17.0.2");
+    iptables("-P", "FORWARD", "ACCEPT");
+    for (String chain : List.of("INPUT", "FORWARD")) {
+      iptables("-F", chain);
+      iptables("-A", chain, "-j", "REJECT", "--reject-with", "icmp-host-prohibited");
+    }
+    assertNotEquals(0, ping(task, "198.51.100.2"));
+    bridges.restoreRules();
+    awaitAnswer(task, "198.51.100.2");
+    try (ServerSocket names = Netns.call(host, () -> new ServerSocket(0))) {
+      redirectTo(names);
+      assertTrue(connect(task, 53, 60_000));
+      assertThrows(IOException.class, () -> connect(task, 3128, 500));
+    }
   }
 
   @Test
