@@ -202,7 +202,10 @@ class FlowCacheTest {
   void repairsFiltersAndDevicesThatAnotherProgramChanged() throws Exception {
     assertEquals(new FastPathStatus("u0", List.of()), node.dataplane().fastPath());
     List<String> veths =
-        TestNamespaces.in(node.namespace, "ls", "/sys/class/net").lines().filter(name -> name.startsWith("mfcv")).toList();
+        TestNamespaces.in(node.namespace, "ls", "/sys/class/net")
+            .lines()
+            .filter(name -> name.startsWith("mfcv"))
+            .toList();
     String first = veths.getFirst();
     String second = veths.getLast();
     String script =
@@ -213,13 +216,15 @@ class FlowCacheTest {
         ip link set %s down
         ip link set %s mtu 500
         """
-            .formatted(first, first.replace("mfcv", "mfct"), second, second.replace("mfcv", "mfct"));
+            .formatted(
+                first, first.replace("mfcv", "mfct"), second, second.replace("mfcv", "mfct"));
     synchronized (node.dataplane()) { // holds up the repair
       TestNamespaces.in(node.namespace, "sh", "-ec", script);
       List<String> faults =
           node.dataplane().fastPath().faults().stream().map(FastPathStatus.Fault::text).toList();
       assertEquals(5, faults.size(), faults.toString());
-      assertTrue(faults.contains("the tc filter meshd_port is missing on " + first), faults.toString());
+      assertTrue(
+          faults.contains("the tc filter meshd_port is missing on " + first), faults.toString());
       assertTrue(faults.contains(second + " is down"), faults.toString());
     }
     await().until(() -> node.dataplane().fastPath().faults().isEmpty());

@@ -160,8 +160,8 @@ final class PortAddresses<S extends PortAddresses.Sockets> {
   }
 
   /**
-   * Whether the program that had the port on an address ended only lately. The port stays
-   * free for that program, so that it can start again.
+   * Whether the program that had the port on an address ended only lately. The port stays free for
+   * that program, so that it can start again.
    *
    * @throws IOException when the program still has the port
    */

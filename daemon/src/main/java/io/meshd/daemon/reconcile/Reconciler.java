@@ -316,7 +316,9 @@ public final class Reconciler implements StateListener, AutoCloseable {
       // A check asks the kernel several times for each device, so most passes make none.
       long lost = dataplane.lostPorts();
       boolean checkDevices = lost != lostPorts || began - devicesCheckedNanos >= HOST_CHECK_NANOS;
-      taskPass.stop(state, stale);
+      if (!shuttingDown) { // or the draining tasks would end as shut down, not as failed
+        taskPass.stop(state, stale);
+      }
       preservedPorts.update(state, System.nanoTime());
       ClusterState forwarded = removedServices.keep(state);
       ForwardingSpec spec = networks.compile(forwarded, taskPass::hasPlaceHere, preservedPorts);

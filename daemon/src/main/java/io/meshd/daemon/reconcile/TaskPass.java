@@ -1,7 +1,7 @@
 package io.meshd.daemon.reconcile;
 
-import io.meshd.daemon.host.linux.NodeBridges;
 import io.meshd.daemon.host.linux.ErrorList;
+import io.meshd.daemon.host.linux.NodeBridges;
 import io.meshd.daemon.peers.Presence;
 import io.meshd.daemon.peers.Presence.Answers;
 import io.meshd.daemon.state.Attachment;

@@ -142,7 +142,8 @@ public final class PortSurvey {
     if (requested.isEmpty()) {
       return;
     }
-    for (var answer : NodeRequests.ask(ready(state), limit, node -> ask(node, on(node, requested)))) {
+    for (var answer :
+        NodeRequests.ask(ready(state), limit, node -> ask(node, on(node, requested)))) {
       String node = answer.target().hostname();
       if (answer.answer() == null) {
         LOG.info("node {} cannot check whether ports are free: {}", node, answer.failure());

@@ -1,6 +1,5 @@
 package io.meshd.daemon.reconcile;
 
-import io.meshd.daemon.host.linux.BridgePort;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -8,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.daemon.host.linux.BridgePort;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.ScratchNamespaces;
 import io.meshd.daemon.state.ClusterState;

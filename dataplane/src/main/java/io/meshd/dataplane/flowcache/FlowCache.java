@@ -1,14 +1,12 @@
 package io.meshd.dataplane.flowcache;
 
-import java.util.ArrayList;
-import java.util.List;
-import io.meshd.dataplane.flowcache.Hooks.Hook;
 import io.meshd.dataplane.FastPathStatus;
 import io.meshd.dataplane.FlowCarrier;
 import io.meshd.dataplane.ForwardingSpec;
 import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.TapAttachment;
+import io.meshd.dataplane.flowcache.Hooks.Hook;
 import io.meshd.dataplane.flowcache.SharedState.Counter;
 import io.meshd.dataplane.lb.LoadBalancer;
 import io.meshd.dataplane.switching.TrafficCounter;
@@ -20,8 +18,10 @@ import io.meshd.dataplane.vxlan.PathTable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;

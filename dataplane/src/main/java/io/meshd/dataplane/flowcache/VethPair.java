@@ -1,6 +1,5 @@
 package io.meshd.dataplane.flowcache;
 
-import org.jspecify.annotations.Nullable;
 import static io.meshd.dataplane.sys.NetlinkAttributes.attribute;
 import static io.meshd.dataplane.sys.NetlinkAttributes.nested;
 
@@ -22,6 +21,7 @@ import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

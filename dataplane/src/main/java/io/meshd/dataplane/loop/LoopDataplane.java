@@ -1,9 +1,9 @@
 package io.meshd.dataplane.loop;
 
-import io.meshd.dataplane.FastPathStatus;
 import io.meshd.dataplane.BackendFlows;
 import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.DataplaneConfig;
+import io.meshd.dataplane.FastPathStatus;
 import io.meshd.dataplane.FlowCarrier;
 import io.meshd.dataplane.ForwardingSpec;
 import io.meshd.dataplane.FrameFilter;

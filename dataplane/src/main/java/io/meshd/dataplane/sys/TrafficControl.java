@@ -9,8 +9,8 @@ import java.nio.file.Path;
 
 /**
  * Has BPF programs see each frame that a device receives, before the network stack does: a filter
- * of tc-bpf(8) at the device's clsact, or at an ingress qdisc that it has already. A message is a struct tcmsg (linux/rtnetlink.h), then
- * attributes.
+ * of tc-bpf(8) at the device's clsact, or at an ingress qdisc that it has already. A message is a
+ * struct tcmsg (linux/rtnetlink.h), then attributes.
  *
  * <pre>
  * 0 family (4) | 4 device index (4) | 8 handle (4) | 12 parent (4) | 16 priority, protocol (4)

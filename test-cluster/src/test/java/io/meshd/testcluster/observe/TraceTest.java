@@ -173,11 +173,13 @@ class TraceTest {
   @Test
   void traceFindsMissingFilterOfFastPath() throws IOException {
     String there = services.address(Task.on("n3", services.running("web")), "eth0");
-    String each = "cd /sys/class/net; for veth in mfcv*; do printf '%s' $veth $veth; done | tc -batch -";
+    String each =
+        "cd /sys/class/net; for veth in mfcv*; do printf '%s' $veth $veth; done | tc -batch -";
     String remove = "filter del dev %s ingress\\n";
     cluster.sh(
         "n3",
-        each.formatted(remove + "filter add dev %s ingress pref 4789 protocol ip u32 match u32 0 0\\n"));
+        each.formatted(
+            remove + "filter add dev %s ingress pref 4789 protocol ip u32 match u32 0 0\\n"));
     try {
       awaitEnd("fast_path_broken", "asker.1", there + ":80");
     } finally {

@@ -24,7 +24,8 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 @TestMethodOrder(MethodOrderer.MethodName.class)
 class HostProgramsTest {
   private static final String N1 = Cluster.address("n1");
-  private static final Path SHIPPED = Cluster.folder().resolveSibling("daemon/package/root/usr/lib");
+  private static final Path SHIPPED =
+      Cluster.folder().resolveSibling("daemon/package/root/usr/lib");
 
   /** With a read-only /sys, network managers do not wait for udev. */
   private static final String WITHOUT_UDEV =
@@ -88,7 +89,8 @@ class HostProgramsTest {
     assertEquals("success", firewallCmd("--reload"));
     assertEquals("success", firewallCmd("--check-config"));
     // The zone needs no daemon.
-    cluster.sh("n1", "nsenter --net=/run/meshd/netns/" + task.id() + " curl -sm 10 " + Cluster.outside());
+    cluster.sh(
+        "n1", "nsenter --net=/run/meshd/netns/" + task.id() + " curl -sm 10 " + Cluster.outside());
     cluster.start("n1");
     assertOnlyTasksPass();
     assertEquals("mesh_bridge", firewallCmd("--zone=trusted --list-interfaces"));
@@ -96,7 +98,8 @@ class HostProgramsTest {
     firewallCmd("--add-service=meshd");
     firewallCmd("--add-port=8080/tcp");
     cluster.awaitPage("n1", 8080);
-    cluster.sh("client", "for port in 2377 7946; do bash -c \"</dev/tcp/" + N1 + "/$port\" || exit; done");
+    cluster.sh(
+        "client", "for port in 2377 7946; do bash -c \"</dev/tcp/" + N1 + "/$port\" || exit; done");
 
     // The documented rule that closes the host to tasks.
     assertTrue(reaches(N1 + ":8080"));

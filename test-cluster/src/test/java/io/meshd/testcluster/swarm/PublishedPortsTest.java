@@ -199,7 +199,8 @@ class PublishedPortsTest {
     String resolver =
         "dnsmasq -C /dev/null --no-resolv --listen-address=127.0.0.53 --bind-interfaces"
             + " --address=/who.test/10.1.1.1 --user=root --pid-file=/run/stub.pid";
-    String stop = "kill $(cat /run/stub.pid); while ss -Hltun | grep -q 127.0.0.53; do sleep 0.1; done";
+    String stop =
+        "kill $(cat /run/stub.pid); while ss -Hltun | grep -q 127.0.0.53; do sleep 0.1; done";
     cluster.sh("n1", resolver);
     try {
       for (String mode : List.of("ingress", "host")) {

@@ -1,10 +1,10 @@
 package io.meshd.daemon.host.linux;
 
-import java.util.List;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -33,10 +33,16 @@ public final class HostPortRules {
    * @param except addresses of the host on which another program has the port
    */
   public record Rule(
-      String protocol, @Nullable String hostIp, int published, String address, int target, List<String> except)
+      String protocol,
+      @Nullable String hostIp,
+      int published,
+      String address,
+      int target,
+      List<String> except)
       implements Comparable<Rule> {
     /** A port that no other program has. */
-    public Rule(String protocol, @Nullable String hostIp, int published, String address, int target) {
+    public Rule(
+        String protocol, @Nullable String hostIp, int published, String address, int target) {
       this(protocol, hostIp, published, address, target, List.of());
     }
 

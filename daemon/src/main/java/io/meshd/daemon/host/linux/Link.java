@@ -18,7 +18,17 @@ import org.jspecify.annotations.Nullable;
  * @param peer index of a veth's other end, in that end's namespace; 0 for none
  * @param isolated whether it is an isolated port of a bridge
  */
-public record Link(int index, String name, String kind, String mac, int mtu, boolean up, boolean carrier, int master, int peer, boolean isolated) {
+public record Link(
+    int index,
+    String name,
+    String kind,
+    String mac,
+    int mtu,
+    boolean up,
+    boolean carrier,
+    int master,
+    int peer,
+    boolean isolated) {
   /**
    * Lists the devices of a namespace.
    *

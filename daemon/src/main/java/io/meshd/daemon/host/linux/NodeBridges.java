@@ -1,12 +1,10 @@
 package io.meshd.daemon.host.linux;
 
-import java.util.Objects;
-import java.util.HashMap;
-import io.meshd.dataplane.sys.NetlinkSocket;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.meshd.api.Json;
 import io.meshd.daemon.host.disk.DurableFiles;
+import io.meshd.dataplane.sys.NetlinkSocket;
 import io.meshd.ipam.Cidr;
 import io.meshd.ipam.Ipv4;
 import io.meshd.ipam.Mac;
@@ -14,8 +12,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -165,14 +165,16 @@ public final class NodeBridges {
           String device = BridgePort.hostDevice(task);
           String fault = portFault(links.get(device), bridge, links.get(bridge));
           if (fault != null) {
-            LOG.warn("repairing the veth {} of task {}, which {}: {}", device, task, fault, CHANGED);
+            LOG.warn(
+                "repairing the veth {} of task {}, which {}: {}", device, task, fault, CHANGED);
             tasks.add(task);
           }
         });
     return tasks;
   }
 
-  private static @Nullable String portFault(@Nullable Link port, String name, @Nullable Link bridge) {
+  private static @Nullable String portFault(
+      @Nullable Link port, String name, @Nullable Link bridge) {
     String fault = linkFault(port);
     if (port == null || fault != null) {
       return fault;

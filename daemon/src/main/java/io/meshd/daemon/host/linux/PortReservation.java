@@ -1,7 +1,5 @@
 package io.meshd.daemon.host.linux;
 
-import java.util.ArrayList;
-import java.util.List;
 import io.meshd.dataplane.sys.DualUdpSocket;
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
@@ -11,6 +9,8 @@ import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.net.Socket;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,8 +72,8 @@ public final class PortReservation implements AutoCloseable {
     InetAddress address = hostIp == null ? null : InetAddress.ofLiteral(hostIp);
     try {
       return protocol.equals("udp")
-              ? DualUdpSocket.bind(address == null ? null : address.getAddress(), port)
-              : tcp(address, port);
+          ? DualUdpSocket.bind(address == null ? null : address.getAddress(), port)
+          : tcp(address, port);
     } catch (IOException e) {
       String name = (hostIp == null ? "" : hostIp + ":") + port + "/" + protocol;
       if (address != null && NetworkInterface.getByInetAddress(address) == null) {
@@ -97,7 +97,8 @@ public final class PortReservation implements AutoCloseable {
     try {
       return bound(address, port, false);
     } catch (IOException e) {
-      if (PortHolder.serving("tcp", address == null ? null : address.getHostAddress(), port).isPresent()) {
+      if (PortHolder.serving("tcp", address == null ? null : address.getHostAddress(), port)
+          .isPresent()) {
         throw e;
       }
       // Closing connections of an earlier holder block the port. SO_REUSEADDR helps, but is weaker.

@@ -119,8 +119,8 @@ record RouteMessages(NetlinkSocket socket) {
   }
 
   /**
-   * Whether a route leads to the address: by this device, or to the host itself
-   * for the device's own address. Unlike {@link #list}, this is cheap on a router.
+   * Whether a route leads to the address: by this device, or to the host itself for the device's
+   * own address. Unlike {@link #list}, this is cheap on a router.
    *
    * @param address dotted IPv4
    * @param own whether the host must have the address

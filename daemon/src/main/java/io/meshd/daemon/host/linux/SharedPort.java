@@ -1,6 +1,5 @@
 package io.meshd.daemon.host.linux;
 
-import java.util.Optional;
 import io.meshd.dataplane.sys.NetlinkSocket;
 import java.io.IOException;
 import java.net.Inet4Address;
@@ -9,6 +8,7 @@ import java.net.NetworkInterface;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +32,9 @@ public record SharedPort(List<String> theirs, List<String> free) {
    */
   public static @Nullable SharedPort find(@Nullable Path netns, String protocol, int port)
       throws IOException {
-    return NetworkNamespaces.call(netns, () -> Optional.ofNullable(find(netns, servers(protocol, port)))).orElse(null);
+    return NetworkNamespaces.call(
+            netns, () -> Optional.ofNullable(find(netns, servers(protocol, port))))
+        .orElse(null);
   }
 
   private static List<InetAddress> servers(String protocol, int port) throws IOException {

@@ -1,7 +1,5 @@
 package io.meshd.daemon.observe.trace;
 
-import java.util.Objects;
-import io.meshd.dataplane.FastPathStatus;
 import io.meshd.api.Traces;
 import io.meshd.daemon.dns.NameTrial;
 import io.meshd.daemon.dns.NodeNames;
@@ -10,6 +8,7 @@ import io.meshd.daemon.ingress.IngressPort;
 import io.meshd.daemon.ingress.PortDryRun;
 import io.meshd.daemon.reconcile.PortNames;
 import io.meshd.dataplane.Dataplane;
+import io.meshd.dataplane.FastPathStatus;
 import io.meshd.dataplane.FlowCarrier;
 import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.Ipv4Address;
@@ -20,6 +19,7 @@ import java.net.InetAddress;
 import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,6 +1,5 @@
 package io.meshd.daemon.tasks.process;
 
-import java.util.HashMap;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.HostPortRules;
 import io.meshd.daemon.host.linux.HostTables;
@@ -10,6 +9,7 @@ import io.meshd.daemon.tasks.HostPort;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -38,7 +38,8 @@ final class HostPorts implements AutoCloseable {
   private int next = FIRST;
 
   /** {@code reservations}: lacks a port that could not be reserved again after a restart. */
-  private record Held(List<HostPort> ports, String address, Map<HostPort, PortReservation> reservations) {}
+  private record Held(
+      List<HostPort> ports, String address, Map<HostPort, PortReservation> reservations) {}
 
   /**
    * @param nodeName for error messages
@@ -104,7 +105,8 @@ final class HostPorts implements AutoCloseable {
     return " on node " + nodeName + " is already in use";
   }
 
-  private HostPort choose(HostPort port, Map<HostPort, PortReservation> reservations) throws IOException {
+  private HostPort choose(HostPort port, Map<HostPort, PortReservation> reservations)
+      throws IOException {
     for (int tries = FIRST; tries <= LAST; tries++) {
       int candidate = next;
       next = candidate == LAST ? FIRST : candidate + 1;
@@ -145,7 +147,12 @@ final class HostPorts implements AutoCloseable {
         PortReservation reservation = held.reservations.get(port);
         wanted.add(
             new HostPortRules.Rule(
-                port.protocol(), port.hostIp(), port.published(), held.address, port.target(), reservation == null ? List.of() : reservation.except()));
+                port.protocol(),
+                port.hostIp(),
+                port.published(),
+                held.address,
+                port.target(),
+                reservation == null ? List.of() : reservation.except()));
       }
     }
     rules.apply(wanted);

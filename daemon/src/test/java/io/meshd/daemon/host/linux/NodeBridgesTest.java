@@ -1,6 +1,5 @@
 package io.meshd.daemon.host.linux;
 
-import java.util.Map;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -19,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -249,9 +249,21 @@ class NodeBridgesTest {
     var subnets = bridges.ensure();
     Map<String, String> wanted = Map.of("g1", NodeBridges.GATEWAY);
     BridgePort port =
-        new BridgePort("mvg1", scratch.make("g1"), "eth1", NodeBridges.GATEWAY, subnets.gateway(), "172.18.0.2", true);
+        new BridgePort(
+            "mvg1",
+            scratch.make("g1"),
+            "eth1",
+            NodeBridges.GATEWAY,
+            subnets.gateway(),
+            "172.18.0.2",
+            true);
     for (String change :
-        List.of("nomaster", "master mesh_bridge", "down", "mtu 1300", "type bridge_slave isolated off")) {
+        List.of(
+            "nomaster",
+            "master mesh_bridge",
+            "down",
+            "mtu 1300",
+            "type bridge_slave isolated off")) {
       assertEquals(List.of("g1"), bridges.disconnected(wanted), "before " + change);
       IpChanges repair = new IpChanges();
       port.hostChanges(repair);
