@@ -69,6 +69,7 @@ class PackageTest {
   @Test
   @Order(1)
   void packagesAreReproducible() throws IOException {
+    assumeTrue(LONG, "compresses both archives a second time");
     Path tree = deb.resolveSibling("tree");
     Path again = cluster.state().resolve("again");
     cluster.script(ASSEMBLE, "--archive", tree.toString(), again.toString()).orFail();

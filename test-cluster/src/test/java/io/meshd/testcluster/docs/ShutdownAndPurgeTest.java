@@ -104,7 +104,7 @@ class ShutdownAndPurgeTest {
 
     awaitEvents("started stopped started");
     assertEquals(2, count(API + "/tasks", INTERRUPTED));
-    String journal = run("journalctl -o cat -u meshd -u meshd-tasks");
+    String journal = run("journalctl -o cat -t meshd -t meshd-tasks");
     assertTrue(journal.contains("the machine is shutting down"), journal);
     assertTrue(journal.contains("stopping 2 tasks for the shutdown"), journal);
   }

@@ -24,12 +24,18 @@ class LateAddressTest {
   private static final String ADD = "ip addr add 10.99.0.1/24 dev eth0";
 
   @Test
-  void dockerStartsMeanwhileAndContainersFollowWhenAddressAppears() throws IOException {
+  void tasksFailAtShutdownAndDockerStartsBeforeAddressAppears() throws IOException {
     try (Cluster cluster = Cluster.up(LateAddressTest.class, "--nodes", "1", "--docker")) {
       cluster.createNetwork("net", "--attachable", "--subnet", "10.7.0.0/24");
       await().until(() -> docker(cluster, NETWORK).ok());
       String run = "run -d --restart always --stop-signal KILL --network net --name ";
       docker(cluster, run + "kept --ip 10.7.0.77 busybox sleep 100000").orFail();
+      String polite = "trap 'exit 0' TERM; touch /run/trapped; sleep 100001 & wait";
+      new ServiceCommands(cluster).start("idle", List.of("--network", "net"), "sh", "-c", polite);
+      await().until(() -> Files.exists(cluster.inside("n1", "/run/trapped")));
+      await().until(() -> api(cluster, "GET", "/tasks").contains("\"State\":\"running\""));
+      cluster.run("n1", "meshd", "--stop-tasks").orFail();
+      await().until(() -> api(cluster, "GET", "/tasks").contains("stopped by the node's shutdown"));
       cluster.kill("n1");
       cluster.script("kill", "--docker", "n1").orFail();
       cluster.sh("n1", "kill -KILL $(pgrep -xf 'sleep 100000'); " + REMOVE);
