@@ -81,7 +81,7 @@ final class NameListener {
     QueryHandler questions = new QueryHandler(this::client, forwarders, counters);
     udp = bindUdp(address, questions);
     try {
-      tcp = bindTcp(address, new TcpQueries(questions, idleSeconds));
+      tcp = bindTcp(address, new TcpQueries(questions, idleSeconds, netns != null));
     } catch (IOException e) {
       close(udp);
       throw e;

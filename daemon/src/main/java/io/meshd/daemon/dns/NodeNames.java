@@ -125,6 +125,9 @@ public final class NodeNames implements StateListener, AutoCloseable {
           chain prerouting {
             type nat hook prerouting priority dstnat; policy accept;
         %s%s%s%s%s  }
+          chain output {
+            type nat hook output priority -100; policy accept;
+        %s  }
         """
             .formatted(
                 gateway,
@@ -133,9 +136,10 @@ public final class NodeNames implements StateListener, AutoCloseable {
                 anyones.tcp(),
                 rules(NodeBridges.LOCAL, subnets.local()),
                 rules(NodeBridges.GATEWAY, subnets.gateway()),
-                rules("docker0", gateway, anyones),
-                rules("docker_gwbridge", gateway, anyones),
-                rules("br-*", gateway, anyones));
+                resolverRules("iifname \"docker0\"", gateway, anyones),
+                resolverRules("iifname \"docker_gwbridge\"", gateway, anyones),
+                resolverRules("iifname \"br-*\"", gateway, anyones),
+                resolverRules("", gateway, anyones));
     tables.replace(FAMILY, TABLE, rules);
   }
 
@@ -149,13 +153,16 @@ public final class NodeNames implements StateListener, AutoCloseable {
         .formatted(bridge, gateway, ports.udp(), ports.tcp());
   }
 
-  /** Rules for Docker's bridges: containers on no overlay get the resolver's address too. */
-  private static String rules(String bridge, String gateway, NameServer.OutsidePorts ports) {
+  /**
+   * Rules for containers on Docker's bridges and on the host's network. They have the resolver's
+   * address if it is in the Engine's {@code dns} setting, as earlier versions needed it.
+   */
+  private static String resolverRules(String match, String gateway, NameServer.OutsidePorts ports) {
     return """
-        iifname "%1$s" ip daddr %2$s udp dport 53 dnat to %3$s:%4$d
-        iifname "%1$s" ip daddr %2$s tcp dport 53 dnat to %3$s:%5$d
+        %1$s ip daddr %2$s udp dport 53 dnat to %3$s:%4$d
+        %1$s ip daddr %2$s tcp dport 53 dnat to %3$s:%5$d
     """
-        .formatted(bridge, NodeNamespace.RESOLVER, gateway, ports.udp(), ports.tcp());
+        .formatted(match, NodeNamespace.RESOLVER, gateway, ports.udp(), ports.tcp());
   }
 
   @Override

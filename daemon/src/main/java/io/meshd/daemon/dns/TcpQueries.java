@@ -34,11 +34,16 @@ final class TcpQueries extends ChannelInitializer<Channel> {
 
   private final QueryHandler questions;
   private final int idleSeconds;
+  private final int maxConnections;
   private final Map<InetAddress, Integer> byAsker = new HashMap<>();
   private int connections;
 
-  /** {@code idleSeconds}: after which a connection is closed, {@link #IDLE_SECONDS}. */
-  TcpQueries(QueryHandler questions, int idleSeconds) {
+  /**
+   * @param idleSeconds after which a connection is closed, {@link #IDLE_SECONDS}
+   * @param oneClient whether all addresses are one client's, as on a container's loopback
+   */
+  TcpQueries(QueryHandler questions, int idleSeconds, boolean oneClient) {
+    this.maxConnections = oneClient ? MAX_PER_CLIENT : MAX_CONNECTIONS;
     this.questions = questions;
     this.idleSeconds = idleSeconds;
   }
@@ -48,7 +53,7 @@ final class TcpQueries extends ChannelInitializer<Channel> {
     InetAddress client =
         channel.remoteAddress() instanceof InetSocketAddress from ? from.getAddress() : null;
     if (client == null
-        || connections >= MAX_CONNECTIONS
+        || connections >= maxConnections
         || byAsker.getOrDefault(client, 0) >= MAX_PER_CLIENT) {
       questions.counters().count(DnsCounter.TCP_REJECTED);
       var _ = channel.close();

@@ -113,8 +113,8 @@ class ContainerDnsTest {
   }
 
   @Test
-  void hostNetworkHasExternalDns() {
-    create("agent", "--network host", "ask outside.test");
-    assertEquals(List.of(EXTERNAL), start("agent"));
+  void hostNetworkHasExternalDnsAlsoWithTheEarlierSetting() {
+    create("agent", "--network host", "ask outside.test; ask outside.test 169.254.53.53");
+    assertEquals(List.of(EXTERNAL, EXTERNAL), start("agent"));
   }
 }

@@ -39,7 +39,12 @@ class RebootFirewallTest {
       cluster.meshctl(List.of(create.split(" ", -1)));
       String hidden =
           cluster
-              .engine("n1", "inspect", "-f", "{{.NetworkSettings.IPAddress}}", "private")
+              .engine(
+                  "n1",
+                  "inspect",
+                  "-f",
+                  "{{.NetworkSettings.Networks.bridge.IPAddress}}",
+                  "private")
               .orFail()
               .strip();
       cluster.sh("client", "ip route add " + hidden + " via " + N1);
