@@ -23,6 +23,7 @@ import io.meshd.daemon.ingress.Ingress;
 import io.meshd.daemon.ingress.PortStatus;
 import io.meshd.daemon.observe.doctor.CheckContext;
 import io.meshd.daemon.observe.doctor.DropLogger;
+import io.meshd.daemon.observe.doctor.TaskHost;
 import io.meshd.daemon.observe.overview.HealthRoutes;
 import io.meshd.daemon.observe.overview.NodeReading;
 import io.meshd.daemon.observe.trace.NodeTrace;
@@ -41,6 +42,7 @@ import io.meshd.daemon.state.view.StateHolder;
 import io.meshd.daemon.tasks.NodeTasks;
 import io.meshd.daemon.tasks.PayloadFolders;
 import io.meshd.daemon.tasks.TaskLogs;
+import io.meshd.daemon.tasks.TaskStatus;
 import io.meshd.daemon.tasks.process.LocalTasks;
 import io.meshd.daemon.tasks.process.TaskSupervisor;
 import io.meshd.dataplane.Dataplane;
@@ -350,6 +352,12 @@ final class NodeComponents implements AutoCloseable {
         clocks,
         dataDir,
         this::missingServer,
+        new TaskHost(
+            null,
+            Path.of("/run"),
+            subnets,
+            processes.list().stream().flatMap(task -> task.addresses().stream()).toList(),
+            this::runningNetns),
         engine.isDown(),
         names.limitedClients().stream()
             .map(
@@ -361,6 +369,14 @@ final class NodeComponents implements AutoCloseable {
         reconciler.problem(),
         alone,
         locked);
+  }
+
+  /** Null unless the task runs, in a network namespace of its own. */
+  private @Nullable Path runningNetns(String taskId) {
+    var task = tasks.task(taskId);
+    TaskStatus status = tasks.status(taskId);
+    boolean runs = status != null && status.phase() == TaskStatus.Phase.RUNNING;
+    return runs && task != null && !task.onHostNetwork() ? tasks.netns(taskId) : null;
   }
 
   /** Names a DNS client: an address on a node's bridge becomes its task's name. */

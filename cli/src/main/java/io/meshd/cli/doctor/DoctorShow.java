@@ -17,8 +17,9 @@ import picocli.CommandLine.Option;
       "Check nodes and connectivity, and suggest fixes",
       "",
       "Every node that is up checks itself and its connectivity to the other nodes. Each"
-          + " problem is listed with a suggested fix. The checks change nothing, but open one"
-          + " connection to each published TCP port. The exit code is 1 if there is a warning or"
+          + " problem is listed with a suggested fix. The checks change no settings. They send"
+          + " test packets within the cluster, from tasks and from temporary network namespaces, and"
+          + " connect to each published TCP port. The exit code is 1 if there is a warning or"
           + " an error, and 0 otherwise."
     })
 public final class DoctorShow extends CliCommand {

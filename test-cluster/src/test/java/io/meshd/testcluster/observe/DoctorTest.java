@@ -32,7 +32,7 @@ class DoctorTest {
   @BeforeAll
   void createPublishedService() {
     cluster.createNetwork("net");
-    services.createPageServer("web", "--network", "net", "--replicas", "2", "-p", "8080:80");
+    services.createPageServer("web", "--network", "net", "--mode", "global", "-p", "8080:80");
   }
 
   @AfterAll
@@ -91,6 +91,9 @@ class DoctorTest {
               assertEquals(
                   "all published TCP ports of n2 are reachable (1)",
                   checkup.text("n1", "firewall"));
+              assertReports(checkup, "n1", "egress", "tasks reach n2 through");
+              assertReports(checkup, "n3", "dns", "tasks on overlays (1)");
+              assertReports(checkup, "n3", "limits", "IPv4 neighbour entries are in use");
             });
   }
 
@@ -172,6 +175,42 @@ class DoctorTest {
       cluster.sh("n2", "nft delete table inet doctored");
       cluster.sh("n3", "nft delete table inet doctored");
       services.remove("taken");
+    }
+    awaitHealthy();
+  }
+
+  /** n3 has {@code flow-cache: kernel}. */
+  @Test
+  void namesWhatCutsTasksOff() {
+    String inTask = "nsenter --net=$(ls -d /run/meshd/netns/* | grep -E '/[a-z0-9]{25}$') ";
+    String removeFilters =
+        "for v in $(ls /sys/class/net | grep ^mfcv); do tc qdisc del dev $v clsact || true; done";
+    try {
+      cluster.sh("n3", inTask + drops("udp sport 53 drop"));
+      cluster.sh("n3", drops("tcp dport 8080 drop"));
+      cluster.sh("n3", drops("reject").replace("input", "forward"));
+      await()
+          .untilAsserted(
+              () -> {
+                // Over the socket, which is quicker than meshd's repair of the filters.
+                JsonNode json =
+                    JSON.readTree(
+                        cluster.sh(
+                            "n3",
+                            removeFilters
+                                + "; curl -s --unix-socket /run/meshd/meshd.sock"
+                                + " http://localhost/mesh/v1/local/doctor"));
+                Checkup found = new Checkup(json, List.of());
+                assertReports(found, "n3", "fastpath", "loses its frames");
+                assertReports(found, "n3", "fastpath", "`tc qdisc add dev eth0 ingress` fails");
+                assertReports(found, "n3", "dns", "on network net (no response)");
+                assertReports(found, "n3", "egress", "chain inet doctored forward denies it");
+                assertReports(found, "n3", "firewall", "`tcp dport 8080 drop` in the nftables");
+              });
+      assertEquals("", cluster.sh("n3", "ls /sys/class/net | grep mesh_probe || true"));
+    } finally {
+      cluster.sh("n3", "nft delete table inet doctored");
+      cluster.sh("n3", inTask + "nft delete table inet doctored");
     }
     awaitHealthy();
   }

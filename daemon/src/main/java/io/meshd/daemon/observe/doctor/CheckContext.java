@@ -51,6 +51,7 @@ public record CheckContext(
     Clocks clocks,
     Path dataDir,
     Servers servers,
+    TaskHost tasks,
     boolean engineDown,
     List<LimitedClient> limitedClients,
     HostFirewall firewall,

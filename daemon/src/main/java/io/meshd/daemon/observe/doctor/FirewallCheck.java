@@ -27,38 +27,24 @@ final class FirewallCheck implements Check {
   private static final int PAUSE_MILLIS = 500;
   private static final int MOST_PORTS = 256;
   private static final String TCP = "/tcp";
-  private static final String REFUSED = "connection refused";
+  private static final String REFUSED = NamespaceClient.REFUSED;
+  static final String HOST_MODE_FIX =
+      "check that the task listens on the port, and allow the port in the host's FORWARD chain";
   private static final Duration LIMIT = Duration.ofSeconds(6);
 
   @Override
   public void run(CheckContext context, Notes notes) throws InterruptedException {
     List<NodeRecord> peers = context.peers();
     if (peers.isEmpty()) {
-      notes.ok("there is no other node to check");
-      return;
+      return; // TaskPathCheck connects to this node's own ports
     }
     NodeRecord next = peers.getFirst();
-    Map<String, String> hostMode = hostMode(context.state(), next);
-    List<String> published =
-        Stream.concat(
-                context.ports().stream()
-                    .filter(port -> port.bound() && !port.backends().isEmpty())
-                    .map(PortStatus::port)
-                    .filter(port -> port.indexOf(':') < 0),
-                hostMode.keySet().stream())
-            .toList();
-    List<Integer> ports =
-        published.stream()
-            .filter(port -> port.endsWith(TCP))
-            .map(port -> Integer.parseInt(port.substring(0, port.indexOf('/'))))
-            .sorted()
-            .limit(MOST_PORTS)
-            .toList();
+    List<String> published = published(context, next);
     judge(
         next,
         context.hostname(),
-        hostMode,
-        NodeRequests.ask(ports, LIMIT, port -> connect(next, port)),
+        hostMode(context.state(), next),
+        NodeRequests.ask(tcp(published), LIMIT, port -> connect(next, port)),
         notes);
     long udp = published.stream().filter(port -> port.endsWith("/udp")).count();
     if (udp > 0) {
@@ -70,9 +56,29 @@ final class FirewallCheck implements Check {
     }
   }
 
+  /** The ports that should answer on all addresses of a node, such as 8080/tcp. */
+  static List<String> published(CheckContext context, NodeRecord node) {
+    return Stream.concat(
+            context.ports().stream()
+                .filter(port -> port.bound() && !port.backends().isEmpty())
+                .map(PortStatus::port)
+                .filter(port -> port.indexOf(':') < 0),
+            hostMode(context.state(), node).keySet().stream())
+        .toList();
+  }
+
+  /** The numbers of the TCP ports to check. */
+  static List<Integer> tcp(List<String> published) {
+    return published.stream()
+        .filter(port -> port.endsWith(TCP))
+        .map(port -> Integer.parseInt(port.substring(0, port.indexOf('/'))))
+        .sorted()
+        .limit(MOST_PORTS)
+        .toList();
+  }
+
   /**
-   * Reports ports that do not answer. Some servers open ports only when they need them, such as
-   * FTP's passive range. So a port in host mode may refuse if its task answers on another.
+   * Reports ports that do not answer.
    *
    * @param asker hostname of this node
    * @param hostMode as {@link #hostMode} returns it
@@ -84,39 +90,51 @@ final class FirewallCheck implements Check {
       Map<String, String> hostMode,
       List<NodeRequests.Answer<Integer, Boolean>> answers,
       Notes notes) {
+    unreachable(hostMode, answers)
+        .forEach(
+            (port, problem) ->
+                notes.errorOn(
+                    node.hostname(),
+                    "published port %d/tcp is not reachable from %s (%s)"
+                        .formatted(port, asker, problem),
+                    hostMode.containsKey(port + TCP)
+                        ? HOST_MODE_FIX
+                        : ("allow the port in the host firewall: add `tcp dport %d accept` to its"
+                                + " INPUT chain; `meshctl doctor --local` on that node names the rule")
+                            .formatted(port)));
+    if (notes.isEmpty()) {
+      long open = answers.stream().filter(answer -> Boolean.TRUE.equals(answer.answer())).count();
+      long closed = answers.size() - open;
+      notes.ok(
+          "all published TCP ports of %s are reachable (%d)".formatted(node.hostname(), open)
+              + (closed == 0
+                  ? ""
+                  : ", except %d on which the task is not listening".formatted(closed)));
+    }
+  }
+
+  /**
+   * The ports that do not answer, and why. Some servers open ports only when they need them, such
+   * as FTP's passive range. So a port in host mode may refuse if its task answers on another.
+   */
+  static Map<Integer, String> unreachable(
+      Map<String, String> hostMode, List<NodeRequests.Answer<Integer, Boolean>> answers) {
     Set<String> answering = new HashSet<>();
     for (var answer : answers) {
       if (Boolean.TRUE.equals(answer.answer())) {
         answering.add(hostMode.getOrDefault(answer.target() + TCP, ""));
       }
     }
-    int closed = 0;
+    Map<Integer, String> unreachable = new LinkedHashMap<>();
     for (var answer : answers) {
       String task = hostMode.get(answer.target() + TCP);
       String problem = Boolean.FALSE.equals(answer.answer()) ? REFUSED : answer.failure();
-      if (REFUSED.equals(problem) && task != null && answering.contains(task)) {
-        closed++;
-      } else if (problem != null) {
-        notes.errorOn(
-            node.hostname(),
-            "published port %d/tcp is not reachable from %s (%s)"
-                .formatted(answer.target(), asker, problem),
-            task != null
-                ? "check that the task listens on the port, and allow the port in the"
-                    + " host's FORWARD chain"
-                : ("allow the port in the host firewall: add `tcp dport %d accept` to its"
-                        + " INPUT chain")
-                    .formatted(answer.target()));
+      if (problem != null
+          && !(REFUSED.equals(problem) && task != null && answering.contains(task))) {
+        unreachable.put(answer.target(), problem);
       }
     }
-    if (notes.isEmpty()) {
-      notes.ok(
-          "all published TCP ports of %s are reachable (%d)"
-                  .formatted(node.hostname(), answers.size() - closed)
-              + (closed == 0
-                  ? ""
-                  : ", except %d on which the task is not listening".formatted(closed)));
-    }
+    return unreachable;
   }
 
   /**

@@ -29,6 +29,8 @@ public final class NodeDoctor {
           new Named(
               "firewall",
               (context, notes) -> FirewallRulesCheck.report(context.firewall().review(), notes)),
+          new Named("egress", new TaskPathCheck()),
+          new Named("fastpath", new FastPathCheck()),
           new Named("drops", new DropCheck()),
           new Named("names", new NamesCheck()),
           new Named("flows", new FlowCheck()),

@@ -10,12 +10,22 @@ import org.jspecify.annotations.Nullable;
 final class Notes {
   private final String hostname;
   private final String check;
-  private final List<Finding> findings = new ArrayList<>();
+  private final List<Finding> findings;
 
   /** {@code hostname}: of the node that runs the check. */
   Notes(String hostname, String check) {
+    this(hostname, check, new ArrayList<>());
+  }
+
+  private Notes(String hostname, String check, List<Finding> findings) {
     this.hostname = hostname;
     this.check = check;
+    this.findings = findings;
+  }
+
+  /** Adds to these findings under another check's name. */
+  Notes of(String otherCheck) {
+    return new Notes(hostname, otherCheck, findings);
   }
 
   /** Adds what was measured where nothing is wrong. */
@@ -40,8 +50,9 @@ final class Notes {
     add(otherHostname, Result.ERROR, text, fix);
   }
 
+  /** Whether there is no finding under this check's name. */
   boolean isEmpty() {
-    return findings.isEmpty();
+    return findings.stream().noneMatch(finding -> finding.check().equals(check));
   }
 
   List<Finding> findings() {

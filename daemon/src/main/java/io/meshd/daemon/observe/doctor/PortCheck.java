@@ -5,6 +5,12 @@ import java.util.List;
 
 /** Reports published ports that this node cannot bind, and which process holds them. */
 final class PortCheck implements Check {
+  private static final int DNS_PORT = 53;
+  private static final String RESOLVER_FIX =
+      "nothing, unless the service must answer there too: then stop the resolver's listener (for"
+          + " systemd-resolved set DNSStubListener=no, and link /etc/resolv.conf to"
+          + " /run/systemd/resolve/resolv.conf)";
+
   @Override
   public void run(CheckContext context, Notes notes) {
     judge(context.bindErrors(), notes);
@@ -21,12 +27,17 @@ final class PortCheck implements Check {
             notes.error(
                 "%s; service %s is not reachable at that address of this node"
                     .formatted(error.message(), service),
-                "stop that process, or publish service %s on another port".formatted(service));
+                "stop that process%s, or publish service %s on another port"
+                    .formatted(
+                        error.publishedPort() == DNS_PORT
+                            ? " or bind it to loopback (dnsmasq: bind-interfaces, interface=lo)"
+                            : "",
+                        service));
         case OF_OTHER_ADDRESSES, ON_LOOPBACK ->
             notes.note(
                 "%s; service %s is reachable at this node's other addresses"
                     .formatted(error.message(), service),
-                null);
+                error.publishedPort() == DNS_PORT ? RESOLVER_FIX : null);
         case NONE ->
             notes.note(
                 "%s; service %s is reachable on the node that has that address"

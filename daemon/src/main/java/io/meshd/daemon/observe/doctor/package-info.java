@@ -1,6 +1,7 @@
 /**
  * The doctor: checks this node and its connections to the other nodes. Each check asks the part
- * that does the work, or the kernel, and changes nothing.
+ * that does the work, or the kernel, and changes nothing; only {@code TaskPaths} has devices of its
+ * own while it runs.
  *
  * <p>The leader compares the clocks, then asks all nodes at once ({@code GET /mesh/v1/local/doctor}
  * on :2377). Each node runs its checks at the same time, each within 8.5 s. Every node asks the

@@ -1,0 +1,36 @@
+package io.meshd.daemon.observe.doctor;
+
+import io.meshd.dataplane.FastPathStatus;
+import java.io.IOException;
+
+/** Checks that the kernel has the qdiscs, tc filters and devices of the eBPF fast path. */
+final class FastPathCheck implements Check {
+  private static final String FIX =
+      "meshd restores it within seconds; if it does not, or the fault returns, stop the program"
+          + " that changes the device's qdiscs (`tc monitor` shows changes; often a traffic shaper"
+          + " or a network manager), or set `flow-cache: off`";
+
+  @Override
+  public void run(CheckContext context, Notes notes) throws IOException {
+    judge(context.dataplane().fastPath(), notes);
+  }
+
+  static void judge(FastPathStatus status, Notes notes) {
+    for (FastPathStatus.Fault fault : status.faults()) {
+      if (fault.port() == null) {
+        notes.warning(fault.text() + ": frames from other nodes take the slower path", FIX);
+      } else {
+        notes.error(fault.text() + ": " + fault.port() + " loses its frames", FIX);
+      }
+    }
+    String device = status.underlayDevice();
+    if (device != null) {
+      notes.note(
+          "%1$s has meshd's tc filter, so `tc qdisc add dev %1$s ingress` fails".formatted(device),
+          "add your filters to the existing qdisc: `tc filter add dev %s ingress ...`"
+              .formatted(device));
+    } else if (notes.isEmpty()) {
+      notes.ok("the eBPF fast path has all its tc filters, or is off");
+    }
+  }
+}
