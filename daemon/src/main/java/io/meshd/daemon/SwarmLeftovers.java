@@ -1,5 +1,6 @@
 package io.meshd.daemon;
 
+import io.meshd.daemon.host.linux.SwarmEncryptionRules;
 import io.meshd.api.Paths;
 import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.host.linux.PortHolder;
@@ -24,7 +25,7 @@ final class SwarmLeftovers {
   private SwarmLeftovers() {}
 
   /**
-   * Deletes Docker's VXLAN devices on a port, if the Engine says that it is in no Swarm.
+   * Deletes Docker's VXLAN devices on a port with their firewall rules, if the Engine says that it is in no Swarm.
    *
    * @return whether there were any
    */
@@ -35,6 +36,7 @@ final class SwarmLeftovers {
       return false;
     }
     for (VxlanDevice device : devices) {
+      SwarmEncryptionRules.delete(port, device.vni());
       device.delete();
       LOG.info("deleted {}, which a former Docker Swarm left on port {}/udp", device, port);
     }

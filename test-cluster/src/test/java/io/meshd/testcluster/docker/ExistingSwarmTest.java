@@ -1,5 +1,6 @@
 package io.meshd.testcluster.docker;
 
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -30,6 +31,9 @@ import org.junit.jupiter.api.TestMethodOrder;
 /**
  * A Docker Swarm on its usual ports, whose networks are carried by meshd on other ports. The
  * manager of the Docker Swarm is n1, the manager of meshd is n2.
+ *
+ * <p>{@code -Dmeshd.moves=N} ends with N moves from a Docker Swarm to meshd, each with its rollback;
+ * {@code -Dmeshd.long=true} with five.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -52,6 +56,9 @@ public class ExistingSwarmTest {
 
   private String vip = "";
 
+  /** The error of swarm init on the Docker Swarm's VXLAN port. */
+  private String portRefusal = "";
+
   /** The image busybox by its ID, so that no registry is asked. */
   private String image = "";
 
@@ -63,6 +70,8 @@ public class ExistingSwarmTest {
     docker("n2", "swarm", "join", "--token", worker, Cluster.address("n1") + ":2377").orFail();
     NODES.forEach(cluster::start);
     String address = Cluster.address("n2") + ":2387";
+    CommandWait.await("the Docker Swarm has the VXLAN port").until(() -> hasVxlanPort("n2"));
+    portRefusal = cluster.meshctl("n2", "swarm", "init", "--advertise-addr", address).err();
     cluster
         .meshctl("n2", "swarm", "init", "--advertise-addr", address, "--data-path-port", "4790")
         .orFail();
@@ -119,6 +128,10 @@ public class ExistingSwarmTest {
 
   private CommandResult docker(String node, String... args) {
     return cluster.engine(node, args);
+  }
+
+  private boolean hasVxlanPort(String node) {
+    return !cluster.sh(node, "ss -Huln 'sport = :4789'").isBlank();
   }
 
   private String virtualIp() {
@@ -217,6 +230,17 @@ public class ExistingSwarmTest {
     sh("n1", containerOn("n1"), "ping -c 1 -W 60 " + there + " && ping -c 1 -W 60 " + vip).orFail();
     String link = sh("n1", containerOn("n1"), "ip addr show dev eth0").orFail();
     assertTrue(link.contains("02:42:0a:32:00:") && link.contains("mtu 1450"), link);
+  }
+
+  @Test
+  @Order(1)
+  void runningDockerSwarmKeepsItsVxlanPort() {
+    assertTrue(
+        portRefusal.matches(
+            ".*port 4789/udp is already in use by the VXLAN device vxlan0 in the network namespace"
+                + " /run/docker/netns/.*: take this node out of its Docker Swarm.*--data-path-port"),
+        portRefusal);
+    assertTrue(hasVxlanPort("n2"));
   }
 
   @Test
@@ -361,6 +385,58 @@ public class ExistingSwarmTest {
     assertEquals("", cluster.meshctl("n2", List.of("service", "ps", "-q", "seed")));
     String again = importSwarm(file).orFail();
     assertTrue(again.strip().endsWith("Nothing was changed."), again);
+  }
+
+  /** dockerd leaves such a namespace only sometimes, so the test makes one, as if encrypted. */
+  @Test
+  @Order(7)
+  void vxlanDeviceOfFormerDockerSwarmIsDeleted() {
+    var _ = docker("n1", "swarm", "leave", "--force"); // fails if an earlier test has done it
+    cluster.meshctl("n1", "swarm", "leave", "--force").orFail();
+    cluster.sh(
+        "n1",
+        """
+        netns=/run/docker/netns/1-0123456789 && touch $netns && unshare --net=$netns true &&
+          ip link add vxlan0 netns $netns type vxlan id 4999 dstport 4789 &&
+          nsenter --net=$netns ip link set vxlan0 up &&
+          rule='-p udp --dport 4789' u32='-m u32 --u32 0>>22&0x3C@12&0xFFFFFF00' &&
+          iptables -A INPUT $rule -m policy --dir in --pol none -j DROP -m bpf --bytecode \
+            '7,32 0 0 4294963252,7 0 0 0,64 0 0 4,116 0 0 8,21 1 0 4999,6 0 0 0,6 0 0 4294967295' &&
+          iptables -t mangle -A OUTPUT $rule $u32=$((4999 << 8)) -j MARK --set-mark 13681891 &&
+          iptables -A INPUT $rule $u32=$((0xabcd << 8)) -j DROP
+        """);
+    assertTrue(hasVxlanPort("n1"));
+    String address = Cluster.address("n1") + ":2387";
+    cluster.meshctl("n1", "swarm", "init", "--advertise-addr", address).orFail();
+    String rules = cluster.sh("n1", "{ iptables -S INPUT; iptables -t mangle -S; } | grep 4789");
+    assertTrue(rules.matches(".*=0xabcd00\" -j DROP"), "only that of another VNI: " + rules);
+  }
+
+  @Test
+  @Order(8)
+  void documentedMoveAndRollbackWorkRepeatedly() throws IOException {
+    int moves = Integer.getInteger("meshd.moves", Boolean.getBoolean("meshd.long") ? 5 : 0);
+    assumeTrue(moves > 0, "needs -Dmeshd.moves=N or -Dmeshd.long=true");
+    Files.delete(cluster.state().resolve("flags")); // meshd gets Docker's ports
+    for (String node : NODES.reversed()) {
+      // These fail where an earlier test has done the same.
+      var _ = docker(node, "swarm", "leave", "--force");
+      var _ = cluster.meshctl(node, "plugin", "rm");
+      var _ = cluster.meshctl(node, "swarm", "leave", "--force");
+      cluster.stop(node);
+      cluster.start(node);
+    }
+    SwarmMove move = new SwarmMove(cluster, image);
+    move.createDockerSwarm();
+    for (int i = 0; i < moves; i++) {
+      move.move();
+      move.rollBack();
+    }
+    for (String node : NODES) {
+      Files.readAllLines(cluster.state().resolve(node).resolve("meshd.log")).stream()
+          .filter(line -> line.contains("a former Docker Swarm left"))
+          .forEach(line -> System.out.println(node + ": " + line));
+    }
   }
 
   private CommandResult importSwarm(String... options) {

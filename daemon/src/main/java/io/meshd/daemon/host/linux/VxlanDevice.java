@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param netns the file of its namespace; null for the daemon's own
  */
-public record VxlanDevice(@Nullable Path netns, String name) {
+public record VxlanDevice(@Nullable Path netns, String name, int vni) {
   /** Finds those that hold a port, in the daemon's namespace and in all that are mounted. */
   public static List<VxlanDevice> holding(int port) throws IOException {
     List<VxlanDevice> found = new ArrayList<>(holding(port, null));
@@ -37,7 +37,7 @@ public record VxlanDevice(@Nullable Path netns, String name) {
     for (JsonNode link : Json.MAPPER.readTree(links)) {
       if (link.at("/linkinfo/info_data/port").asInt() == port
           && (netns != null) == link.has("link_netnsid")) {
-        found.add(new VxlanDevice(netns, link.path("ifname").asText()));
+        found.add(new VxlanDevice(netns, link.path("ifname").asText(), link.at("/linkinfo/info_data/id").asInt()));
       }
     }
     return found;
