@@ -1,9 +1,9 @@
 package io.meshd.daemon;
 
-import io.meshd.daemon.host.linux.SwarmEncryptionRules;
 import io.meshd.api.Paths;
 import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.host.linux.PortHolder;
+import io.meshd.daemon.host.linux.SwarmEncryptionRules;
 import io.meshd.daemon.host.linux.VxlanDevice;
 import io.meshd.daemon.http.ApiException;
 import java.io.IOException;
@@ -25,7 +25,8 @@ final class SwarmLeftovers {
   private SwarmLeftovers() {}
 
   /**
-   * Deletes Docker's VXLAN devices on a port with their firewall rules, if the Engine says that it is in no Swarm.
+   * Deletes Docker's VXLAN devices on a port with their firewall rules, if the Engine says that it
+   * is in no Swarm.
    *
    * @return whether there were any
    */

@@ -50,8 +50,11 @@ class EngineRelayTest {
     for (StockCli each : all) {
       assertEquals("hello", each.docker("run", "--rm", "busybox", "echo", "hello").strip());
       assertTrue(each.docker("images").contains("busybox"), each.program());
-      assertTrue(each.docker("version").contains("20.10"), each.docker("version"));
-      assertEquals("1.41", each.docker("version", "--format", "{{.Client.APIVersion}}").strip());
+      String format = "{{.Server.Version}} {{.Client.APIVersion}}";
+      String[] direct = {
+        each.program(), "-H", "unix:///run/docker.sock", "version", "--format", format
+      };
+      assertEquals(cluster.run("n1", direct).orFail(), each.docker("version", "--format", format));
     }
   }
 

@@ -1,8 +1,8 @@
 package io.meshd.testcluster.docker;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Json;
@@ -32,8 +32,8 @@ import org.junit.jupiter.api.TestMethodOrder;
  * A Docker Swarm on its usual ports, whose networks are carried by meshd on other ports. The
  * manager of the Docker Swarm is n1, the manager of meshd is n2.
  *
- * <p>{@code -Dmeshd.moves=N} ends with N moves from a Docker Swarm to meshd, each with its rollback;
- * {@code -Dmeshd.long=true} with five.
+ * <p>{@code -Dmeshd.moves=N} ends with N moves from a Docker Swarm to meshd, each with its
+ * rollback; {@code -Dmeshd.long=true} with five.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)

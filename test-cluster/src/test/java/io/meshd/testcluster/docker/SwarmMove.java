@@ -35,7 +35,8 @@ record SwarmMove(Cluster cluster, String image) {
 
   private void join(String client) {
     String token = cluster.sh("n1", client + "swarm join-token -q worker").strip();
-    cluster.sh("n2", client + "swarm join --token %s %s:2377".formatted(token, Cluster.address("n1")));
+    cluster.sh(
+        "n2", client + "swarm join --token %s %s:2377".formatted(token, Cluster.address("n1")));
   }
 
   /** Waits until the task of n1 gets the page from that of n2, over Docker's VXLAN devices. */

@@ -37,7 +37,9 @@ public record VxlanDevice(@Nullable Path netns, String name, int vni) {
     for (JsonNode link : Json.MAPPER.readTree(links)) {
       if (link.at("/linkinfo/info_data/port").asInt() == port
           && (netns != null) == link.has("link_netnsid")) {
-        found.add(new VxlanDevice(netns, link.path("ifname").asText(), link.at("/linkinfo/info_data/id").asInt()));
+        found.add(
+            new VxlanDevice(
+                netns, link.path("ifname").asText(), link.at("/linkinfo/info_data/id").asInt()));
       }
     }
     return found;
