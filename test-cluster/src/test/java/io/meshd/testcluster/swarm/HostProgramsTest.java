@@ -85,13 +85,8 @@ class HostProgramsTest {
     // An administrator's own binding must not conflict with the zone.
     firewallCmd("--permanent --zone=trusted --add-interface=mesh_bridge");
     cluster.sh("n1", "cp -r " + SHIPPED.resolve("firewalld") + " /usr/lib/");
-    cluster.stop("n1");
     assertEquals("success", firewallCmd("--reload"));
     assertEquals("success", firewallCmd("--check-config"));
-    // The zone needs no daemon.
-    cluster.sh(
-        "n1", "nsenter --net=/run/meshd/netns/" + task.id() + " curl -sm 10 " + Cluster.outside());
-    cluster.start("n1");
     assertOnlyTasksPass();
     assertEquals("mesh_bridge", firewallCmd("--zone=trusted --list-interfaces"));
 

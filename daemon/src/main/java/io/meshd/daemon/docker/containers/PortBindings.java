@@ -30,6 +30,18 @@ final class PortBindings {
     return bindings;
   }
 
+  /** The Engine's bindings as the task reports them: once for a port on all addresses. */
+  static List<HostPort> reported(List<HostPort> wanted, List<HostPort> bound) {
+    return bound.stream()
+        .map(
+            port -> {
+              HostPort onAll = new HostPort(port.protocol(), null, port.published(), port.target());
+              return wanted.contains(onAll) ? onAll : port;
+            })
+        .distinct()
+        .toList();
+  }
+
   /** Such as 80/tcp. */
   static String key(HostPort port) {
     return port.target() + "/" + port.protocol();
