@@ -25,9 +25,9 @@ final class FastPathCheck implements Check {
     }
     String device = status.underlayDevice();
     if (device != null) {
-      notes.note(
-          "%1$s has meshd's tc filter, so `tc qdisc add dev %1$s ingress` fails".formatted(device),
-          "add your filters to the existing qdisc: `tc filter add dev %s ingress ...`"
+      notes.ok(
+          ("%1$s has meshd's tc filter, so `tc qdisc add dev %1$s ingress` fails: use `tc filter"
+                  + " add dev %1$s ingress`")
               .formatted(device));
     } else if (notes.isEmpty()) {
       notes.ok("the eBPF fast path has all its tc filters, or is off");
