@@ -60,9 +60,9 @@ final class SwarmImportTest {
                   "unused       rejected: no file named after the secret in " + folder + "\n"),
           run.out());
       assertTrue(run.out().contains("service  web          rejected: no such thing\n"), run.out());
-      assertTrue(run.out().contains("\n4 created or updated."), run.out());
+      assertTrue(run.out().contains("\n5 created or updated."), run.out());
       assertEquals(
-          "Not imported: network mac, secret unused, node n1, node n2, service job, service"
+          "Not imported: secret unused, node n1, node n2, service job, service"
               + " onhost, service sctp, service web\n",
           run.err());
       JsonNode service = Json.MAPPER.readTree(daemon.requests().getLast().body());

@@ -106,7 +106,7 @@ final class RecordValue implements GoValues.Struct {
         set.limits() == null ? new Containers.Limits(null, null, null) : set.limits(),
         set.reservations() == null
             ? new Containers.Reservations(null, null, null)
-            : set.reservations());
+            : set.reservations(), set.swapBytes(), set.memorySwappiness());
   }
 
   private static Object zero(Class<?> type) {

@@ -46,6 +46,7 @@ public record MountSpec(Containers.Mount mount) {
     private final Map<String, String> labels = new LinkedHashMap<>();
     private final Map<String, String> options = new LinkedHashMap<>();
 
+    private @Nullable String imageSubpath;
     private boolean tmpfs;
     private @Nullable Long size;
     private @Nullable Long mode;
@@ -67,6 +68,7 @@ public record MountSpec(Containers.Mount mount) {
         case "bind-propagation", "bind-recursive", "bind-nonrecursive" -> bind(key, value);
         case "volume-subpath", "volume-nocopy", "volume-label", "volume-driver", "volume-opt" ->
             volume(key, value);
+        case "image-subpath" -> imageSubpath = value;
         case "tmpfs-size", "tmpfs-mode" -> tmpfs(key, value);
         default -> throw invalid("unexpected key '%s' in '%s'".formatted(key, field));
       }
@@ -136,6 +138,7 @@ public record MountSpec(Containers.Mount mount) {
       requireType(volume, "volume");
       requireType(bind, "bind");
       requireType(tmpfs, "tmpfs");
+      requireType(imageSubpath != null, "image");
       checkRecursion();
       return new Containers.Mount(
           type,
@@ -152,7 +155,7 @@ public record MountSpec(Containers.Mount mount) {
                   trueOrNull(recursive.equals("readonly")))
               : null,
           volume ? volumeOptions() : null,
-          tmpfs ? new Containers.TmpfsOptions(size, mode, null) : null);
+          tmpfs ? new Containers.TmpfsOptions(size, mode, null) : null, imageSubpath == null ? null : new Containers.ImageOptions(imageSubpath));
     }
 
     private void requireType(boolean given, String kind) {

@@ -15,7 +15,7 @@ public record NetworkSpec(String target, List<String> aliases, Map<String, Strin
     String target = "";
     List<String> aliases = new ArrayList<>();
     Map<String, String> options = new TreeMap<>();
-    for (String field : text.split(",", -1)) {
+    for (String field : CsvFields.of(text)) {
       String[] pair = field.split("=", 2);
       if (pair.length != 2) {
         throw new IllegalArgumentException("invalid field " + field);

@@ -39,11 +39,22 @@ public final class ApiClient {
 
   private final String host;
   private final UnixHttp http;
+  private final String prefix;
 
   /**
    * @param host {@code unix:///path}
    */
   public ApiClient(String host) {
+    this(host, "/v" + Paths.COMMON_API_VERSION);
+  }
+
+  /** A client that asks in the daemon's newest API version. */
+  public ApiClient newest() {
+    return new ApiClient(host, "");
+  }
+
+  private ApiClient(String host, String prefix) {
+    this.prefix = prefix;
     this.host = host;
     this.http = new UnixHttp(socketPath(host), "meshctl");
   }
@@ -152,7 +163,7 @@ public final class ApiClient {
       byte @Nullable [] body,
       boolean upgrade) {
     try {
-      return http.send(method, "/v" + Paths.COMMON_API_VERSION + path, headers, body, upgrade);
+      return http.send(method, prefix + path, headers, body, upgrade);
     } catch (NoSuchFileException | ConnectException e) {
       throw absent();
     } catch (SocketException e) {

@@ -78,14 +78,21 @@ public final class NetworkCreate extends CliCommand {
       description = "Auxiliary IPv4 or IPv6 addresses used by Network driver")
   List<KeyValue> auxiliary = new ArrayList<>();
 
+  @Option(names = "--ipv4", arity = "0..1", description = "Enable or disable IPv4 address assignment (default true)")
+  @Nullable Boolean ipv4;
+
+  @Option(names = "--ipam-opt", paramLabel = "map", description = "Set IPAM driver specific options")
+  List<KeyValue> ipamOptions = new ArrayList<>();
+
+  @Option(names = "--config-only", description = "Create a configuration only network")
+  boolean configOnly;
+
+  @Option(names = "--config-from", paramLabel = "string", description = "The network from which to copy the configuration")
+  @Nullable String configFrom;
+
   @Override
   public Arguments rule() {
     return Arguments.exactly(1, "[OPTIONS] NETWORK");
-  }
-
-  @Override
-  public Set<String> unsupportedFlags() {
-    return Set.of("config-from", "config-only", "ipam-opt", "ipv4");
   }
 
   @Override
@@ -93,7 +100,7 @@ public final class NetworkCreate extends CliCommand {
     Networks.Ipam ipam =
         new Networks.Ipam(
             ipamDriver,
-            Map.of(),
+            KeyValue.map(ipamOptions),
             IpamFlags.combine(subnets, ranges, gateways, KeyValue.map(auxiliary)));
     Networks.CreateResponse created =
         api()
@@ -104,17 +111,20 @@ public final class NetworkCreate extends CliCommand {
                     driver,
                     scope,
                     null,
-                    null,
+                    ipv4,
                     ipv6,
                     ipam,
                     internal,
                     attachable,
                     ingress,
-                    false,
-                    null,
+                    configOnly,
+                    configFrom == null ? null : Map.of("Network", configFrom),
                     KeyValue.map(options),
                     KeyValue.map(labels)),
                 Networks.CreateResponse.class);
+    if (!created.warning().isEmpty()) {
+      session().err().println("WARNING: " + created.warning());
+    }
     out().println(created.id());
     return 0;
   }

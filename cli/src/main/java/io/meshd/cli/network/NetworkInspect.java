@@ -1,5 +1,6 @@
 package io.meshd.cli.network;
 
+import io.meshd.api.ApiVersion;
 import io.meshd.api.Networks;
 import io.meshd.api.Paths;
 import io.meshd.cli.command.CliCommand;
@@ -27,10 +28,16 @@ public final class NetworkInspect extends CliCommand {
   @Override
   public int run() {
     String query = verbose ? "?verbose=true" : "";
+    ApiClient api = showsUsage() ? api().newest() : api();
     return flags.inspect(
         session(),
         arguments,
         Networks.Network.class,
-        name -> api().getTree(Paths.NETWORKS + "/" + ApiClient.encode(name) + query));
+        name -> api.getTree(Paths.NETWORKS + "/" + ApiClient.encode(name) + query));
+  }
+
+  /** Plain output has the address usage where that of Docker's client has it. */
+  private boolean showsUsage() {
+    return verbose || flags.hasFormat() || !ApiVersion.isBefore(api().getTree(Paths.VERSION).path("ApiVersion").asText(), "1.52");
   }
 }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 public final class Containers {
   private Containers() {}
 
-  /** {@code type}: bind, volume, tmpfs, npipe or cluster; only the options of that type are set. */
+  /** {@code type}: bind, volume, tmpfs, image, npipe or cluster; only the options of that type are set. */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Mount(
       @JsonProperty("Type") @Nullable String type,
@@ -20,12 +20,18 @@ public final class Containers {
       @JsonProperty("Consistency") @Nullable String consistency,
       @JsonProperty("BindOptions") @Nullable BindOptions bindOptions,
       @JsonProperty("VolumeOptions") @Nullable VolumeOptions volumeOptions,
-      @JsonProperty("TmpfsOptions") @Nullable TmpfsOptions tmpfsOptions) {
+      @JsonProperty("TmpfsOptions") @Nullable TmpfsOptions tmpfsOptions,
+      @JsonProperty("ImageOptions") @Nullable ImageOptions imageOptions) {
+
+    /** A mount without image options. */
+    public Mount(@Nullable String type, @Nullable String source, @Nullable String target, @Nullable Boolean readOnly, @Nullable String consistency, @Nullable BindOptions bindOptions, @Nullable VolumeOptions volumeOptions, @Nullable TmpfsOptions tmpfsOptions) {
+      this(type, source, target, readOnly, consistency, bindOptions, volumeOptions, tmpfsOptions, null);
+    }
 
     /** Returns a copy that mounts something else, in the same way. */
     public Mount withSource(String other) {
       return new Mount(
-          type, other, target, readOnly, consistency, bindOptions, volumeOptions, tmpfsOptions);
+          type, other, target, readOnly, consistency, bindOptions, volumeOptions, tmpfsOptions, imageOptions);
     }
   }
 
@@ -43,6 +49,9 @@ public final class Containers {
       @JsonProperty("Labels") @Nullable Map<String, String> labels,
       @JsonProperty("Subpath") @Nullable String subpath,
       @JsonProperty("DriverConfig") @Nullable LogDriver driverConfig) {}
+
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  public record ImageOptions(@JsonProperty("Subpath") @Nullable String subpath) {}
 
   /** {@code mode}: file mode as a number; {@code options}: each a name, or a name and a value. */
   @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -106,10 +115,16 @@ public final class Containers {
       @JsonProperty("Name") @Nullable String name,
       @JsonProperty("Options") @Nullable Map<String, String> options) {}
 
+  /**
+   * @param swapBytes in addition to the memory limit; 0 for no swap, -1 for unlimited
+   * @param memorySwappiness 0 to 100; -1 for the node's
+   */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Resources(
       @JsonProperty("Limits") @Nullable Limits limits,
-      @JsonProperty("Reservations") @Nullable Reservations reservations) {}
+      @JsonProperty("Reservations") @Nullable Reservations reservations,
+      @JsonProperty("SwapBytes") @Nullable Long swapBytes,
+      @JsonProperty("MemorySwappiness") @Nullable Long memorySwappiness) {}
 
   /** {@code nanoCpus}: billionths of a processor. 0 means no limit in all fields. */
   @JsonInclude(JsonInclude.Include.NON_NULL)

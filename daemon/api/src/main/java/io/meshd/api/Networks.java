@@ -1,5 +1,7 @@
 package io.meshd.api;
 
+import java.util.Set;
+import java.math.BigInteger;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
@@ -9,6 +11,9 @@ import org.jspecify.annotations.Nullable;
 /** JSON types of {@code /networks} (Docker Engine API, "Network"). */
 public final class Networks {
   private Networks() {}
+
+  /** The Engine's own drivers whose networks may have the scope swarm. */
+  public static final Set<String> NODE_LOCAL_DRIVERS = Set.of("bridge", "ipvlan", "macvlan");
 
   /** {@code POST /networks/create}. */
   public record CreateRequest(
@@ -26,6 +31,21 @@ public final class Networks {
       @JsonProperty("ConfigFrom") @Nullable Map<String, String> configFrom,
       @JsonProperty("Options") @Nullable Map<String, String> options,
       @JsonProperty("Labels") @Nullable Map<String, String> labels) {
+
+    /** The driver, with Docker's default. */
+    public String driverOrBridge() {
+      return driver == null || driver.isEmpty() ? "bridge" : driver;
+    }
+
+    /** The name of the config-only network with the settings; empty for none. */
+    public String configNetwork() {
+      return configFrom == null ? "" : configFrom.getOrDefault("Network", "");
+    }
+
+    /** Whether this asks for a network of the swarm that each node's Engine creates by itself. */
+    public boolean nodeLocal() {
+      return "swarm".equals(scope) && !Boolean.TRUE.equals(configOnly) && NODE_LOCAL_DRIVERS.contains(driverOrBridge());
+    }
 
     public CreateRequest withIpam(Ipam other) {
       return new CreateRequest(
@@ -83,7 +103,22 @@ public final class Networks {
       @JsonProperty("Labels") Map<String, String> labels,
       @JsonInclude(JsonInclude.Include.NON_NULL) @JsonProperty("Peers") @Nullable List<Peer> peers,
       @JsonInclude(JsonInclude.Include.NON_NULL) @JsonProperty("Services")
-          @Nullable Map<String, ServiceInfo> services) {}
+          @Nullable Map<String, ServiceInfo> services,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @JsonProperty("Status") @Nullable Status status) {}
+
+  /** Only in {@code GET /networks/{id}}, since API 1.52. */
+  public record Status(@JsonProperty("IPAM") IpamStatus ipam) {}
+
+  /** {@code subnets}: by CIDR. */
+  public record IpamStatus(@JsonProperty("Subnets") Map<String, SubnetStatus> subnets) {}
+
+  /**
+   * Docker's counts have 64 bits without a sign.
+   *
+   * @param inUse allocated and reserved addresses of the subnet
+   * @param available free addresses of its range
+   */
+  public record SubnetStatus(@JsonProperty("IPsInUse") BigInteger inUse, @JsonProperty("DynamicIPsAvailable") BigInteger available) {}
 
   /** An endpoint of this node, listed under its task or endpoint ID. */
   public record NetworkContainer(

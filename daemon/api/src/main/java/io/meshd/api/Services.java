@@ -273,12 +273,32 @@ public final class Services {
       @JsonProperty("MaxFailureRatio") @Nullable Double maxFailureRatio,
       @JsonProperty("Order") @Nullable String order) {}
 
-  /** {@code target}: ID or name of a network in requests; the ID in answers. */
+  /**
+   * @param target ID or name of a network in requests; the ID in answers
+   * @param nodeLocal meshd's own field, which it sets itself: whether the network has a local
+   *     driver of the Engine, so that the cluster assigns no addresses there
+   */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record NetworkAttachmentConfig(
       @JsonProperty("Target") String target,
       @JsonProperty("Aliases") @Nullable List<String> aliases,
-      @JsonProperty("DriverOpts") @Nullable Map<String, String> driverOpts) {}
+      @JsonProperty("DriverOpts") @Nullable Map<String, String> driverOpts,
+      @Extension @JsonProperty("NodeLocal") @Nullable Boolean nodeLocal) {
+
+    /** The driver option with an interface's sysctls. */
+    public static final String SYSCTLS = "com.docker.network.endpoint.sysctls";
+
+    /** The driver option with an interface's name. */
+    public static final String INTERFACE_NAME = "com.docker.network.endpoint.ifname";
+
+    public NetworkAttachmentConfig(String target, @Nullable List<String> aliases, @Nullable Map<String, String> driverOpts) {
+      this(target, aliases, driverOpts, null);
+    }
+
+    public boolean onNodeLocalNetwork() {
+      return Boolean.TRUE.equals(nodeLocal);
+    }
+  }
 
   /**
    * @param mode vip (default) or dnsrr

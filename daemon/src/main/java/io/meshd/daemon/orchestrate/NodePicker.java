@@ -1,5 +1,6 @@
 package io.meshd.daemon.orchestrate;
 
+import io.meshd.daemon.state.EngineFeature;
 import io.meshd.api.Services;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Constraint;
@@ -107,7 +108,9 @@ final class NodePicker {
       ServiceSpecs.Reserved reserved,
       Map<String, Long> genericResources,
       List<NetworkRecord> networks,
-      List<Services.PortConfig> hostPorts) {
+      List<Services.PortConfig> hostPorts,
+      boolean needsFormat10,
+      @Nullable EngineFeature engineFeature) {
 
     Services.@Nullable Placement placement() {
       return service.spec().taskTemplate().placement();
@@ -121,7 +124,7 @@ final class NodePicker {
         ServiceSpecs.reserved(task),
         GenericResources.reserved(task),
         networks(service),
-        fixedHostPorts(service.ports()));
+        fixedHostPorts(service.ports()), ServiceSpecs.needsFormat10(task), ServiceSpecs.container(service.spec()) ? EngineFeature.newestRequired(task) : null);
   }
 
   private boolean fits(Demand demand, NodeRecord node) {
@@ -259,7 +262,7 @@ final class NodePicker {
       }
     }
     if (candidates.isEmpty()) {
-      Choice none = refuse(obstacles);
+      Choice none = refuse(demand, obstacles);
       unplaced = new Unplaced(service.id(), task, none);
       return none;
     }
@@ -281,12 +284,12 @@ final class NodePicker {
   Choice pick(ServiceRecord service, NodeRecord node) {
     Demand demand = demand(service, service.spec().taskTemplate());
     Optional<Obstacle> obstacle = obstacle(demand, node);
-    return obstacle.isPresent() ? refuse(Map.of(obstacle.get(), 1L)) : place(demand, node.id());
+    return obstacle.isPresent() ? refuse(demand, Map.of(obstacle.get(), 1L)) : place(demand, node.id());
   }
 
-  private Choice refuse(Map<Obstacle, Long> obstacles) {
+  private Choice refuse(Demand demand, Map<Obstacle, Long> obstacles) {
     refused = true;
-    return new Choice("", Obstacle.explain(obstacles));
+    return new Choice("", Obstacle.explain(obstacles, demand.engineFeature));
   }
 
   /** Whether some task got no node since the last call: any change may make room for it. */
@@ -365,6 +368,12 @@ final class NodePicker {
     }
     if (demand.networks.stream().anyMatch(network -> !node.supports(network))) {
       return Optional.of(Obstacle.NO_SUBNETS);
+    }
+    if (demand.needsFormat10 && !node.supportsFormat10()) {
+      return Optional.of(Obstacle.OLD_MESHD);
+    }
+    if (demand.engineFeature != null && node.lacks(demand.engineFeature)) {
+      return Optional.of(Obstacle.OLD_ENGINE);
     }
     if (demand.hostPorts.stream().anyMatch(port -> isTaken(node.id(), port))) {
       return Optional.of(Obstacle.HOST_PORT);

@@ -1,5 +1,8 @@
 package io.meshd.daemon.orchestrate;
 
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import io.meshd.daemon.state.EngineFeature;
 import java.util.List;
 import java.util.Map;
 
@@ -13,11 +16,13 @@ enum Obstacle {
   NO_PAYLOADS,
   NO_HOST_NETWORK,
   NO_SUBNETS,
+  OLD_MESHD,
+  OLD_ENGINE,
   HOST_PORT,
   MAX_REPLICAS,
   ERROR;
 
-  private String explain(long count) {
+  private String explain(long count, @Nullable EngineFeature feature) {
     String on = count == 1 ? "1 node" : count + " nodes";
     return switch (this) {
       case UNAVAILABLE -> on + " not available for new tasks";
@@ -28,14 +33,20 @@ enum Obstacle {
       case NO_PAYLOADS -> "meshd too old for secrets and configs on " + on;
       case NO_HOST_NETWORK -> "meshd too old for services on the host network on " + on;
       case NO_SUBNETS -> "meshd too old for networks with multiple subnets on " + on;
+      case OLD_MESHD -> "meshd too old for swap settings, image mounts, interface options and node-local networks on " + on;
+      case OLD_ENGINE -> "Docker Engine too old for " + Objects.requireNonNull(feature).text() + " on " + on;
       case HOST_PORT -> "host-mode port already in use on " + on;
       case MAX_REPLICAS -> "max replicas per node limit exceed";
       case ERROR -> "internal error on " + on + ", see meshctl doctor";
     };
   }
 
-  /** Swarm's explanation of a pending task, from the number of nodes with each obstacle. */
-  static String explain(Map<Obstacle, Long> obstacles) {
+  /**
+   * Swarm's explanation of a pending task, from the number of nodes with each obstacle.
+   *
+   * @param feature the newest that the task needs of an Engine
+   */
+  static String explain(Map<Obstacle, Long> obstacles, @Nullable EngineFeature feature) {
     if (obstacles.isEmpty()) {
       return "no suitable node";
     }
@@ -45,7 +56,7 @@ enum Obstacle {
                 Map.Entry.<Obstacle, Long>comparingByValue()
                     .reversed()
                     .thenComparing(Map.Entry.comparingByKey()))
-            .map(entry -> entry.getKey().explain(entry.getValue()))
+            .map(entry -> entry.getKey().explain(entry.getValue(), feature))
             .toList();
     return "no suitable node (" + String.join("; ", reasons) + ")";
   }

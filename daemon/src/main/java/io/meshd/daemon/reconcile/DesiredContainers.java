@@ -1,5 +1,8 @@
 package io.meshd.daemon.reconcile;
 
+import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.NodeLocalNetwork;
+import io.meshd.api.Networks;
 import io.meshd.api.Services;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
@@ -51,7 +54,15 @@ final class DesiredContainers {
               !network.ingress(),
               network.subnetsBeside(network.gateway())));
     }
-    return new DesiredContainer(spec, labels(task, spec), networks);
+    Map<String, Networks.CreateRequest> nodeLocal = new LinkedHashMap<>();
+    for (Services.NetworkAttachmentConfig attachment : ServiceSpecs.nodeLocalNetworks(spec)) {
+      NodeLocalNetwork network = state.nodeLocalNetworks().get(attachment.target());
+      if (network == null) {
+        throw new IOException("network " + attachment.target() + " not found");
+      }
+      nodeLocal.put(network.id(), network.request());
+    }
+    return new DesiredContainer(spec, labels(task, spec), networks, nodeLocal.isEmpty() ? null : nodeLocal);
   }
 
   /** The user's labels, and those that Docker Swarm sets on its containers. */

@@ -59,7 +59,7 @@ final class RemovedServices {
         state.endpoints(),
         state.nodeAddresses(),
         state.allocation(),
-        PayloadStore.EMPTY);
+        PayloadStore.EMPTY, state.nodeLocalNetworks());
   }
 
   /** Whether the task still runs and should end. */

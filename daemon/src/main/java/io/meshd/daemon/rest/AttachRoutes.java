@@ -1,5 +1,7 @@
 package io.meshd.daemon.rest;
 
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeLocalNetwork;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -30,6 +32,7 @@ final class AttachRoutes {
   private final SwarmControl control;
   private final Engine engine;
   private final EngineNetworkMirror mirror;
+  private final NodeLocalNetworks nodeLocal;
   private final UnaryOperator<String> mountSources;
 
   /** {@code mountSources}: gives the path that a new container mounts in place of another. */
@@ -42,6 +45,7 @@ final class AttachRoutes {
     this.control = control;
     this.engine = engine;
     this.mirror = mirror;
+    this.nodeLocal = new NodeLocalNetworks(engine);
   }
 
   void addTo(Routes routes) {
@@ -58,30 +62,47 @@ final class AttachRoutes {
         exchange -> attach(exchange, "disconnect"));
   }
 
-  /** The cluster's network of that name, ID, or ID as {@code network ls} shows it; or null. */
-  private @Nullable NetworkRecord clusterNetwork(String reference) {
-    return control.state().networks().values().stream()
-        .filter(
-            one ->
-                one.name().equals(reference)
-                    || (reference.length() >= SHORT_ID && one.id().startsWith(reference)))
-        .findAny()
-        .orElse(null);
+  /**
+   * The name of the cluster's network of that name, ID, or ID as {@code network ls} shows it; null
+   * for another network.
+   *
+   * @param joins whether a container joins it, so that the Engine must have it
+   */
+  private @Nullable String clusterNetwork(String reference, boolean joins) throws IOException {
+    ClusterState state = control.state();
+    for (NetworkRecord network : state.networks().values()) {
+      if (names(reference, network.id(), network.name())) {
+        if (joins) {
+          mirror.ensure(network);
+        }
+        return network.name();
+      }
+    }
+    for (NodeLocalNetwork network : state.nodeLocalNetworks().values()) {
+      if (names(reference, network.id(), network.name())) {
+        if (joins) {
+          nodeLocal.ensure(network);
+        }
+        return network.name();
+      }
+    }
+    return null;
+  }
+
+  private static boolean names(String reference, String id, String name) {
+    return name.equals(reference) || (reference.length() >= SHORT_ID && id.startsWith(reference));
   }
 
   private void attach(Exchange exchange, String verb) throws IOException, InterruptedException {
     control.catchUp();
     String reference = exchange.param("id");
-    NetworkRecord network = clusterNetwork(reference);
     String path = exchange.path();
     byte[] body = exchange.body();
     Engine.JOINING_NETWORK.readLock().lock();
     try {
+      String network = clusterNetwork(reference, verb.equals("connect"));
       if (network != null) {
-        if (verb.equals("connect")) {
-          mirror.ensure(network);
-        }
-        path = Paths.NETWORKS + "/" + Lookup.encoded(network.name()) + "/" + verb;
+        path = Paths.NETWORKS + "/" + Lookup.encoded(network) + "/" + verb;
       }
       JsonNode request = tree(body);
       JsonNode endpoint = JsonBody.field(request, "EndpointConfig");
@@ -157,15 +178,14 @@ final class AttachRoutes {
 
   private boolean renameInMode(JsonNode hostConfig) throws IOException {
     String mode = JsonBody.field(hostConfig, "NetworkMode").asText();
-    NetworkRecord network = clusterNetwork(mode);
+    String network = clusterNetwork(mode, true);
     if (network == null) {
       return false;
     }
-    mirror.ensure(network);
-    if (mode.equals(network.name()) || !(hostConfig instanceof ObjectNode object)) {
+    if (mode.equals(network) || !(hostConfig instanceof ObjectNode object)) {
       return false;
     }
-    object.put("NetworkMode", network.name());
+    object.put("NetworkMode", network);
     return true;
   }
 
@@ -173,13 +193,12 @@ final class AttachRoutes {
     boolean changed = false;
     if (config instanceof ObjectNode object) {
       for (String reference : List.copyOf(object.propertyStream().map(e -> e.getKey()).toList())) {
-        NetworkRecord network = clusterNetwork(reference);
+        String network = clusterNetwork(reference, true);
         if (network != null) {
-          mirror.ensure(network);
           JsonNode endpoint = object.path(reference);
           changed |= removeOwn(endpoint);
-          if (!reference.equals(network.name())) {
-            object.set(network.name(), object.remove(reference));
+          if (!reference.equals(network)) {
+            object.set(network, object.remove(reference));
             changed = true;
           }
         }

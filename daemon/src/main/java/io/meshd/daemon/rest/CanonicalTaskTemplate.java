@@ -32,13 +32,14 @@ final class CanonicalTaskTemplate {
           "RestartPolicy.Condition", NODES.textNode("any"),
           "RestartPolicy.Delay", NODES.numberNode(5_000_000_000L),
           "ContainerSpec.StopGracePeriod", NODES.numberNode(10_000_000_000L),
+          "Resources.MemorySwappiness", NODES.numberNode(-1L),
           "ContainerSpec.Isolation", NODES.textNode("default"),
           "ContainerSpec.Privileges.Seccomp.Mode", NODES.textNode("default"),
           "ContainerSpec.Privileges.AppArmor.Mode", NODES.textNode("default"));
 
   /** Fields where zero or false differs from a missing value. */
   private static final Set<String> ZERO_COUNTS =
-      Set.of("RestartPolicy.Delay", "ContainerSpec.StopGracePeriod", "ContainerSpec.Init");
+      Set.of("RestartPolicy.Delay", "ContainerSpec.StopGracePeriod", "ContainerSpec.Init", "Resources.SwapBytes", "Resources.MemorySwappiness");
 
   /** The template without unset and default values. Field paths begin at the template. */
   static JsonNode of(Services.TaskSpec template) {

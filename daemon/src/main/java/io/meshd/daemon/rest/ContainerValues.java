@@ -1,5 +1,6 @@
 package io.meshd.daemon.rest;
 
+import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.api.Containers;
 import io.meshd.api.Json;
 import io.meshd.api.Services;
@@ -46,8 +47,8 @@ final class ContainerValues {
       throw new IllegalArgumentException(
           "ContainerSpec: \"" + image + "\" is not a valid repository/tag");
     }
-    List<Containers.Mount> known = old == null ? List.of() : mounts(old);
-    mounts(task).stream()
+    List<Containers.Mount> known = old == null ? List.of() : ServiceSpecs.mounts(old);
+    ServiceSpecs.mounts(task).stream()
         .filter(mount -> !known.contains(mount))
         .forEach(ContainerValues::checkMountType);
     Containers.HealthConfig health = task.containerSpec().healthcheck();
@@ -58,10 +59,6 @@ final class ContainerValues {
         && (old == null || !Objects.equals(task.resources(), old.resources()))) {
       checkAmounts(Json.MAPPER.convertValue(task.resources(), Containers.Resources.class));
     }
-  }
-
-  private static List<Containers.Mount> mounts(Services.TaskSpec task) {
-    return Objects.requireNonNullElse(task.containerSpec().mounts(), List.of());
   }
 
   private static void checkMountType(Containers.Mount mount) {
@@ -105,6 +102,22 @@ final class ContainerValues {
     Containers.Reservations reservations = resources.reservations();
     if (reservations != null) {
       checkAmounts(reservations.nanoCpus(), reservations.memoryBytes());
+    }
+    checkSwap(resources);
+  }
+
+  private static void checkSwap(Containers.Resources resources) {
+    Long swap = resources.swapBytes();
+    Long memory = resources.limits() == null ? null : resources.limits().memoryBytes();
+    if (swap != null && (memory == null || memory == 0)) {
+      throw new IllegalArgumentException("memory swap provided, but no memory-limit was set");
+    }
+    if (swap != null && swap < -1) {
+      throw new IllegalArgumentException("invalid swap value " + swap + ": must be a number of bytes, or -1 for unlimited");
+    }
+    Long swappiness = resources.memorySwappiness();
+    if (swappiness != null && (swappiness < -1 || swappiness > 100)) {
+      throw new IllegalArgumentException("invalid memory swappiness " + swappiness + ": must be between 0 and 100, or -1");
     }
   }
 

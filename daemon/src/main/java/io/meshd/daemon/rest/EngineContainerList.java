@@ -1,5 +1,6 @@
 package io.meshd.daemon.rest;
 
+import io.meshd.api.Networks;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Paths;
@@ -7,7 +8,6 @@ import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.docker.engine.EngineAnswer;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.NetworkRecord;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -42,7 +42,7 @@ final class EngineContainerList {
   List<JsonNode> list(Exchange exchange, Filters filters, int limit, ClusterState state)
       throws IOException {
     Boolean tasks = filters.flag(IS_TASK);
-    Map<String, NetworkRecord> networks = mirror.originals(state);
+    Map<String, Networks.Network> networks = mirror.originals(state);
     Map<String, List<String>> known = new HashMap<>(filters.values());
     known.remove(IS_TASK);
     known.computeIfPresent(NETWORK, (_, references) -> withMirrors(references, networks));
@@ -68,7 +68,7 @@ final class EngineContainerList {
 
   /** Adds the Engine's IDs of the cluster's networks that the references name. */
   private static List<String> withMirrors(
-      List<String> references, Map<String, NetworkRecord> networks) {
+      List<String> references, Map<String, Networks.Network> networks) {
     List<String> all = new ArrayList<>(references);
     networks.forEach(
         (mirror, network) -> {
@@ -81,9 +81,9 @@ final class EngineContainerList {
   }
 
   /** Replaces the IDs of mirrors in a container, as it is listed or inspected. */
-  static void showOriginals(JsonNode container, Map<String, NetworkRecord> networks) {
+  static void showOriginals(JsonNode container, Map<String, Networks.Network> networks) {
     for (JsonNode settings : container.path("NetworkSettings").path("Networks")) {
-      NetworkRecord network = networks.get(settings.path("NetworkID").asText());
+      Networks.Network network = networks.get(settings.path("NetworkID").asText());
       if (network != null && settings instanceof ObjectNode object) {
         object.put("NetworkID", network.id());
       }

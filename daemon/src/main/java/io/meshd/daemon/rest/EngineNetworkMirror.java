@@ -1,5 +1,7 @@
 package io.meshd.daemon.rest;
 
+import io.meshd.daemon.state.NodeLocalNetwork;
+import io.meshd.api.Networks;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Json;
 import io.meshd.api.Paths;
@@ -90,13 +92,17 @@ final class EngineNetworkMirror {
     return original == null ? null : original.id();
   }
 
-  /** The cluster's networks that have mirrors, by the Engine's IDs. */
-  Map<String, NetworkRecord> originals(ClusterState state) throws IOException {
-    Map<String, NetworkRecord> originals = new HashMap<>();
+  /** The cluster's networks that have mirrors or instances, by the Engine's IDs. */
+  Map<String, Networks.Network> originals(ClusterState state) throws IOException {
+    Map<String, Networks.Network> originals = new HashMap<>();
     for (JsonNode network : engine.document(Paths.NETWORKS)) {
       NetworkRecord original = original(network, state);
       if (original != null) {
-        originals.put(network.path("Id").asText(), original);
+        originals.put(network.path("Id").asText(), NetworkView.listed(original));
+      }
+      NodeLocalNetwork nodeLocal = NodeLocalNetworks.original(network, state);
+      if (nodeLocal != null) {
+        originals.put(network.path("Id").asText(), NetworkView.listed(nodeLocal));
       }
     }
     return originals;
@@ -118,10 +124,7 @@ final class EngineNetworkMirror {
    */
   void ensure(NetworkRecord network) throws IOException {
     if (!network.attachable()) {
-      throw new ApiException(
-          403,
-          "Could not attach to network %s: rpc error: code = PermissionDenied desc = network %s not manually attachable"
-              .formatted(network.name(), network.name()));
+      throw notAttachable(network.name());
     }
     Engine.MAKING_NETWORK.lock();
     try {
@@ -129,6 +132,13 @@ final class EngineNetworkMirror {
     } finally {
       Engine.MAKING_NETWORK.unlock();
     }
+  }
+
+  static ApiException notAttachable(String name) {
+      return new ApiException(
+          403,
+          "Could not attach to network %s: rpc error: code = PermissionDenied desc = network %s not manually attachable"
+              .formatted(name, name));
   }
 
   private void makeUnlessThere(NetworkRecord network) throws IOException {

@@ -1,5 +1,6 @@
 package io.meshd.daemon.rest;
 
+import io.meshd.daemon.docker.engine.NetworkInstances;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Paths;
 import io.meshd.daemon.docker.engine.Engine;
@@ -55,7 +56,7 @@ final class NetworkPruneRoutes {
         new ArrayList<>(
             overlays.remove(
                 exchange,
-                network -> matches(network.labels(), network.createdAt(), filters, until)));
+                network -> matches(network.labels(), network.created(), filters, until), new NodeLocalNetworks(engine)));
     try {
       for (JsonNode network : unused(filters)) {
         if (isPrunable(network, filters, until) && remove(network)) {
@@ -93,6 +94,7 @@ final class NetworkPruneRoutes {
     return !network.path("Name").asText().equals(GATEWAY_BRIDGE)
         && !network.path("Scope").asText().equals("swarm")
         && !EngineNetworkMirror.isMadeHere(network)
+        && NetworkInstances.clusterId(network).isEmpty()
         && matches(labels, network.path("Created").asText(), filters, until);
   }
 

@@ -1,5 +1,10 @@
 package io.meshd.daemon.rest;
 
+import java.util.stream.Stream;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.daemon.docker.engine.NetworkInstances;
+import io.meshd.api.ApiVersion;
+import io.meshd.daemon.state.NodeLocalNetwork;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Json;
 import io.meshd.api.Networks;
@@ -32,7 +37,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code /networks}: the cluster's overlays and the node's own networks. Reads are answered from
+ * {@code /networks}: the cluster's networks and the node's own networks. Reads are answered from
  * this node's copy of the state, also without a manager.
  */
 final class NetworkRoutes {
@@ -59,6 +64,7 @@ final class NetworkRoutes {
   private final Engine engine;
   private final LocalNetworks localNetworks;
   private final EngineNetworkMirror mirror;
+  private final NodeLocalNetworks nodeLocal;
   private final EndingNetworks ending = new EndingNetworks();
   private final PortSurvey survey;
 
@@ -74,6 +80,7 @@ final class NetworkRoutes {
     this.cluster = cluster;
     this.ids = ids;
     this.engine = engine;
+    this.nodeLocal = new NodeLocalNetworks(engine);
     this.localNetworks = localNetworks;
   }
 
@@ -106,6 +113,12 @@ final class NetworkRoutes {
         .filter(network -> dangling == null || dangling == isDangling(network, state))
         .map(NetworkView::listed)
         .filter(network -> matches(network, filters, byMirror))
+        .forEach(network -> networks.add(Json.MAPPER.valueToTree(network)));
+    state.nodeLocalNetworks().values().stream()
+        .sorted(Comparator.comparing(NodeLocalNetwork::createdAt))
+        .filter(network -> dangling == null || dangling != network.hasServices(state))
+        .map(NetworkView::listed)
+        .filter(network -> matches(network, filters, Set.of()))
         .forEach(network -> networks.add(Json.MAPPER.valueToTree(network)));
     networks.addAll(
         localNetworks.list(
@@ -156,6 +169,11 @@ final class NetworkRoutes {
     if (!SCOPES.contains(scope)) {
       throw notFound(reference); // "global": Docker knows it too, and no network has it
     }
+    NodeLocalNetwork shared = scope.equals("local") ? null : nodeLocalNetwork(state, reference);
+    if (shared != null) {
+      respond(exchange, nodeLocal.inspected(shared));
+      return;
+    }
     NetworkRecord network = scope.equals("local") ? null : clusterNetwork(state, reference);
     if (network == null && !scope.equals("local")) {
       network = mirrored(state, reference);
@@ -168,10 +186,10 @@ final class NetworkRoutes {
       engines = null;
     }
     if (engines != null) {
-      exchange.respond(200, engines);
+      respond(exchange, engines);
     } else if (network != null) {
       String node = cluster.control().membership().nodeId();
-      exchange.respond(200, NetworkView.inspected(network, state, node, exchange.flag("verbose")));
+      exchange.respond(200, NetworkView.inspected(network, state, node, exchange.flag("verbose"), showsUsage(exchange)));
     } else if (scope.equals("swarm")
         && (reference.equals(ServiceSpecs.HOST) || reference.equals(ServiceBody.BRIDGE))) {
       exchange.respond(200, NetworkView.ofServices(reference));
@@ -180,6 +198,26 @@ final class NetworkRoutes {
     } else {
       exchange.respond(200, localNetwork(reference));
     }
+  }
+
+  private static boolean showsUsage(Exchange exchange) {
+    String version = exchange.apiVersion();
+    return version == null || !ApiVersion.isBefore(version, "1.52");
+  }
+
+  /** Responds with a network that the Engine described in its newest version. */
+  private static void respond(Exchange exchange, JsonNode network) {
+    exchange.respond(200, !showsUsage(exchange) && network instanceof ObjectNode object ? object.without("Status") : network);
+  }
+
+  /** The node-local network that a reference names, also by the Engine's ID of its instance. */
+  private @Nullable NodeLocalNetwork nodeLocalNetwork(ClusterState state, String reference) throws IOException {
+    NodeLocalNetwork found = NodeLocalNetwork.find(state, reference);
+    if (state.nodeLocalNetworks().isEmpty() || (found != null && found.isExactly(reference)) || isExact(clusterNetwork(state, reference), reference)) {
+      return found;
+    }
+    JsonNode engines = localNetworks.ofEngine(reference);
+    return engines == null ? found : NodeLocalNetworks.original(engines, state);
   }
 
   /**
@@ -228,16 +266,15 @@ final class NetworkRoutes {
     return new ApiException(404, "network " + reference + " not found");
   }
 
-  /** Creates overlays in the cluster and all other networks in the Engine. */
+  /** Creates networks of the scope swarm in the cluster, and all others in the Engine. */
   private void passOrCreate(Exchange exchange) throws Exception {
     if (exchange.peer() instanceof Caller.Local) {
       Networks.CreateRequest request =
           new RequestFields().read(exchange, Networks.CreateRequest.class);
-      if (!"overlay".equals(request.driver()) && engine.answers()) {
+      boolean ofCluster = request.nodeLocal() ? cluster.active() : "overlay".equals(request.driver()) && !Boolean.TRUE.equals(request.configOnly());
+      if (!ofCluster && engine.answers()) {
         ClusterState state = versioned(exchange);
-        boolean taken =
-            state.networks().values().stream()
-                .anyMatch(network -> network.name().equals(request.name()));
+        boolean taken = names(state).anyMatch(request.name()::equals);
         if (taken && !EngineNetworkMirror.DRIVER.equals(request.driver())) {
           throw nameTaken(request.name());
         }
@@ -246,9 +283,10 @@ final class NetworkRoutes {
         return;
       }
       JsonNode found =
-          "overlay".equals(request.driver()) ? localNetworks.ofEngine(request.name()) : null;
+          ofCluster ? localNetworks.ofEngine(request.name()) : null;
       if (found != null
           && !EngineNetworkMirror.isOfPlugin(found)
+          && NetworkInstances.clusterId(found).isEmpty()
           && found.path("Name").asText().equals(request.name())) {
         throw nameTaken(request.name());
       }
@@ -259,7 +297,14 @@ final class NetworkRoutes {
   private void passOrRemove(Exchange exchange) throws Exception {
     boolean local = exchange.peer() instanceof Caller.Local;
     ClusterState state = local ? versioned(exchange) : ClusterState.empty();
-    if (local && isEngines(exchange, state)) {
+    NodeLocalNetwork shared = nodeLocalNetwork(state, exchange.param("id"));
+    if (shared != null) {
+      exchange.replaceParam("id", shared.id());
+      if (cluster.control().membership().manager() && !nodeLocal.dropInstance(shared, state)) {
+        throw new ApiException(403, "error while removing network: network %s id %s has active endpoints".formatted(shared.name(), shared.id()));
+      }
+      cluster.onManager(exchange, this::remove, ClusterAccess.WORKER);
+    } else if (local && isEngines(exchange, state)) {
       engine.pass(exchange);
     } else {
       NetworkRecord network = local ? clusterNetwork(state, exchange.param("id")) : null;
@@ -276,16 +321,20 @@ final class NetworkRoutes {
     }
   }
 
+  private static Stream<String> names(ClusterState state) {
+    return Stream.concat(state.networks().values().stream().map(NetworkRecord::name), state.nodeLocalNetworks().values().stream().map(NodeLocalNetwork::name));
+  }
+
   private static ApiException nameTaken(String name) {
     return new ApiException(409, "network with name %s already exists".formatted(name));
   }
 
-  /** Creates an overlay, on the leader. */
+  /** Creates a network, on the leader. */
   void create(Exchange exchange, Proposer proposer) {
     RequestFields fields = new RequestFields();
     Networks.CreateRequest request = fields.read(exchange, Networks.CreateRequest.class);
-    String driver = request.driver() == null ? "bridge" : request.driver();
-    if (!driver.equals("overlay")) {
+    String driver = request.driverOrBridge();
+    if (!driver.equals("overlay") && !request.nodeLocal()) {
       throw new ApiException(
           400,
           ("network driver \"%s\" is not supported by meshd: create the network with --driver"
@@ -296,28 +345,31 @@ final class NetworkRoutes {
       throw nameTaken(request.name());
     }
     // DNS ignores case, but the state refuses only an equal name.
-    for (NetworkRecord network : proposer.state().networks().values()) {
-      if (network.name().equalsIgnoreCase(request.name())
-          && !network.name().equals(request.name())) {
-        throw nameTaken(network.name());
+    for (String name : names(proposer.state()).toList()) {
+      if (name.equalsIgnoreCase(request.name()) && !name.equals(request.name())) {
+        throw nameTaken(name);
       }
     }
+    List<String> warnings = new ArrayList<>(fields.warnings());
     Networks.Ipam ipam = request.ipam();
-    if (ipam != null && ipam.options() != null && !ipam.options().isEmpty()) {
+    if (request.nodeLocal()) {
+      warnings.addAll(NodeLocalNetworks.warnings(request));
+    } else if (ipam != null && ipam.options() != null && !ipam.options().isEmpty()) {
       throw new ApiException(400, "IPAM.Options is not supported by meshd: omit it");
     }
     switch (propose(request, proposer)) {
-      case Outcome.Done done ->
-          exchange.respond(
-              201, new Networks.CreateResponse(done.id(), String.join("; ", fields.warnings())));
+      case Outcome.Done done -> exchange.respond(201, new Networks.CreateResponse(done.id(), String.join("; ", warnings)));
       case Outcome.Refused refused ->
           // Docker's daemon checks the name itself, so this message has no gRPC prefix.
           throw ClusterAccess.error(refused, !refused.message().startsWith("network with name "));
     }
   }
 
-  /** Proposes a network, on a subnet that no task still uses. */
+  /** Proposes a network; an overlay on a subnet that no task still uses. */
   private Outcome propose(Networks.CreateRequest request, Proposer proposer) {
+    if (request.nodeLocal()) {
+      return proposer.propose(new Command.CreateNodeLocalNetwork(cluster.now(), ids.next(), request));
+    }
     Networks.CreateRequest chosen = ending.withSubnet(request, proposer.state());
     Outcome outcome =
         proposer.propose(new Command.CreateNetwork(cluster.now(), ids.next(), chosen));
@@ -330,10 +382,15 @@ final class NetworkRoutes {
         : outcome;
   }
 
-  /** Removes an overlay, on the leader. */
+  /** Removes a network, on the leader. */
   void remove(Exchange exchange, Proposer proposer) throws InterruptedException {
     String reference = exchange.param("id");
     ClusterState before = proposer.state();
+    if (before.nodeLocalNetworks().containsKey(reference)) {
+      ClusterAccess.propose(proposer, new Command.RemoveNodeLocalNetwork(cluster.now(), reference));
+      exchange.respond(204, null);
+      return;
+    }
     NetworkRecord network = clusterNetwork(before, reference);
     if (network == null) {
       Networks.Network local = localNetwork(reference);

@@ -1,5 +1,8 @@
 package io.meshd.daemon.rest;
 
+import java.util.Objects;
+import io.meshd.daemon.state.NodeLocalNetwork;
+import io.meshd.daemon.state.AddressUsage;
 import io.meshd.api.Networks;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
@@ -31,28 +34,29 @@ final class NetworkView {
 
   /** A network in a list, without endpoints and peers. */
   static Networks.Network listed(NetworkRecord network) {
-    return view(network, Map.of(), null, null);
+    return view(network, Map.of(), null, null, null);
   }
 
   /**
    * A network in detail, with its endpoints on this node and the nodes that have it.
    *
    * @param verbose also with its services and their tasks on all nodes
+   * @param usage also with the numbers of used and free addresses
    */
   static Networks.Network inspected(
-      NetworkRecord network, ClusterState state, String nodeId, boolean verbose) {
+      NetworkRecord network, ClusterState state, String nodeId, boolean verbose, boolean usage) {
     return view(
         network,
         containers(network, state, nodeId),
         peers(network, state),
-        verbose ? new NetworkServices(network, state).view() : null);
+        verbose ? new NetworkServices(network, state).view() : null, usage ? AddressUsage.of(network, state) : null);
   }
 
   private static Networks.Network view(
       NetworkRecord network,
       Map<String, Networks.NetworkContainer> containers,
       @Nullable List<Networks.Peer> peers,
-      @Nullable Map<String, Networks.ServiceInfo> services) {
+      @Nullable Map<String, Networks.ServiceInfo> services, Networks.@Nullable Status status) {
     return new Networks.Network(
         network.name(),
         network.id(),
@@ -71,7 +75,19 @@ final class NetworkView {
         options(network),
         network.labels(),
         peers,
-        services);
+        services, status);
+  }
+
+  /** A node-local network as the cluster defines it. */
+  static Networks.Network listed(NodeLocalNetwork network) {
+    Networks.CreateRequest request = network.request();
+    return new Networks.Network(
+        network.name(), network.id(), network.createdAt(), "swarm", request.driverOrBridge(), true,
+        Boolean.TRUE.equals(request.enableIpv6()),
+        Objects.requireNonNullElse(request.ipam(), new Networks.Ipam("default", null, List.of())),
+        Boolean.TRUE.equals(request.internal()), Boolean.TRUE.equals(request.attachable()), false,
+        Map.of("Network", request.configNetwork()), false, Map.of(),
+        Objects.requireNonNullElse(request.options(), Map.of()), network.labels(), null, null, null);
   }
 
   /** The options that the network was made with, and the VNI as Docker shows it. */
@@ -264,7 +280,7 @@ final class NetworkView {
         options,
         Map.of(),
         null,
-        null);
+        null, null);
   }
 
   /** An ID of 64 hexadecimal digits, as Docker's node-local objects have, made from the names. */

@@ -1,17 +1,37 @@
 package io.meshd.daemon.rest;
 
+import java.util.ArrayList;
+import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.EngineFeature;
 import io.meshd.api.Services;
 import io.meshd.daemon.state.NodeLabels;
 import io.meshd.daemon.state.SpreadPreferences;
 import java.util.List;
 
-/**
- * Warns of placement preferences that Swarm accepts and ignores, such as {@code spread=node.id}.
- */
+/** Warns of a service's settings that have no effect, or that keep its tasks off some nodes. */
 final class PlacementWarnings {
   private PlacementWarnings() {}
 
-  static List<String> of(Services.ServiceSpec spec) {
+  static List<String> of(Services.ServiceSpec spec, ClusterState state) {
+    List<String> warnings = new ArrayList<>(ofPreferences(spec));
+    for (EngineFeature feature : EngineFeature.values()) {
+      if (!feature.isUsedBy(spec.taskTemplate())) {
+        continue;
+      }
+      long old = state.nodes().values().stream().filter(node -> node.lacks(feature)).count();
+      if (!ServiceSpecs.container(spec)) {
+        warnings.add("process tasks ignore " + feature.text());
+      } else if (old > 0) {
+        warnings.add("the Docker Engine of %s is too old for %s: %s".formatted(old == 1 ? "1 node" : old + " nodes", feature.text(), feature.required() ? "no tasks are placed there" : "the setting has no effect there"));
+      }
+    }
+    return warnings;
+  }
+
+  /** Swarm accepts and ignores preferences such as {@code spread=node.id}. */
+  private static List<String> ofPreferences(Services.ServiceSpec spec) {
     return SpreadPreferences.of(spec.taskTemplate().placement()).stream()
         .filter(over -> !NodeLabels.isLabel(over))
         .map(

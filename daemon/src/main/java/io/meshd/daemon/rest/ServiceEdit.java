@@ -1,5 +1,7 @@
 package io.meshd.daemon.rest;
 
+import java.util.Map;
+import io.meshd.daemon.state.NodeLocalNetwork;
 import io.meshd.api.Services;
 import io.meshd.api.Services.PortConfig;
 import io.meshd.api.Services.ServiceSpec;
@@ -59,19 +61,18 @@ final class ServiceEdit {
     return ServiceSpecs.with(task, null, null);
   }
 
-  /** ID and aliases of each network. */
-  private static List<List<String>> networks(ServiceSpec spec, ClusterState state) {
-    List<List<String>> networks = new ArrayList<>();
-    for (Services.NetworkAttachmentConfig attachment : ServiceSpecs.attachments(spec)) {
-      List<String> network = new ArrayList<>();
-      network.add(id(attachment.target(), state));
-      network.addAll(Objects.requireNonNullElse(attachment.aliases(), List.of()));
-      networks.add(network);
-    }
-    return networks;
+  /** ID, aliases and driver options of each network. */
+  private static List<Services.NetworkAttachmentConfig> networks(ServiceSpec spec, ClusterState state) {
+    return ServiceSpecs.attachments(spec).stream()
+        .map(one -> new Services.NetworkAttachmentConfig(id(one.target(), state), Objects.requireNonNullElse(one.aliases(), List.of()), Objects.requireNonNullElse(one.driverOpts(), Map.of())))
+        .toList();
   }
 
   private static String id(String reference, ClusterState state) {
+    NodeLocalNetwork local = NodeLocalNetwork.find(state, reference);
+    if (local != null && local.isExactly(reference)) {
+      return local.id();
+    }
     return state.networks().containsKey(reference)
         ? reference
         : state.networks().values().stream()

@@ -1,5 +1,8 @@
 package io.meshd.daemon.rest;
 
+import java.util.stream.Stream;
+import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.NodeLocalNetwork;
 import io.meshd.api.Services;
 import io.meshd.api.Tasks;
 import io.meshd.daemon.state.Attachment;
@@ -74,8 +77,8 @@ final class TaskView {
   private static @Nullable List<Tasks.NetworkAttachment> attachments(
       TaskRecord task, ClusterState state) {
     List<Tasks.NetworkAttachment> views =
-        task.attachments().stream()
-            .map(attachment -> attachment(attachment, state.networks()))
+        Stream.concat(task.attachments().stream().map(attachment -> attachment(attachment, state.networks())),
+            ServiceSpecs.nodeLocalNetworks(task.spec()).stream().map(one -> attachment(state.nodeLocalNetworks().get(one.target()))))
             .filter(Objects::nonNull)
             .toList();
     return views.isEmpty() ? null : views;
@@ -110,5 +113,21 @@ final class TaskView {
             new Tasks.IpamOptions(Map.of("Name", "default"), NetworkView.subnets(network))),
         List.of(network.withPrefix(attachment.address())),
         network.ipv6WithPrefix(attachment.address()));
+  }
+
+  /** Without addresses, as in Swarm: only the node's Engine knows them. */
+  private static Tasks.@Nullable NetworkAttachment attachment(@Nullable NodeLocalNetwork network) {
+    if (network == null) {
+      return null;
+    }
+    String driver = network.request().driverOrBridge();
+    Map<String, Object> spec = new LinkedHashMap<>();
+    spec.put("Name", network.name());
+    spec.put("Labels", network.labels());
+    spec.put("DriverConfiguration", Map.of("Name", driver));
+    spec.put("Scope", "swarm");
+    return new Tasks.NetworkAttachment(
+        new Tasks.AttachedNetwork(network.id(), new Services.Version(network.version()), network.createdAt(), network.createdAt(), spec, new Tasks.NetworkDriver(driver, Map.of()), new Tasks.IpamOptions(Map.of(), List.of())),
+        List.of(), null);
   }
 }

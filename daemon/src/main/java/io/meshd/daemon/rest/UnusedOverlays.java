@@ -1,5 +1,7 @@
 package io.meshd.daemon.rest;
 
+import io.meshd.api.Networks;
+import io.meshd.daemon.state.NodeLocalNetwork;
 import io.meshd.api.Paths;
 import io.meshd.daemon.control.ClusterAccess;
 import io.meshd.daemon.http.ApiException;
@@ -14,7 +16,7 @@ import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Removes the overlays that nothing uses, for {@code network prune} on a manager. */
+/** Removes the cluster's networks that nothing uses, for {@code network prune} on a manager. */
 final class UnusedOverlays {
   private static final Logger LOG = LoggerFactory.getLogger(UnusedOverlays.class);
   private static final int NO_LEADER = 503;
@@ -31,12 +33,12 @@ final class UnusedOverlays {
   }
 
   /**
-   * Removes those of the unused overlays that are wanted, and returns their names. A worker removes
+   * Removes those of the unused networks that are wanted, and returns their names. A worker removes
    * none, as in Docker.
    *
    * @throws ApiException when there is no leader
    */
-  List<String> remove(Exchange client, Predicate<NetworkRecord> wanted) throws Exception {
+  List<String> remove(Exchange client, Predicate<Networks.Network> wanted, NodeLocalNetworks nodeLocal) throws Exception {
     if (!cluster.active() || !cluster.control().membership().manager()) {
       return List.of();
     }
@@ -44,25 +46,36 @@ final class UnusedOverlays {
     ClusterState state = cluster.control().state();
     List<NetworkRecord> unused =
         state.networks().values().stream()
-            .filter(network -> isUnused(network, state) && wanted.test(network))
+            .filter(network -> isUnused(network, state) && wanted.test(NetworkView.listed(network)))
             .sorted(Comparator.comparing(NetworkRecord::name))
             .toList();
     List<String> removed = new ArrayList<>();
     for (NetworkRecord network : unused) {
       mirror.drop(network);
-      String path = Paths.NETWORKS + "/" + network.id();
-      try {
-        cluster.onManager(
-            new CallForClient(client, "DELETE", path, network.id()), remove, ClusterAccess.WORKER);
+      if (remove(client, network.id(), network.name())) {
         removed.add(network.name());
-      } catch (ApiException e) {
-        if (e.status() == NO_LEADER) {
-          throw e;
-        }
-        LOG.info("cannot prune network {}: {}", network.name(), e.text()); // somebody uses it now
+      }
+    }
+    for (NodeLocalNetwork network : state.nodeLocalNetworks().values()) {
+      if (!network.hasServices(state) && wanted.test(NetworkView.listed(network)) && nodeLocal.dropInstance(network, state) && remove(client, network.id(), network.name())) {
+        removed.add(network.name());
       }
     }
     return removed;
+  }
+
+  /** False if somebody uses the network now. */
+  private boolean remove(Exchange client, String id, String name) throws Exception {
+    try {
+      cluster.onManager(new CallForClient(client, "DELETE", Paths.NETWORKS + "/" + id, id), remove, ClusterAccess.WORKER);
+      return true;
+    } catch (ApiException e) {
+      if (e.status() == NO_LEADER) {
+        throw e;
+      }
+      LOG.info("cannot prune network {}: {}", name, e.text());
+      return false;
+    }
   }
 
   /** The ingress network is never unused, and a Docker Swarm removes its networks itself. */

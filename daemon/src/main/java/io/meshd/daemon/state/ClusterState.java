@@ -9,6 +9,7 @@ import org.pcollections.PMap;
  * change, so two versions are compared entry by entry by reference.
  *
  * @param version counts applied changes; 0 is the empty state before the cluster exists
+ * @param networks the overlays
  * @param nodeAddresses by {@link NodeAddress#key}
  * @param allocation where the {@code ipam} allocators continue; empty on workers
  */
@@ -22,7 +23,13 @@ public record ClusterState(
     PMap<String, EndpointRecord> endpoints,
     PMap<String, NodeAddress> nodeAddresses,
     Allocation allocation,
-    PayloadStore payloads) {
+    PayloadStore payloads,
+    PMap<String, NodeLocalNetwork> nodeLocalNetworks) {
+
+  /** A state without node-local networks, such as the part of one overlay. */
+  public ClusterState(long version, @Nullable ClusterRecord cluster, PMap<String, NodeRecord> nodes, PMap<String, NetworkRecord> networks, PMap<String, ServiceRecord> services, PMap<String, TaskRecord> tasks, PMap<String, EndpointRecord> endpoints, PMap<String, NodeAddress> nodeAddresses, Allocation allocation, PayloadStore payloads) {
+    this(version, cluster, nodes, networks, services, tasks, endpoints, nodeAddresses, allocation, payloads, RecordMap.empty());
+  }
   private static final ClusterState EMPTY =
       new ClusterState(
           0,
@@ -65,7 +72,7 @@ public record ClusterState(
   public boolean hasSameRecords(ClusterState other) {
     return cluster == other.cluster
         && nodes == other.nodes
-        && networks == other.networks
+        && networks == other.networks && nodeLocalNetworks == other.nodeLocalNetworks
         && services == other.services
         && tasks == other.tasks
         && endpoints == other.endpoints
@@ -124,6 +131,6 @@ public record ClusterState(
         otherEndpoints,
         nodeAddresses,
         otherAllocation,
-        otherPayloads);
+        otherPayloads, nodeLocalNetworks);
   }
 }

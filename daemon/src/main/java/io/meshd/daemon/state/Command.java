@@ -52,6 +52,8 @@ import org.jspecify.annotations.Nullable;
   @JsonSubTypes.Type(value = Command.AddPayloadPart.class, name = "add-payload-part"),
   @JsonSubTypes.Type(value = Command.UpdatePayload.class, name = "update-payload"),
   @JsonSubTypes.Type(value = Command.RemovePayload.class, name = "remove-payload"),
+  @JsonSubTypes.Type(value = Command.CreateNodeLocalNetwork.class, name = "create-node-local-network"),
+  @JsonSubTypes.Type(value = Command.RemoveNodeLocalNetwork.class, name = "remove-node-local-network"),
 })
 public sealed interface Command {
 
@@ -209,6 +211,20 @@ public sealed interface Command {
     @Override
     public int meaning() {
       return CommandFormat.AUXILIARY_NAMES;
+    }
+  }
+
+  record CreateNodeLocalNetwork(String at, String id, Networks.CreateRequest request) implements Command {
+    @Override
+    public int format() {
+      return CommandFormat.NODE_LOCAL_NETWORKS;
+    }
+  }
+
+  record RemoveNodeLocalNetwork(String at, String id) implements Command {
+    @Override
+    public int format() {
+      return CommandFormat.NODE_LOCAL_NETWORKS;
     }
   }
 

@@ -80,8 +80,14 @@ public final class CommandFormat {
   /** The settings for the heartbeat period and for the limit on the state's size. */
   public static final int CLUSTER_LIMITS = 9;
 
+  /** Services with swap settings, or with options of image mounts. */
+  static final int SWAP_AND_IMAGE_OPTIONS = 10;
+
+  /** Networks of the Engines' local drivers. */
+  static final int NODE_LOCAL_NETWORKS = 10;
+
   /** The highest format that this meshd knows. */
-  public static final int CURRENT = CLUSTER_LIMITS;
+  public static final int CURRENT = NODE_LOCAL_NETWORKS;
 
   /** The format of managers that announce none and of entries without a number. */
   static final int FIRST = 1;

@@ -31,6 +31,7 @@ final class Draft {
   @Nullable ClusterRecord cluster;
   PMap<String, NodeRecord> nodes;
   PMap<String, NetworkRecord> networks;
+  PMap<String, NodeLocalNetwork> nodeLocalNetworks;
   PMap<String, ServiceRecord> services;
   PMap<String, TaskRecord> tasks;
   PMap<String, EndpointRecord> endpoints;
@@ -49,6 +50,7 @@ final class Draft {
     cluster = base.cluster();
     nodes = base.nodes();
     networks = base.networks();
+    nodeLocalNetworks = base.nodeLocalNetworks();
     services = base.services();
     tasks = base.tasks();
     endpoints = base.endpoints();
@@ -110,13 +112,14 @@ final class Draft {
             endpoints,
             nodeAddresses,
             allocation,
-            payloads);
+            payloads, nodeLocalNetworks);
     return unchanged(next) ? base : next;
   }
 
   private boolean unchanged(ClusterState next) {
     return same(next.nodes(), base.nodes())
         && same(next.networks(), base.networks())
+        && same(next.nodeLocalNetworks(), base.nodeLocalNetworks())
         && same(next.services(), base.services())
         && same(next.tasks(), base.tasks())
         && same(next.endpoints(), base.endpoints())

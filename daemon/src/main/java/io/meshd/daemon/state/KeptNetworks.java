@@ -62,7 +62,7 @@ public final class KeptNetworks {
         state.endpoints(),
         addresses,
         state.allocation(),
-        state.payloads());
+        state.payloads(), state.nodeLocalNetworks());
   }
 
   private static boolean isEnding(TaskRecord task) {

@@ -36,15 +36,7 @@ final class NetworkRequestCheck {
     if (ingress && Boolean.TRUE.equals(request.attachable())) {
       throw Refusal.invalid("ingress network cannot be attachable");
     }
-    String name = request.name();
-    ObjectNames.check(name);
-    if (PREDEFINED.contains(name)) {
-      throw new Refusal(
-          Outcome.Reason.FORBIDDEN, name + " is a pre-defined network and cannot be created");
-    }
-    if (name.equals(GATEWAY_BRIDGE)) {
-      throw Refusal.alreadyExists("network with name " + name + " already exists");
-    }
+    checkName(request.name());
     String driver = request.driver();
     if (driver != null && !driver.isEmpty() && !driver.equals("overlay")) {
       throw Refusal.invalid(
@@ -57,9 +49,7 @@ final class NetworkRequestCheck {
           "network scope \"%s\" is not supported: overlay networks have scope \"swarm\""
               .formatted(scope));
     }
-    if (Boolean.TRUE.equals(request.configOnly())
-        || (request.configFrom() != null
-            && !request.configFrom().getOrDefault("Network", "").isEmpty())) {
+    if (Boolean.TRUE.equals(request.configOnly()) || !request.configNetwork().isEmpty()) {
       throw Refusal.invalid(
           "config-only networks are not supported: set the options on the network itself");
     }
@@ -68,6 +58,17 @@ final class NetworkRequestCheck {
     }
     if (Boolean.FALSE.equals(request.enableIpv4())) {
       throw Refusal.invalid("an overlay network needs IPv4");
+    }
+  }
+
+  static void checkName(String name) {
+    ObjectNames.check(name);
+    if (PREDEFINED.contains(name)) {
+      throw new Refusal(
+          Outcome.Reason.FORBIDDEN, name + " is a pre-defined network and cannot be created");
+    }
+    if (name.equals(GATEWAY_BRIDGE)) {
+      throw Refusal.alreadyExists("network with name " + name + " already exists");
     }
   }
 

@@ -27,14 +27,7 @@ final class NetworkTransitions {
     if (draft.means(CommandFormat.AUXILIARY_NAMES)) {
       AuxiliaryAddresses.checkNames(request);
     }
-    draft.networks.values().stream()
-        .filter(network -> network.name().equals(request.name()))
-        .findAny()
-        .ifPresent(
-            network -> {
-              throw Refusal.alreadyExists(
-                  "network with name " + network.name() + " already exists");
-            });
+    refuseTakenName(draft, request.name());
     boolean ingress = Boolean.TRUE.equals(request.ingress());
     if (ingress) {
       refuseSecondIngress(draft);
@@ -78,6 +71,17 @@ final class NetworkTransitions {
       var _ = NodeAddresses.complete(draft);
     }
     return command.id();
+  }
+
+  static boolean isNameTaken(Draft draft, String name) {
+    return draft.networks.values().stream().anyMatch(one -> one.name().equals(name))
+        || draft.nodeLocalNetworks.values().stream().anyMatch(one -> one.name().equals(name));
+  }
+
+  static void refuseTakenName(Draft draft, String name) {
+    if (isNameTaken(draft, name)) {
+      throw Refusal.alreadyExists("network with name " + name + " already exists");
+    }
   }
 
   static void put(Draft draft, NetworkRecord network) {
@@ -308,7 +312,7 @@ final class NetworkTransitions {
     return task.attachments().stream().anyMatch(a -> a.networkId().equals(networkId));
   }
 
-  private static Refusal inUse(String networkId, String by) {
+  static Refusal inUse(String networkId, String by) {
     return Refusal.precondition("network " + networkId + " is in use by " + by);
   }
 }

@@ -1,5 +1,6 @@
 package io.meshd.daemon.state;
 
+import io.meshd.api.ApiVersion;
 import io.meshd.api.Nodes;
 import java.util.List;
 import java.util.Map;
@@ -120,6 +121,17 @@ public record NodeRecord(
   /** Whether the node's meshd can run tasks on the node's own network. */
   public boolean supportsHostNetwork() {
     return CommandFormat.of(description) >= CommandFormat.HOST_NETWORK;
+  }
+
+  /** Whether the node's meshd can run tasks of which {@link ServiceSpecs#needsFormat10} holds. */
+  public boolean supportsFormat10() {
+    return CommandFormat.of(description) >= CommandFormat.NODE_LOCAL_NETWORKS;
+  }
+
+  /** Whether the node has an Engine that is too old for a feature. */
+  public boolean lacks(EngineFeature feature) {
+    String api = engineLabels().get(DOCKER);
+    return api != null && ApiVersion.isBefore(api, feature.apiVersion());
   }
 
   /** Whether the node's meshd can have endpoints on the network. */

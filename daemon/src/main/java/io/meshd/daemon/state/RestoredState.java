@@ -46,6 +46,7 @@ public final class RestoredState {
   private static final class Pieces {
     final Map<String, NodeRecord> nodes = new TreeMap<>();
     final Map<String, NetworkRecord> networks = new TreeMap<>();
+    final Map<String, NodeLocalNetwork> nodeLocalNetworks = new TreeMap<>();
     final Map<String, ServiceRecord> services = new TreeMap<>();
     final Map<String, TaskRecord> tasks = new TreeMap<>();
     final Map<String, EndpointRecord> endpoints = new TreeMap<>();
@@ -62,6 +63,7 @@ public final class RestoredState {
   public static List<Command> commands(ClusterState state, String at, int maxBytes) {
     RestoredState restored = new RestoredState(at, state.version() + VERSION_GAP, maxBytes);
     restored.add(state.networks(), p -> p.networks);
+    restored.add(state.nodeLocalNetworks(), p -> p.nodeLocalNetworks);
     restored.add(state.services(), p -> p.services);
     restored.add(state.tasks(), p -> p.tasks);
     restored.add(state.endpoints(), p -> p.endpoints);
@@ -117,7 +119,8 @@ public final class RestoredState {
         entries(taken.endpoints),
         entries(taken.nodeAddresses),
         taken.payloads.isEmpty() ? null : entries(taken.payloads),
-        taken.payloadParts.isEmpty() ? null : entries(taken.payloadParts));
+        taken.payloadParts.isEmpty() ? null : entries(taken.payloadParts),
+ taken.nodeLocalNetworks.isEmpty() ? null : entries(taken.nodeLocalNetworks));
   }
 
   private static <V> StateDelta.Entries<V> entries(Map<String, V> puts) {
@@ -132,6 +135,9 @@ public final class RestoredState {
     StateDelta part = joined == null ? command.part() : join(draft, joined);
     draft.nodes = part.nodes().applyTo(draft.nodes);
     draft.networks = part.networks().applyTo(draft.networks);
+    if (part.nodeLocalNetworks() != null) {
+      draft.nodeLocalNetworks = part.nodeLocalNetworks().applyTo(draft.nodeLocalNetworks);
+    }
     draft.services = part.services().applyTo(draft.services);
     draft.tasks = part.tasks().applyTo(draft.tasks);
     draft.endpoints = part.endpoints().applyTo(draft.endpoints);

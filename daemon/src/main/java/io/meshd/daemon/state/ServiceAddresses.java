@@ -136,6 +136,15 @@ final class ServiceAddresses {
                     + " mode=host")
                 .formatted(config.target()));
       }
+      NodeLocalNetwork local = NodeLocalNetwork.find(draft.nodeLocalNetworks, draft.networks, config.target());
+      if (local != null) {
+        if (!ServiceSpecs.container(spec)) {
+          throw Refusal.invalid("network %s has the Docker Engine's driver %s: only containers can be on it, not process tasks".formatted(local.name(), local.request().driverOrBridge()));
+        }
+        refuseSecond(seen, local.id(), local.name());
+        resolved.add(new Services.NetworkAttachmentConfig(local.id(), config.aliases(), config.driverOpts(), true));
+        continue;
+      }
       NetworkRecord network = draft.network(config.target());
       if (network.ingress()) {
         throw Refusal.invalid(
@@ -148,13 +157,17 @@ final class ServiceAddresses {
                 + network.name()
                 + " belongs to the Docker Swarm: create its services there");
       }
-      if (!seen.add(network.id())) {
-        throw Refusal.invalid("service is already attached to network " + network.name());
-      }
+      refuseSecond(seen, network.id(), network.name());
       resolved.add(
           new Services.NetworkAttachmentConfig(
               network.id(), config.aliases(), config.driverOpts()));
     }
     return List.copyOf(resolved);
+  }
+
+  private static void refuseSecond(Set<String> seen, String id, String name) {
+    if (!seen.add(id)) {
+      throw Refusal.invalid("service is already attached to network " + name);
+    }
   }
 }

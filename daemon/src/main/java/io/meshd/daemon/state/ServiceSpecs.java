@@ -1,5 +1,6 @@
 package io.meshd.daemon.state;
 
+import io.meshd.api.Containers;
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
 import java.util.List;
@@ -18,6 +19,9 @@ public final class ServiceSpecs {
 
   /** The lowest {@link CommandFormat} that supports such a service. */
   static int format(Services.ServiceSpec spec) {
+    if (spec.taskTemplate() != null && hasSwapOrImageOptions(spec.taskTemplate())) {
+      return CommandFormat.SWAP_AND_IMAGE_OPTIONS;
+    }
     if (spec.taskTemplate() != null && !GenericResources.reserved(spec.taskTemplate()).isEmpty()) {
       return CommandFormat.GENERIC_RESOURCES;
     }
@@ -31,6 +35,30 @@ public final class ServiceSpecs {
       return CommandFormat.PAYLOADS;
     }
     return container(spec) ? CommandFormat.CONTAINERS : CommandFormat.FIRST;
+  }
+
+  private static boolean hasSwapOrImageOptions(Services.TaskSpec task) {
+    return field(task.resources(), "SwapBytes") != null
+        || field(task.resources(), "MemorySwappiness") != null
+        || mounts(task).stream().anyMatch(mount -> mount.imageOptions() != null);
+  }
+
+  /** Whether a meshd before log format 10 would run this task without some of its settings. */
+  public static boolean needsFormat10(Services.TaskSpec task) {
+    return hasSwapOrImageOptions(task)
+        || !nodeLocalNetworks(task).isEmpty()
+        || EngineFeature.ENDPOINT_SYSCTLS.isUsedBy(task)
+        || EngineFeature.INTERFACE_NAMES.isUsedBy(task);
+  }
+
+  public static List<Containers.Mount> mounts(Services.TaskSpec task) {
+    Services.ContainerSpec container = task.containerSpec();
+    return container == null || container.mounts() == null ? List.of() : container.mounts();
+  }
+
+  /** The task's attachments to {@link NodeLocalNetwork}s, in the user's order. */
+  public static List<Services.NetworkAttachmentConfig> nodeLocalNetworks(Services.TaskSpec task) {
+    return task.networks() == null ? List.of() : task.networks().stream().filter(Services.NetworkAttachmentConfig::onNodeLocalNetwork).toList();
   }
 
   /** Whether its tasks are containers. */
@@ -150,9 +178,9 @@ public final class ServiceSpecs {
     return job == null || job.maxConcurrent() == null ? 1 : job.maxConcurrent();
   }
 
-  /** The cluster's networks in the user's order, without {@link #HOST}. */
+  /** The service's overlays in the user's order. */
   public static List<Services.NetworkAttachmentConfig> networks(Services.ServiceSpec spec) {
-    return attachments(spec).stream().filter(network -> !network.target().equals(HOST)).toList();
+    return attachments(spec).stream().filter(network -> !network.target().equals(HOST) && !network.onNodeLocalNetwork()).toList();
   }
 
   /** Whether the tasks use their nodes' own interfaces, as all processes of the node do. */

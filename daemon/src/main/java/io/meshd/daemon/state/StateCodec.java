@@ -66,7 +66,8 @@ public final class StateCodec {
       Map<String, NodeAddress> nodeAddresses,
       @Nullable Allocation allocation,
       @Nullable Map<String, PayloadRecord> payloads,
-      @Nullable Map<String, PayloadPart> payloadParts) {}
+      @Nullable Map<String, PayloadPart> payloadParts,
+      @Nullable Map<String, NodeLocalNetwork> nodeLocalNetworks) {}
 
   /** Encodes a state as it is; a worker's must be {@link ClusterState#redacted} first. */
   public static byte[] encode(ClusterState state) {
@@ -99,7 +100,7 @@ public final class StateCodec {
         new TreeMap<>(state.nodeAddresses()),
         state.allocation(),
         orNull(state.payloads().records()),
-        orNull(state.payloads().parts()));
+        orNull(state.payloads().parts()), orNull(state.nodeLocalNetworks()));
   }
 
   /**
@@ -142,7 +143,7 @@ public final class StateCodec {
         persistent(read.endpoints),
         persistent(read.nodeAddresses),
         read.allocation == null ? Allocation.EMPTY : read.allocation,
-        new PayloadStore(persistent(read.payloads), persistent(read.payloadParts)));
+        new PayloadStore(persistent(read.payloads), persistent(read.payloadParts)), persistent(read.nodeLocalNetworks));
   }
 
   /** Leaves out empty maps, so that a state without payloads has the bytes of earlier versions. */

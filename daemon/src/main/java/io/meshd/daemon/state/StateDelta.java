@@ -19,6 +19,7 @@ import org.pcollections.PMap;
  * @param cluster the new record, or null if unchanged
  * @param payloads null if unchanged
  * @param payloadParts null if unchanged
+ * @param nodeLocalNetworks null if unchanged
  */
 public record StateDelta(
     long from,
@@ -31,7 +32,8 @@ public record StateDelta(
     Entries<EndpointRecord> endpoints,
     Entries<NodeAddress> nodeAddresses,
     @Nullable Entries<PayloadRecord> payloads,
-    @Nullable Entries<PayloadPart> payloadParts) {
+    @Nullable Entries<PayloadPart> payloadParts,
+    @Nullable Entries<NodeLocalNetwork> nodeLocalNetworks) {
 
   /** Changes of one map: new and changed entries, and removed keys. */
   public record Entries<V>(Map<String, V> puts, List<String> deletes) {
@@ -92,7 +94,7 @@ public record StateDelta(
         Entries.between(old.endpoints(), next.endpoints()),
         Entries.between(old.nodeAddresses(), next.nodeAddresses()),
         changes(old.payloads().records(), next.payloads().records()),
-        changes(old.payloads().parts(), next.payloads().parts()));
+        changes(old.payloads().parts(), next.payloads().parts()), changes(old.nodeLocalNetworks(), next.nodeLocalNetworks()));
   }
 
   private static <V> @Nullable Entries<V> changes(PMap<String, V> old, PMap<String, V> next) {
@@ -113,7 +115,7 @@ public record StateDelta(
         endpoints,
         nodeAddresses,
         payloads,
-        payloadParts);
+        payloadParts, nodeLocalNetworks);
   }
 
   /** This delta with the changes between two stores of secrets and configs. */
@@ -129,7 +131,7 @@ public record StateDelta(
         endpoints,
         nodeAddresses,
         changes(old.records(), next.records()),
-        changes(old.parts(), next.parts()));
+        changes(old.parts(), next.parts()), nodeLocalNetworks);
   }
 
   /**
@@ -151,7 +153,8 @@ public record StateDelta(
         endpoints.applyTo(old.endpoints()),
         nodeAddresses.applyTo(old.nodeAddresses()),
         old.allocation(),
-        applyTo(old.payloads()));
+        applyTo(old.payloads()),
+ nodeLocalNetworks == null ? old.nodeLocalNetworks() : nodeLocalNetworks.applyTo(old.nodeLocalNetworks()));
   }
 
   /** Returns {@code old} itself if nothing changed. */

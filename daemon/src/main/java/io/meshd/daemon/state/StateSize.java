@@ -35,6 +35,7 @@ public final class StateSize {
         + RecordMap.sum(state.services(), StateSize::ofRecord)
         + RecordMap.sum(state.nodes(), StateSize::ofRecord)
         + RecordMap.sum(state.networks(), StateSize::ofRecord)
+        + RecordMap.sum(state.nodeLocalNetworks(), StateSize::ofRecord)
         + RecordMap.sum(state.endpoints(), StateSize::ofRecord)
         + RecordMap.sum(state.nodeAddresses(), StateSize::ofRecord);
   }

@@ -29,7 +29,7 @@ final class SwarmTransitions {
     if (draft.networks.containsKey(command.id())) {
       throw Refusal.alreadyExists("network with ID " + command.id() + " already exists");
     }
-    boolean taken = draft.networks.values().stream().anyMatch(n -> n.name().equals(command.name()));
+    boolean taken = NetworkTransitions.isNameTaken(draft, command.name());
     NetworkTransitions.put(
         draft,
         new NetworkRecord(

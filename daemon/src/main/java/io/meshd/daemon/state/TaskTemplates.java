@@ -275,7 +275,7 @@ public final class TaskTemplates {
               mount.consistency(),
               mount.bindOptions(),
               volumeOptions(mount.volumeOptions(), filling),
-              mount.tmpfsOptions()));
+              mount.tmpfsOptions(), mount.imageOptions()));
     }
     String host = container.hostname();
     return spec.with(

@@ -41,6 +41,8 @@ final class Transitions {
       case Command.CreateNetwork c -> NetworkTransitions.create(draft, c);
       case Command.RemoveNetwork c -> NetworkTransitions.remove(draft, c);
       case Command.RemoveIngress c -> NetworkTransitions.removeIngress(draft, c);
+      case Command.CreateNodeLocalNetwork c -> NodeLocalTransitions.create(draft, c);
+      case Command.RemoveNodeLocalNetwork c -> NodeLocalTransitions.remove(draft, c);
       case Command.AdoptNetwork c -> SwarmTransitions.adopt(draft, c);
       case Command.FollowServices c -> SwarmTransitions.follow(draft, c);
       case Command.CreateService c -> ServiceTransitions.create(draft, c);

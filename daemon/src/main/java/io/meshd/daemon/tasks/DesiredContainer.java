@@ -1,5 +1,6 @@
 package io.meshd.daemon.tasks;
 
+import io.meshd.api.Networks;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.meshd.api.Containers;
 import io.meshd.api.Services;
@@ -14,9 +15,22 @@ import org.jspecify.annotations.Nullable;
  * @param spec as the user gave it, with its templates filled in
  * @param labels of the container
  * @param networks in the order of {@link DesiredTask#networks}
+ * @param nodeLocalNetworks definitions of the spec's macvlan, ipvlan and bridge networks, by the
+ *     cluster's IDs; null for none
  */
 public record DesiredContainer(
-    Services.TaskSpec spec, Map<String, String> labels, List<Network> networks) {
+    Services.TaskSpec spec, Map<String, String> labels, List<Network> networks,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Map<String, Networks.CreateRequest> nodeLocalNetworks) {
+
+  /** A container without node-local networks. */
+  public DesiredContainer(Services.TaskSpec spec, Map<String, String> labels, List<Network> networks) {
+    this(spec, labels, networks, null);
+  }
+
+  /** {@link #nodeLocalNetworks}, empty for none. */
+  public Map<String, Networks.CreateRequest> nodeLocal() {
+    return nodeLocalNetworks == null ? Map.of() : nodeLocalNetworks;
+  }
 
   /**
    * A network of the cluster, as this node's Engine should have it.
@@ -64,7 +78,7 @@ public record DesiredContainer(
   /** Returns a copy with these mounts and no others. */
   public DesiredContainer withMounts(List<Containers.Mount> mounts) {
     return new DesiredContainer(
-        spec.with(spec.containerSpec().withMounts(mounts), spec.runtime()), labels, networks);
+        spec.with(spec.containerSpec().withMounts(mounts), spec.runtime()), labels, networks, nodeLocalNetworks);
   }
 
   /** The container's mounts, empty where there are none. */

@@ -120,6 +120,7 @@ class GoldenMessagesTest {
                 unchanged(),
                 new StateDelta.Entries<>(Map.of("net/node1", ADDRESS), List.of("net/node2")),
                 null,
+                null,
                 null)),
         new WatchLine.Beat(9));
   }

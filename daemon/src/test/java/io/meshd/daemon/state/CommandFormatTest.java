@@ -1,5 +1,8 @@
 package io.meshd.daemon.state;
 
+import java.io.IOException;
+import io.meshd.api.Networks;
+import io.meshd.api.Json;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -194,6 +197,15 @@ class CommandFormatTest {
             .message());
     manager("m1", 6);
     assertInstanceOf(Outcome.Done.class, StateCodec.decodeOutcome(machine.apply(job)));
+  }
+
+  @Test
+  void swapImageOptionsAndNodeLocalNetworksNeedFormat10() throws IOException {
+    for (String task : List.of("{\"ContainerSpec\":{},\"Resources\":{\"SwapBytes\":0}}", "{\"ContainerSpec\":{},\"Resources\":{\"MemorySwappiness\":0}}", "{\"ContainerSpec\":{\"Mounts\":[{\"ImageOptions\":{}}]}}")) {
+      Services.ServiceSpec spec = TestCluster.spec("web", 1).withTaskTemplate(Json.MAPPER.readValue(task, Services.TaskSpec.class));
+      assertEquals(10, TestCluster.createService("s", spec).format(), task);
+    }
+    assertEquals(10, Filled.of(Command.CreateNodeLocalNetwork.class).format());
   }
 
   /** All commands of the first release. Every other command must return a later format. */

@@ -63,7 +63,8 @@ class GoldenFormatTest {
         HashTreePMap.singleton("e", Filled.of(EndpointRecord.class)),
         HashTreePMap.singleton("a", Filled.of(NodeAddress.class)),
         Filled.of(Allocation.class),
-        PayloadStore.EMPTY);
+        PayloadStore.EMPTY,
+ HashTreePMap.singleton("l", Filled.of(NodeLocalNetwork.class)));
   }
 
   /** Entries of a log, with the digest of the state after each group of entries. */

@@ -49,6 +49,7 @@ class DocumentationTest {
               "Ipv6NodesTest: its nodes have no other addresses"),
           Map.entry(
               "docker network rm ingress", "ContainerTasksTest: has no published ports at first"),
+          Map.entry("n1# docker network create --config-only", "NodeLocalNetworkTest: on a worker"),
           Map.entry("usermod", "SocketUsersTest: has users inside and outside of the group"),
           Map.entry(
               "n2# meshctl node ls", "AutolockTest: restarts the daemon, as the command needs it"),

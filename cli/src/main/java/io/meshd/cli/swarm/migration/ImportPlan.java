@@ -1,5 +1,6 @@
 package io.meshd.cli.swarm.migration;
 
+import io.meshd.api.Networks;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
@@ -62,12 +63,12 @@ final class ImportPlan {
       steps.add(
           new ImportStep.Present(
               "network", name, "exists in every swarm", ingressNotes(network, existing)));
-    } else if (!driver.equals(OVERLAY) && !driver.equals(CARRIED)) {
+    } else if (!driver.equals(OVERLAY) && !driver.equals(CARRIED) && !isNodeLocal(network)) {
       steps.add(
           new ImportStep.LeftOut(
               "network",
               name,
-              "driver %s is not supported, only overlay networks are imported".formatted(driver)));
+              "driver %s is not supported, only overlay, macvlan, ipvlan and bridge networks are imported".formatted(driver)));
     } else if (!existing.isMissingNode()) {
       steps.add(new ImportStep.Present("network", name, subnetNotes(network, existing)));
     } else {
@@ -78,8 +79,17 @@ final class ImportPlan {
               network.path("Id").asText(),
               Paths.NETWORKS + "/create",
               request(network),
-              List.of()));
+              configNotes(network)));
     }
+  }
+
+  private static boolean isNodeLocal(JsonNode network) {
+    return Networks.NODE_LOCAL_DRIVERS.contains(network.path("Driver").asText());
+  }
+
+  private static List<String> configNotes(JsonNode network) {
+    String config = network.at("/ConfigFrom/Network").asText();
+    return config.isEmpty() ? List.of() : List.of("uses the config-only network %s of each node's Engine".formatted(config));
   }
 
   private static ObjectNode request(JsonNode network) {
@@ -100,7 +110,12 @@ final class ImportPlan {
         request.set(field, network.path(field).deepCopy());
       }
     }
-    request.put("Driver", OVERLAY);
+    if (!isNodeLocal(network)) {
+      request.put("Driver", OVERLAY);
+    } else if (!configNotes(network).isEmpty()) {
+      request.remove(List.of("EnableIPv6", "IPAM", "Options"));
+      request.set("ConfigFrom", network.path("ConfigFrom").deepCopy());
+    }
     if (request.path("Options") instanceof ObjectNode options) {
       options.remove(VNIS);
     }
@@ -118,7 +133,7 @@ final class ImportPlan {
   }
 
   private static List<String> subnetNotes(JsonNode network, JsonNode existing) {
-    return subnets(network).equals(subnets(existing))
+    return isNodeLocal(network) || subnets(network).equals(subnets(existing))
         ? List.of()
         : List.of(
             "subnet is %s in Docker Swarm, %s in meshd"

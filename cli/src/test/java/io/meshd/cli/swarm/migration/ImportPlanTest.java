@@ -69,8 +69,7 @@ final class ImportPlanTest {
             "network back: create[]",
             "network front: create[]",
             "network ingress: exists in every swarm[]",
-            "network mac: left out, driver macvlan is not supported, only overlay networks"
-                + " are imported",
+            "network mac: create[uses the config-only network maccfg of each node's Engine]",
             "config site.conf: create[]",
             "secret db_password: create[]",
             "secret unused: create[]",
@@ -95,6 +94,23 @@ final class ImportPlanTest {
             [{"Subnet":"10.50.0.0/24","IPRange":"10.50.0.128/25","Gateway":"10.50.0.254"}]
             """),
         back.at("/IPAM/Config"));
+  }
+
+  @Test
+  void macvlanNetworkKeepsItsDriverAndConfigNetwork() throws IOException {
+    SwarmCopy copy =
+        new SwarmCopy(
+            json(
+                """
+                {"Swarm":{},"Networks":[{"Name":"lan","Id":"l1","Driver":"macvlan","Scope":"swarm",
+                  "ConfigFrom":{"Network":"cfg"},"IPAM":{"Config":[{"Subnet":"10.50.0.0/24"}]}}]}
+                """));
+    assertEquals(
+        json(
+            """
+            {"Name":"lan","Driver":"macvlan","Scope":"swarm","ConfigFrom":{"Network":"cfg"}}
+            """),
+        body(new ImportPlan(copy, ClusterObjects.ofNewSwarm(copy)), "network", "lan"));
   }
 
   @Test

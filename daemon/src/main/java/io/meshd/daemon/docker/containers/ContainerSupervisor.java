@@ -1,5 +1,6 @@
 package io.meshd.daemon.docker.containers;
 
+import io.meshd.daemon.tasks.DesiredContainer;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.docker.engine.EngineEvents;
@@ -112,12 +113,17 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
   }
 
   private List<String> networksInUse() {
-    return allStored().stream()
-        .filter(StoredTask::devices)
-        .flatMap(stored -> stored.task().networks().stream())
-        .map(DesiredTask.TaskNetwork::networkId)
-        .distinct()
-        .toList();
+    List<String> ids = new ArrayList<>();
+    for (StoredTask stored : allStored()) {
+      if (stored.devices()) {
+        stored.task().networks().forEach(network -> ids.add(network.networkId()));
+      }
+      DesiredContainer container = stored.task().container();
+      if (container != null && !stored.phase().terminal()) {
+        ids.addAll(container.nodeLocal().keySet());
+      }
+    }
+    return ids;
   }
 
   @Override

@@ -1,5 +1,8 @@
 package io.meshd.daemon.docker.containers;
 
+import com.google.common.math.LongMath;
+import java.util.stream.Stream;
+import java.util.Objects;
 import io.meshd.api.Containers;
 import io.meshd.api.Json;
 import io.meshd.api.Services;
@@ -39,7 +42,8 @@ final class CreateRequest {
   }
 
   /**
-   * @param network the Engine's name of the task's first network, or null where it has none
+   * @param network the Engine's name of the task's first network, or null where it has none; see
+   *     {@link #endpoint} for the order
    */
   Map<String, Object> body(@Nullable String network) {
     Map<String, Object> body = new LinkedHashMap<>();
@@ -67,13 +71,34 @@ final class CreateRequest {
     return body;
   }
 
-  /** The endpoint settings for one of the task's networks. */
+  /** The endpoint settings for one of the task's networks: overlays, then node-local ones. */
   Map<String, Object> endpoint(int index) {
-    return Map.of(
-        "IPAMConfig",
-        Map.of("IPv4Address", task.networks().get(index).address()),
-        "DriverOpts",
-        Map.of(PluginOptions.TASK, task.id()));
+    int overlays = task.networks().size();
+    if (index >= overlays) {
+      return nodeLocalEndpoint(List.copyOf(container.nodeLocal().keySet()).get(index - overlays));
+    }
+    DesiredTask.TaskNetwork network = task.networks().get(index);
+    Map<String, String> options = new LinkedHashMap<>(Objects.requireNonNullElse(attachment(network.networkId()).driverOpts(), Map.of()));
+    options.put(PluginOptions.TASK, task.id());
+    return Map.of("IPAMConfig", Map.of("IPv4Address", network.address()), "DriverOpts", options);
+  }
+
+  /** Names the service only if it is on no overlay: the Engine's names would hide its virtual IP. */
+  private Map<String, Object> nodeLocalEndpoint(String networkId) {
+    Services.NetworkAttachmentConfig attachment = attachment(networkId);
+    Map<String, Object> endpoint = new LinkedHashMap<>();
+    put(endpoint, "DriverOpts", attachment.driverOpts());
+    if (container.networks().stream().noneMatch(DesiredContainer.Network::named)) {
+      List<String> aliases = new ArrayList<>(List.of(task.serviceName()));
+      aliases.addAll(Objects.requireNonNullElse(attachment.aliases(), List.of()));
+      endpoint.put("Aliases", aliases);
+    }
+    return endpoint;
+  }
+
+  /** The spec's settings for a network; none for {@code ingress}, which no spec names. */
+  private Services.NetworkAttachmentConfig attachment(String networkId) {
+    return Stream.ofNullable(container.spec().networks()).flatMap(List::stream).filter(one -> one.target().equals(networkId)).findFirst().orElse(new Services.NetworkAttachmentConfig(networkId, null, null));
   }
 
   private Map<String, Object> hostConfig(@Nullable String network) {
@@ -149,7 +174,13 @@ final class CreateRequest {
       put(host, "NanoCpus", limits.nanoCpus());
       put(host, "Memory", limits.memoryBytes());
       put(host, "PidsLimit", limits.pids());
+      Long swap = resources.swapBytes();
+      if (swap != null && limits.memoryBytes() != null) {
+        // The Engine's number includes the memory.
+        host.put("MemorySwap", swap < 0 ? -1 : LongMath.saturatedAdd(limits.memoryBytes(), swap));
+      }
     }
+    put(host, "MemorySwappiness", resources.memorySwappiness());
   }
 
   private Map<String, List<Map<String, String>>> bindings() {

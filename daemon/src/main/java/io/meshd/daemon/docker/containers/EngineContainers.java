@@ -1,5 +1,8 @@
 package io.meshd.daemon.docker.containers;
 
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
+import io.meshd.api.Networks;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.host.linux.ResolvConf;
@@ -24,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  * RefusedException} another try would fail too; after any other error it may succeed.
  */
 final class EngineContainers {
+  private static final Logger LOG = LoggerFactory.getLogger(EngineContainers.class);
+
   private static final Duration BESIDE_GRACE = Duration.ofSeconds(30);
 
   /**
@@ -111,10 +116,14 @@ final class EngineContainers {
       throw new IOException("this node has not received the task's secrets and configs yet");
     }
     DesiredContainer container = asked.with(files);
-    images.ensure(container.image(), registryAuth.apply(task.id()), pulling);
+    images.ensureAll(container, registryAuth.apply(task.id()), pulling);
     List<String> names = new ArrayList<>();
     for (DesiredContainer.Network network : container.networks()) {
       names.add(networks.ensure(network));
+    }
+    for (Map.Entry<String, Networks.CreateRequest> network : container.nodeLocal().entrySet()) {
+      networks.ensure(network.getKey(), network.getValue());
+      names.add(network.getValue().name());
     }
     CreateRequest request = new CreateRequest(task, container, ResolvConf.read(ResolvConf.HOST));
     String id = make(task, request.body(names.isEmpty() ? null : names.getFirst()));
@@ -138,7 +147,10 @@ final class EngineContainers {
     while (true) {
       try {
         clearName(task);
-        return calls.post(path, body, CREATE_LIMIT).path("Id").asText();
+        JsonNode created = calls.post(path, body, CREATE_LIMIT);
+        // For example about a limit that the kernel does not support.
+        created.path("Warnings").forEach(warning -> LOG.warn("task {}: {}", task.name(), warning.asText()));
+        return created.path("Id").asText();
       } catch (RefusedException e) {
         Duration patience =
             e.nameTaken() ? CREATE_LIMIT : e.alreadyRemoving() ? REMOVAL_LIMIT : Duration.ZERO;

@@ -1,5 +1,8 @@
 package io.meshd.daemon.docker.containers;
 
+import java.util.regex.Pattern;
+import io.meshd.daemon.tasks.DesiredContainer;
+import io.meshd.api.Containers;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.MappingIterator;
 import io.meshd.api.Json;
@@ -41,6 +44,9 @@ final class EngineImages {
   /** How long a silent registry is not asked about images that are there. */
   private static final Duration REGISTRY_RESTS = Duration.ofMinutes(1);
 
+  /** The characters of an image reference, which becomes part of a path. */
+  private static final Pattern REFERENCE = Pattern.compile("[\\w\\[][\\w.:/@+\\[\\]-]*");
+
   private final EngineCalls calls;
   private final Duration patience;
 
@@ -57,6 +63,20 @@ final class EngineImages {
   EngineImages(EngineCalls calls, Duration patience) {
     this.calls = calls;
     this.patience = patience;
+  }
+
+  /** Ensures a container's image and those that it mounts. The login goes only to its registry. */
+  void ensureAll(DesiredContainer container, @Nullable String registryAuth, LongConsumer pulling) throws IOException {
+    ensure(container.image(), registryAuth, pulling);
+    for (Containers.Mount mount : container.mounts()) {
+      if ("image".equals(mount.type())) {
+        String image = mount.source();
+        if (image == null || !REFERENCE.matcher(image).matches()) {
+          throw new RefusedException(400, "mount %s: \"%s\" is not a valid image".formatted(mount.target(), image));
+        }
+        ensure(image, registry(image).equals(registry(container.image())) ? registryAuth : null, pulling);
+      }
+    }
   }
 
   /**

@@ -1,5 +1,8 @@
 package io.meshd.daemon.docker.containers;
 
+import io.meshd.daemon.http.ApiException;
+import io.meshd.daemon.docker.engine.NetworkInstances;
+import io.meshd.api.Networks;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.docker.plugin.PluginOptions;
@@ -54,6 +57,15 @@ final class EngineNetworks {
       }
     } finally {
       Engine.MAKING_NETWORK.unlock();
+    }
+  }
+
+  /** Creates the Engine's instance of a node-local network, unless it has one. */
+  void ensure(String id, Networks.CreateRequest network) throws IOException {
+    try {
+      new NetworkInstances(calls.engine()).ensure(id, network);
+    } catch (ApiException e) {
+      throw new RefusedException(e.status(), "network " + network.name() + ": " + e.text());
     }
   }
 
@@ -158,14 +170,11 @@ final class EngineNetworks {
     Engine.MAKING_NETWORK.lock();
     try {
       List<String> used = inUse.get();
-      String query =
-          "/networks?filters="
-              + Engine.query(
-                  Map.of("driver", List.of(PluginOptions.DRIVER), "dangling", List.of("true")));
+      String query = "/networks?filters=" + Engine.query(Map.of("dangling", List.of("true")));
       List<JsonNode> unused = new ArrayList<>();
       for (JsonNode existing : calls.get(query)) {
-        String overlay = existing.path("Options").path(PluginOptions.NETWORK).asText();
-        if (isForTasks(existing) && !used.contains(overlay) && !hasContainers(existing)) {
+        String id = isForTasks(existing) ? existing.path("Options").path(PluginOptions.NETWORK).asText() : NetworkInstances.clusterId(existing);
+        if (!id.isEmpty() && !used.contains(id) && !hasContainers(existing)) {
           unused.add(existing);
         }
       }

@@ -25,6 +25,7 @@ public final class ConcernedNodes {
     if (change.cluster() != null
         || change.payloads() != null
         || change.payloadParts() != null
+        || change.nodeLocalNetworks() != null
         || !change.nodes().none()
         || !change.networks().none()
         || !change.nodeAddresses().none()) {

@@ -69,7 +69,7 @@ public final class NodePart {
         endpoints,
         addresses,
         whole.allocation(),
-        whole.payloads());
+        whole.payloads(), whole.nodeLocalNetworks());
   }
 
   /**

@@ -177,4 +177,17 @@ class CreateRequestTest {
     assertEquals("latest", EngineImages.tag("host:5000/busybox"));
     assertEquals("sha256:ab", EngineImages.tag("busybox:1@sha256:ab"));
   }
+
+  @Test
+  void passesSwapAndDriverOptionsOn() throws IOException {
+    String spec =
+        """
+        {"ContainerSpec":{"Image":"i"},"Networks":[{"Target":"net","DriverOpts":{"a":"b","mesh.task":"x"}}],
+         "Resources":{"Limits":{"MemoryBytes":100},"SwapBytes":%d,"MemorySwappiness":0}}""";
+    JsonNode body = body(spec.formatted(20), List.of(), "mynet");
+    assertEquals(120, body.at("/HostConfig/MemorySwap").asLong());
+    assertEquals("0", body.at("/HostConfig/MemorySwappiness").toString());
+    assertEquals(json("{\"a\":\"b\",\"mesh.task\":\"id\"}"), body.at("/NetworkingConfig/EndpointsConfig/mynet/DriverOpts"));
+    assertEquals(-1, body(spec.formatted(-1), List.of(), "mynet").at("/HostConfig/MemorySwap").asLong());
+  }
 }
