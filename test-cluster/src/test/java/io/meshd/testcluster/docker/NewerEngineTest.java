@@ -2,6 +2,7 @@ package io.meshd.testcluster.docker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.meshd.api.ApiVersion;
 import io.meshd.testcluster.harness.Cluster;
@@ -60,5 +61,20 @@ class NewerEngineTest {
     }
     meshctl("service rm tuned");
     meshctl("network rm tuned");
+  }
+
+  @Test
+  void containerOnAnOverlayHasItsInterfaceNameAndGatewayPriority() {
+    assumeFalse(ApiVersion.isBefore(api, "1.48"), "needs Engine 28");
+    meshctl("network create --attachable --ipv6 --subnet 10.62.0.0/24 named");
+    docker("run -d --name renamed --stop-signal KILL --network name=named,gw-priority=7" + OPTION + "ifname=back busybox sleep 600");
+    assertEquals("7", docker("inspect -f {{.NetworkSettings.Networks.named.GwPriority}} renamed"));
+    String device = docker("exec renamed ip address show dev back");
+    assertTrue(device.contains("inet 10.62.0.") && device.contains("inet6 fd"), device);
+    assertTrue(docker("exec renamed ip route get 169.254.53.53").contains("dev back"));
+    // Its first command already finds the name.
+    docker("run --rm --network name=named" + OPTION + "ifname=front busybox ping -c 1 -w 30 -I front renamed");
+    docker("rm -f renamed");
+    CommandWait.await("the network is free").until(() -> stock.on("n1", "network", "rm", "named").ok());
   }
 }

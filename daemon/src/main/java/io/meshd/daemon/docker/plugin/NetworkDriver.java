@@ -46,6 +46,7 @@ final class NetworkDriver {
   private final OverlayLookup overlays;
   private final IpamDriver addresses;
   private final ContainerTaps taps;
+  private final InterfaceNames interfaceNames;
   private final StateHolder served;
   private final NodeNames names;
   private final HostsFiles hostsFiles;
@@ -66,6 +67,7 @@ final class NetworkDriver {
     this.overlays = overlays;
     this.addresses = addresses;
     this.taps = taps;
+    this.interfaceNames = new InterfaceNames(taps);
     this.served = served;
     this.names = names;
     this.hostsFiles = hostsFiles;
@@ -169,6 +171,7 @@ final class NetworkDriver {
           "the MAC address on network %s is derived from the IP address %s and must be %s, not %s"
               .formatted(network.name(), address, mac, asked));
     }
+    interfaceNames.choose(request);
     synchronized (made) {
       made.put(request.endpointId(), System.nanoTime());
     }
@@ -240,8 +243,9 @@ final class NetworkDriver {
     if (subnets != null) {
       subnets.forEach(subnet -> routes.add(onLink(subnet)));
     }
+    String name = interfaceNames.join(endpoint.id(), routes, network.ipv6WithPrefix(endpoint.address()));
     return new PluginMessages.JoinAnswer(
-        new PluginMessages.InterfaceName(endpoint.device(), "eth"), routes, network.internal());
+        new PluginMessages.InterfaceName(endpoint.device(), name), routes, network.internal());
   }
 
   /**
@@ -290,6 +294,7 @@ final class NetworkDriver {
       updateNames();
       hostsFiles.left(endpoint);
     }
+    interfaceNames.forget(id);
     synchronized (made) {
       made.remove(id);
     }
@@ -314,6 +319,9 @@ final class NetworkDriver {
   Map<String, Object> info(PluginMessages.Reference request) {
     hostsFiles.correct(Objects.requireNonNull(request.endpointId()));
     BoundEndpoint endpoint = bindings.endpoint(Objects.requireNonNull(request.endpointId()));
+    if (endpoint != null) {
+      interfaceNames.rename(endpoint);
+    }
     return Map.of(
         "Value",
         endpoint == null

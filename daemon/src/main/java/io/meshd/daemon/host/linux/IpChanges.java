@@ -56,6 +56,15 @@ public final class IpChanges {
     return set(device, "up", links -> links.up(device));
   }
 
+  /** Linux then forgets the device's routes and IPv6 addresses. */
+  public IpChanges down(String device) {
+    return set(device, "down", links -> links.down(device));
+  }
+
+  public IpChanges rename(String device, String name) {
+    return set(device, "name " + name, links -> links.rename(device, name));
+  }
+
   /** {@code mac}: with colons. */
   public IpChanges mac(String device, String mac) {
     return set(device, "address " + mac, links -> links.mac(device, mac));

@@ -119,6 +119,14 @@ record LinkMessages(NetlinkSocket socket) {
     socket.change(SET, 0, header(IS_UP, IS_UP), attribute(NAME, device));
   }
 
+  void down(String device) throws IOException {
+    socket.change(SET, 0, header(0, IS_UP), attribute(NAME, device));
+  }
+
+  void rename(String device, String name) throws IOException {
+    socket.change(SET, 0, NetlinkAttributes.ints(0, index(device), 0, 0), attribute(NAME, name));
+  }
+
   void mac(String device, String mac) throws IOException {
     set(device, attribute(ADDRESS, HexFormat.ofDelimiter(":").parseHex(mac)));
   }
