@@ -343,10 +343,20 @@ final class ServiceSpecTest {
   @Test
   void sendsSwapImageMountsAndInterfaceSysctls() throws IOException {
     JsonNode task =
-        sent("/services/create", "service", "create", "-dq", "--limit-memory=8m", "--memory-swap=-1", "--memory-swappiness=0",
-                "--mount=type=image,src=data:1,dst=/d,image-subpath=etc", "--network=name=n,\"driver-opt=k=a=1,b=2\"", "busybox")
+        sent(
+                "/services/create",
+                "service",
+                "create",
+                "-dq",
+                "--limit-memory=8m",
+                "--memory-swap=-1",
+                "--memory-swappiness=0",
+                "--mount=type=image,src=data:1,dst=/d,image-subpath=etc",
+                "--network=name=n,\"driver-opt=k=a=1,b=2\"",
+                "busybox")
             .path("TaskTemplate");
-    assertEquals("-1 0", task.at("/Resources/SwapBytes") + " " + task.at("/Resources/MemorySwappiness"));
+    assertEquals(
+        "-1 0", task.at("/Resources/SwapBytes") + " " + task.at("/Resources/MemorySwappiness"));
     assertEquals("etc", task.at("/ContainerSpec/Mounts/0/ImageOptions/Subpath").asText());
     assertEquals("a=1,b=2", task.at("/Networks/0/DriverOpts/k").asText());
   }

@@ -106,7 +106,9 @@ final class RecordValue implements GoValues.Struct {
         set.limits() == null ? new Containers.Limits(null, null, null) : set.limits(),
         set.reservations() == null
             ? new Containers.Reservations(null, null, null)
-            : set.reservations(), set.swapBytes(), set.memorySwappiness());
+            : set.reservations(),
+        set.swapBytes(),
+        set.memorySwappiness());
   }
 
   private static Object zero(Class<?> type) {

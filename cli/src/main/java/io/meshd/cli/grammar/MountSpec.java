@@ -155,7 +155,8 @@ public record MountSpec(Containers.Mount mount) {
                   trueOrNull(recursive.equals("readonly")))
               : null,
           volume ? volumeOptions() : null,
-          tmpfs ? new Containers.TmpfsOptions(size, mode, null) : null, imageSubpath == null ? null : new Containers.ImageOptions(imageSubpath));
+          tmpfs ? new Containers.TmpfsOptions(size, mode, null) : null,
+          imageSubpath == null ? null : new Containers.ImageOptions(imageSubpath));
     }
 
     private void requireType(boolean given, String kind) {

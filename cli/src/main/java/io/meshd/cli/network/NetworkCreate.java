@@ -8,7 +8,6 @@ import io.meshd.cli.grammar.KeyValue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -78,16 +77,25 @@ public final class NetworkCreate extends CliCommand {
       description = "Auxiliary IPv4 or IPv6 addresses used by Network driver")
   List<KeyValue> auxiliary = new ArrayList<>();
 
-  @Option(names = "--ipv4", arity = "0..1", description = "Enable or disable IPv4 address assignment (default true)")
+  @Option(
+      names = "--ipv4",
+      arity = "0..1",
+      description = "Enable or disable IPv4 address assignment (default true)")
   @Nullable Boolean ipv4;
 
-  @Option(names = "--ipam-opt", paramLabel = "map", description = "Set IPAM driver specific options")
+  @Option(
+      names = "--ipam-opt",
+      paramLabel = "map",
+      description = "Set IPAM driver specific options")
   List<KeyValue> ipamOptions = new ArrayList<>();
 
   @Option(names = "--config-only", description = "Create a configuration only network")
   boolean configOnly;
 
-  @Option(names = "--config-from", paramLabel = "string", description = "The network from which to copy the configuration")
+  @Option(
+      names = "--config-from",
+      paramLabel = "string",
+      description = "The network from which to copy the configuration")
   @Nullable String configFrom;
 
   @Override

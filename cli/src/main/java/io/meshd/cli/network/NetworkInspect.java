@@ -38,6 +38,8 @@ public final class NetworkInspect extends CliCommand {
 
   /** Plain output has the address usage where that of Docker's client has it. */
   private boolean showsUsage() {
-    return verbose || flags.hasFormat() || !ApiVersion.isBefore(api().getTree(Paths.VERSION).path("ApiVersion").asText(), "1.52");
+    return verbose
+        || flags.hasFormat()
+        || !ApiVersion.isBefore(api().getTree(Paths.VERSION).path("ApiVersion").asText(), "1.52");
   }
 }

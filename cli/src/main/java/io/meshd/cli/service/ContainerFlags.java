@@ -103,10 +103,16 @@ final class ContainerFlags {
       description = "Limit maximum number of processes (default 0 = unlimited)")
   @Nullable Long limitPids;
 
-  @Option(names = "--memory-swap", paramLabel = "bytes", description = "Swap in addition to the memory limit (-1 for unlimited)")
+  @Option(
+      names = "--memory-swap",
+      paramLabel = "bytes",
+      description = "Swap in addition to the memory limit (-1 for unlimited)")
   @Nullable String memorySwap;
 
-  @Option(names = "--memory-swappiness", paramLabel = "int", description = "Tune memory swappiness (0 to 100, or -1 for the node's)")
+  @Option(
+      names = "--memory-swappiness",
+      paramLabel = "int",
+      description = "Tune memory swappiness (0 to 100, or -1 for the node's)")
   @Nullable Integer memorySwappiness;
 
   @Option(names = "--reserve-cpu", paramLabel = "decimal", description = "Reserve CPUs")
@@ -131,9 +137,15 @@ final class ContainerFlags {
     set(limitCpu, v -> limits(spec).put("NanoCPUs", Quantities.cpus("limit-cpu", v)));
     set(limitMemory, v -> limits(spec).put("MemoryBytes", Quantities.bytes("limit-memory", v)));
     set(limitPids, v -> limits(spec).put("Pids", v));
-    set(memorySwap, v -> resources(spec).put("SwapBytes", v.equals("-1") ? -1 : Quantities.bytes("memory-swap", v)));
+    set(
+        memorySwap,
+        v ->
+            resources(spec)
+                .put("SwapBytes", v.equals("-1") ? -1 : Quantities.bytes("memory-swap", v)));
     set(memorySwappiness, v -> resources(spec).put("MemorySwappiness", v));
-    if (limitMemory != null && memorySwap == null && limits(spec).path("MemoryBytes").asLong() == 0) {
+    if (limitMemory != null
+        && memorySwap == null
+        && limits(spec).path("MemoryBytes").asLong() == 0) {
       resources(spec).remove("SwapBytes"); // it needs a limit, and no flag removes it
     }
     set(reserveCpu, v -> reservations(spec).put("NanoCPUs", Quantities.cpus("reserve-cpu", v)));

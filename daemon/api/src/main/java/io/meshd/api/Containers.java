@@ -10,7 +10,10 @@ import org.jspecify.annotations.Nullable;
 public final class Containers {
   private Containers() {}
 
-  /** {@code type}: bind, volume, tmpfs, image, npipe or cluster; only the options of that type are set. */
+  /**
+   * {@code type}: bind, volume, tmpfs, image, npipe or cluster; only the options of that type are
+   * set.
+   */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Mount(
       @JsonProperty("Type") @Nullable String type,
@@ -24,14 +27,39 @@ public final class Containers {
       @JsonProperty("ImageOptions") @Nullable ImageOptions imageOptions) {
 
     /** A mount without image options. */
-    public Mount(@Nullable String type, @Nullable String source, @Nullable String target, @Nullable Boolean readOnly, @Nullable String consistency, @Nullable BindOptions bindOptions, @Nullable VolumeOptions volumeOptions, @Nullable TmpfsOptions tmpfsOptions) {
-      this(type, source, target, readOnly, consistency, bindOptions, volumeOptions, tmpfsOptions, null);
+    public Mount(
+        @Nullable String type,
+        @Nullable String source,
+        @Nullable String target,
+        @Nullable Boolean readOnly,
+        @Nullable String consistency,
+        @Nullable BindOptions bindOptions,
+        @Nullable VolumeOptions volumeOptions,
+        @Nullable TmpfsOptions tmpfsOptions) {
+      this(
+          type,
+          source,
+          target,
+          readOnly,
+          consistency,
+          bindOptions,
+          volumeOptions,
+          tmpfsOptions,
+          null);
     }
 
     /** Returns a copy that mounts something else, in the same way. */
     public Mount withSource(String other) {
       return new Mount(
-          type, other, target, readOnly, consistency, bindOptions, volumeOptions, tmpfsOptions, imageOptions);
+          type,
+          other,
+          target,
+          readOnly,
+          consistency,
+          bindOptions,
+          volumeOptions,
+          tmpfsOptions,
+          imageOptions);
     }
   }
 

@@ -1,11 +1,11 @@
 package io.meshd.api;
 
-import java.util.Set;
-import java.math.BigInteger;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import java.math.BigInteger;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** JSON types of {@code /networks} (Docker Engine API, "Network"). */
@@ -44,7 +44,9 @@ public final class Networks {
 
     /** Whether this asks for a network of the swarm that each node's Engine creates by itself. */
     public boolean nodeLocal() {
-      return "swarm".equals(scope) && !Boolean.TRUE.equals(configOnly) && NODE_LOCAL_DRIVERS.contains(driverOrBridge());
+      return "swarm".equals(scope)
+          && !Boolean.TRUE.equals(configOnly)
+          && NODE_LOCAL_DRIVERS.contains(driverOrBridge());
     }
 
     public CreateRequest withIpam(Ipam other) {
@@ -118,7 +120,9 @@ public final class Networks {
    * @param inUse allocated and reserved addresses of the subnet
    * @param available free addresses of its range
    */
-  public record SubnetStatus(@JsonProperty("IPsInUse") BigInteger inUse, @JsonProperty("DynamicIPsAvailable") BigInteger available) {}
+  public record SubnetStatus(
+      @JsonProperty("IPsInUse") BigInteger inUse,
+      @JsonProperty("DynamicIPsAvailable") BigInteger available) {}
 
   /** An endpoint of this node, listed under its task or endpoint ID. */
   public record NetworkContainer(

@@ -291,7 +291,8 @@ public final class Services {
     /** The driver option with an interface's name. */
     public static final String INTERFACE_NAME = "com.docker.network.endpoint.ifname";
 
-    public NetworkAttachmentConfig(String target, @Nullable List<String> aliases, @Nullable Map<String, String> driverOpts) {
+    public NetworkAttachmentConfig(
+        String target, @Nullable List<String> aliases, @Nullable Map<String, String> driverOpts) {
       this(target, aliases, driverOpts, null);
     }
 

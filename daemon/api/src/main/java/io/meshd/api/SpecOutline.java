@@ -1,10 +1,10 @@
 package io.meshd.api;
 
-import io.meshd.api.Services.NetworkAttachmentConfig;
-import java.util.List;
 import io.meshd.api.Services.ContainerSpec;
+import io.meshd.api.Services.NetworkAttachmentConfig;
 import io.meshd.api.Services.ServiceSpec;
 import io.meshd.api.Services.TaskSpec;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -51,12 +51,22 @@ public final class SpecOutline {
             null,
             null);
     return new TaskSpec(
-        container, null, spec.restartPolicy(), null, withoutNodeLocal(spec.networks()), null, null, spec.runtime());
+        container,
+        null,
+        spec.restartPolicy(),
+        null,
+        withoutNodeLocal(spec.networks()),
+        null,
+        null,
+        spec.runtime());
   }
 
   /** Only a task's own node needs node-local networks, and earlier versions do not know them. */
-  private static @Nullable List<NetworkAttachmentConfig> withoutNodeLocal(@Nullable List<NetworkAttachmentConfig> networks) {
-    return networks == null ? null : networks.stream().filter(one -> !one.onNodeLocalNetwork()).toList();
+  private static @Nullable List<NetworkAttachmentConfig> withoutNodeLocal(
+      @Nullable List<NetworkAttachmentConfig> networks) {
+    return networks == null
+        ? null
+        : networks.stream().filter(one -> !one.onNodeLocalNetwork()).toList();
   }
 
   /** Keeps name, mode, networks, ports, and the labels that the hostname's template names. */

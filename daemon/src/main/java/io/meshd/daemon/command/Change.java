@@ -1,6 +1,5 @@
 package io.meshd.daemon.command;
 
-import io.meshd.daemon.state.NodeLocalNetwork;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Json;
 import io.meshd.api.Paths;
@@ -10,6 +9,7 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.NetworkRecord;
+import io.meshd.daemon.state.NodeLocalNetwork;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.PayloadRecord;
 import io.meshd.daemon.state.ServiceRecord;
@@ -56,8 +56,10 @@ public record Change(String verb, String kind, String name, String id) {
           named("remove", "network", before.networks(), NetworkRecord::name, c.network());
       case Command.RemoveIngress c ->
           named("remove", "network", before.networks(), NetworkRecord::name, c.network());
-      case Command.CreateNodeLocalNetwork c -> new Change("create", "network", c.request().name(), c.id());
-      case Command.RemoveNodeLocalNetwork c -> named("remove", "network", before.nodeLocalNetworks(), NodeLocalNetwork::name, c.id());
+      case Command.CreateNodeLocalNetwork c ->
+          new Change("create", "network", c.request().name(), c.id());
+      case Command.RemoveNodeLocalNetwork c ->
+          named("remove", "network", before.nodeLocalNetworks(), NodeLocalNetwork::name, c.id());
       case Command.AdoptNetwork c -> new Change("adopt", "network", c.name(), c.id());
       case Command.FollowServices c ->
           named("update", "network", before.networks(), NetworkRecord::name, c.network());

@@ -1,10 +1,10 @@
 package io.meshd.daemon.control;
 
-import java.util.List;
 import io.meshd.daemon.http.Exchange;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
@@ -16,20 +16,25 @@ public final class DocumentLines {
   private static final String SEQUENCE = "application/json-seq";
 
   private static final int RECORD_SEPARATOR = 0x1e;
-  private static final List<String> TYPES = List.of("application/jsonl", "application/x-ndjson", SEQUENCE);
+  private static final List<String> TYPES =
+      List.of("application/jsonl", "application/x-ndjson", SEQUENCE);
 
   private final boolean sequence;
   private final OutputStream out;
   private final ReentrantLock writing = new ReentrantLock();
 
   public DocumentLines(Exchange exchange) {
-    String type = TYPES.stream().filter(one -> accepts(exchange, one)).findFirst().orElse("application/json");
+    String type =
+        TYPES.stream().filter(one -> accepts(exchange, one)).findFirst().orElse("application/json");
     sequence = type.equals(SEQUENCE);
     out = exchange.stream(200, type);
   }
 
   private static boolean accepts(Exchange exchange, String type) {
-    return exchange.headers().stream().anyMatch(header -> header.getKey().equalsIgnoreCase("Accept") && header.getValue().contains(type));
+    return exchange.headers().stream()
+        .anyMatch(
+            header ->
+                header.getKey().equalsIgnoreCase("Accept") && header.getValue().contains(type));
   }
 
   public void write(byte[] document) throws IOException {

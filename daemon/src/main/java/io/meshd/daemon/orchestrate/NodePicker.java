@@ -1,9 +1,9 @@
 package io.meshd.daemon.orchestrate;
 
-import io.meshd.daemon.state.EngineFeature;
 import io.meshd.api.Services;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Constraint;
+import io.meshd.daemon.state.EngineFeature;
 import io.meshd.daemon.state.GenericResources;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
@@ -124,7 +124,9 @@ final class NodePicker {
         ServiceSpecs.reserved(task),
         GenericResources.reserved(task),
         networks(service),
-        fixedHostPorts(service.ports()), ServiceSpecs.needsFormat10(task), ServiceSpecs.container(service.spec()) ? EngineFeature.newestRequired(task) : null);
+        fixedHostPorts(service.ports()),
+        ServiceSpecs.needsFormat10(task),
+        ServiceSpecs.container(service.spec()) ? EngineFeature.newestRequired(task) : null);
   }
 
   private boolean fits(Demand demand, NodeRecord node) {
@@ -284,7 +286,9 @@ final class NodePicker {
   Choice pick(ServiceRecord service, NodeRecord node) {
     Demand demand = demand(service, service.spec().taskTemplate());
     Optional<Obstacle> obstacle = obstacle(demand, node);
-    return obstacle.isPresent() ? refuse(demand, Map.of(obstacle.get(), 1L)) : place(demand, node.id());
+    return obstacle.isPresent()
+        ? refuse(demand, Map.of(obstacle.get(), 1L))
+        : place(demand, node.id());
   }
 
   private Choice refuse(Demand demand, Map<Obstacle, Long> obstacles) {

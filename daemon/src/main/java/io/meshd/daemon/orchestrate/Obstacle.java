@@ -1,10 +1,10 @@
 package io.meshd.daemon.orchestrate;
 
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
 import io.meshd.daemon.state.EngineFeature;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** The first check that a node fails, in Swarm's order (swarmkit manager/scheduler). */
 enum Obstacle {
@@ -33,8 +33,11 @@ enum Obstacle {
       case NO_PAYLOADS -> "meshd too old for secrets and configs on " + on;
       case NO_HOST_NETWORK -> "meshd too old for services on the host network on " + on;
       case NO_SUBNETS -> "meshd too old for networks with multiple subnets on " + on;
-      case OLD_MESHD -> "meshd too old for swap settings, image mounts, interface options and node-local networks on " + on;
-      case OLD_ENGINE -> "Docker Engine too old for " + Objects.requireNonNull(feature).text() + " on " + on;
+      case OLD_MESHD ->
+          "meshd too old for swap settings, image mounts, interface options and node-local networks on "
+              + on;
+      case OLD_ENGINE ->
+          "Docker Engine too old for " + Objects.requireNonNull(feature).text() + " on " + on;
       case HOST_PORT -> "host-mode port already in use on " + on;
       case MAX_REPLICAS -> "max replicas per node limit exceed";
       case ERROR -> "internal error on " + on + ", see meshctl doctor";

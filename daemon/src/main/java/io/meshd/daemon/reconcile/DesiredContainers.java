@@ -1,12 +1,12 @@
 package io.meshd.daemon.reconcile;
 
-import io.meshd.daemon.state.ServiceSpecs;
-import io.meshd.daemon.state.NodeLocalNetwork;
 import io.meshd.api.Networks;
 import io.meshd.api.Services;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
+import io.meshd.daemon.state.NodeLocalNetwork;
+import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.tasks.DesiredContainer;
 import java.io.IOException;
@@ -62,7 +62,8 @@ final class DesiredContainers {
       }
       nodeLocal.put(network.id(), network.request());
     }
-    return new DesiredContainer(spec, labels(task, spec), networks, nodeLocal.isEmpty() ? null : nodeLocal);
+    return new DesiredContainer(
+        spec, labels(task, spec), networks, nodeLocal.isEmpty() ? null : nodeLocal);
   }
 
   /** The user's labels, and those that Docker Swarm sets on its containers. */

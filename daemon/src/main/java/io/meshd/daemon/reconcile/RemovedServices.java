@@ -59,7 +59,8 @@ final class RemovedServices {
         state.endpoints(),
         state.nodeAddresses(),
         state.allocation(),
-        PayloadStore.EMPTY, state.nodeLocalNetworks());
+        PayloadStore.EMPTY,
+        state.nodeLocalNetworks());
   }
 
   /** Whether the task still runs and should end. */

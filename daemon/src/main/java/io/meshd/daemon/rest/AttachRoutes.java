@@ -1,7 +1,5 @@
 package io.meshd.daemon.rest;
 
-import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.NodeLocalNetwork;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -15,7 +13,9 @@ import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.JsonBody;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
+import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
+import io.meshd.daemon.state.NodeLocalNetwork;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.UnaryOperator;

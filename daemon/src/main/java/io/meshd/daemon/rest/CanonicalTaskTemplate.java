@@ -39,7 +39,12 @@ final class CanonicalTaskTemplate {
 
   /** Fields where zero or false differs from a missing value. */
   private static final Set<String> ZERO_COUNTS =
-      Set.of("RestartPolicy.Delay", "ContainerSpec.StopGracePeriod", "ContainerSpec.Init", "Resources.SwapBytes", "Resources.MemorySwappiness");
+      Set.of(
+          "RestartPolicy.Delay",
+          "ContainerSpec.StopGracePeriod",
+          "ContainerSpec.Init",
+          "Resources.SwapBytes",
+          "Resources.MemorySwappiness");
 
   /** The template without unset and default values. Field paths begin at the template. */
   static JsonNode of(Services.TaskSpec template) {

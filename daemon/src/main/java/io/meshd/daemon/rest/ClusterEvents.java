@@ -1,9 +1,9 @@
 package io.meshd.daemon.rest;
 
-import io.meshd.daemon.state.NodeLocalNetwork;
 import io.meshd.api.Overviews;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
+import io.meshd.daemon.state.NodeLocalNetwork;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.PayloadKind;
 import io.meshd.daemon.state.PayloadRecord;
@@ -110,7 +110,12 @@ public final class ClusterEvents implements StateListener {
     }
     diff("node", before.nodes(), state.nodes(), NodeRecord::hostname, ClusterEvents::ofNode);
     diff("network", before.networks(), state.networks(), NetworkRecord::name, _ -> Map.of());
-    diff("network", before.nodeLocalNetworks(), state.nodeLocalNetworks(), NodeLocalNetwork::name, _ -> Map.of());
+    diff(
+        "network",
+        before.nodeLocalNetworks(),
+        state.nodeLocalNetworks(),
+        NodeLocalNetwork::name,
+        _ -> Map.of());
     diff(
         "service",
         before.services(),

@@ -1,9 +1,9 @@
 package io.meshd.daemon.rest;
 
-import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.api.Containers;
 import io.meshd.api.Json;
 import io.meshd.api.Services;
+import io.meshd.daemon.state.ServiceSpecs;
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.Objects;
@@ -113,11 +113,13 @@ final class ContainerValues {
       throw new IllegalArgumentException("memory swap provided, but no memory-limit was set");
     }
     if (swap != null && swap < -1) {
-      throw new IllegalArgumentException("invalid swap value " + swap + ": must be a number of bytes, or -1 for unlimited");
+      throw new IllegalArgumentException(
+          "invalid swap value " + swap + ": must be a number of bytes, or -1 for unlimited");
     }
     Long swappiness = resources.memorySwappiness();
     if (swappiness != null && (swappiness < -1 || swappiness > 100)) {
-      throw new IllegalArgumentException("invalid memory swappiness " + swappiness + ": must be between 0 and 100, or -1");
+      throw new IllegalArgumentException(
+          "invalid memory swappiness " + swappiness + ": must be between 0 and 100, or -1");
     }
   }
 

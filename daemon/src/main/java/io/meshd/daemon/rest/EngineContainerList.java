@@ -1,8 +1,8 @@
 package io.meshd.daemon.rest;
 
-import io.meshd.api.Networks;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.api.Networks;
 import io.meshd.api.Paths;
 import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.docker.engine.EngineAnswer;

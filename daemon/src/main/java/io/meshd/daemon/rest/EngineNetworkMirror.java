@@ -1,15 +1,15 @@
 package io.meshd.daemon.rest;
 
-import io.meshd.daemon.state.NodeLocalNetwork;
-import io.meshd.api.Networks;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Json;
+import io.meshd.api.Networks;
 import io.meshd.api.Paths;
 import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.docker.engine.EngineAnswer;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
+import io.meshd.daemon.state.NodeLocalNetwork;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -135,10 +135,10 @@ final class EngineNetworkMirror {
   }
 
   static ApiException notAttachable(String name) {
-      return new ApiException(
-          403,
-          "Could not attach to network %s: rpc error: code = PermissionDenied desc = network %s not manually attachable"
-              .formatted(name, name));
+    return new ApiException(
+        403,
+        "Could not attach to network %s: rpc error: code = PermissionDenied desc = network %s not manually attachable"
+            .formatted(name, name));
   }
 
   private void makeUnlessThere(NetworkRecord network) throws IOException {

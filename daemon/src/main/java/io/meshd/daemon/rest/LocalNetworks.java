@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lists the networks that only this node has: the Engine's, and those of meshd's own four whose
- * names the Engine does not use. Leaves out the Engine's mirrors and instances of the cluster's networks.
+ * names the Engine does not use. Leaves out the Engine's mirrors and instances of the cluster's
+ * networks.
  */
 final class LocalNetworks {
   private final Supplier<HostNetworks> hostNetworks;
@@ -51,7 +52,8 @@ final class LocalNetworks {
     Set<String> taken = Set.of();
     try (EngineAnswer answer = engine.call(exchange)) {
       for (JsonNode network : answer.json()) {
-        if (!EngineNetworkMirror.isMirror(network, state) && NodeLocalNetworks.original(network, state) == null) {
+        if (!EngineNetworkMirror.isMirror(network, state)
+            && NodeLocalNetworks.original(network, state) == null) {
           all.add(network);
         }
       }

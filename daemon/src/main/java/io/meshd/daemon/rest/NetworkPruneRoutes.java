@@ -1,10 +1,10 @@
 package io.meshd.daemon.rest;
 
-import io.meshd.daemon.docker.engine.NetworkInstances;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Paths;
 import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.docker.engine.EngineAnswer;
+import io.meshd.daemon.docker.engine.NetworkInstances;
 import io.meshd.daemon.docker.engine.NoEngineException;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
@@ -56,7 +56,8 @@ final class NetworkPruneRoutes {
         new ArrayList<>(
             overlays.remove(
                 exchange,
-                network -> matches(network.labels(), network.created(), filters, until), new NodeLocalNetworks(engine)));
+                network -> matches(network.labels(), network.created(), filters, until),
+                new NodeLocalNetworks(engine)));
     try {
       for (JsonNode network : unused(filters)) {
         if (isPrunable(network, filters, until) && remove(network)) {

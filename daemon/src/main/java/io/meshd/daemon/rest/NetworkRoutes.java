@@ -1,11 +1,8 @@
 package io.meshd.daemon.rest;
 
-import java.util.stream.Stream;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.meshd.daemon.docker.engine.NetworkInstances;
-import io.meshd.api.ApiVersion;
-import io.meshd.daemon.state.NodeLocalNetwork;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.api.ApiVersion;
 import io.meshd.api.Json;
 import io.meshd.api.Networks;
 import io.meshd.api.Paths;
@@ -13,6 +10,7 @@ import io.meshd.daemon.command.Ids;
 import io.meshd.daemon.command.Proposer;
 import io.meshd.daemon.control.ClusterAccess;
 import io.meshd.daemon.docker.engine.Engine;
+import io.meshd.daemon.docker.engine.NetworkInstances;
 import io.meshd.daemon.docker.engine.NoEngineException;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Caller;
@@ -23,6 +21,7 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.EndingNetworks;
 import io.meshd.daemon.state.NetworkRecord;
+import io.meshd.daemon.state.NodeLocalNetwork;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.ServiceSpecs;
 import java.io.IOException;
@@ -34,6 +33,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -189,7 +189,10 @@ final class NetworkRoutes {
       respond(exchange, engines);
     } else if (network != null) {
       String node = cluster.control().membership().nodeId();
-      exchange.respond(200, NetworkView.inspected(network, state, node, exchange.flag("verbose"), showsUsage(exchange)));
+      exchange.respond(
+          200,
+          NetworkView.inspected(
+              network, state, node, exchange.flag("verbose"), showsUsage(exchange)));
     } else if (scope.equals("swarm")
         && (reference.equals(ServiceSpecs.HOST) || reference.equals(ServiceBody.BRIDGE))) {
       exchange.respond(200, NetworkView.ofServices(reference));
@@ -207,13 +210,20 @@ final class NetworkRoutes {
 
   /** Responds with a network that the Engine described in its newest version. */
   private static void respond(Exchange exchange, JsonNode network) {
-    exchange.respond(200, !showsUsage(exchange) && network instanceof ObjectNode object ? object.without("Status") : network);
+    exchange.respond(
+        200,
+        !showsUsage(exchange) && network instanceof ObjectNode object
+            ? object.without("Status")
+            : network);
   }
 
   /** The node-local network that a reference names, also by the Engine's ID of its instance. */
-  private @Nullable NodeLocalNetwork nodeLocalNetwork(ClusterState state, String reference) throws IOException {
+  private @Nullable NodeLocalNetwork nodeLocalNetwork(ClusterState state, String reference)
+      throws IOException {
     NodeLocalNetwork found = NodeLocalNetwork.find(state, reference);
-    if (state.nodeLocalNetworks().isEmpty() || (found != null && found.isExactly(reference)) || isExact(clusterNetwork(state, reference), reference)) {
+    if (state.nodeLocalNetworks().isEmpty()
+        || (found != null && found.isExactly(reference))
+        || isExact(clusterNetwork(state, reference), reference)) {
       return found;
     }
     JsonNode engines = localNetworks.ofEngine(reference);
@@ -271,7 +281,10 @@ final class NetworkRoutes {
     if (exchange.peer() instanceof Caller.Local) {
       Networks.CreateRequest request =
           new RequestFields().read(exchange, Networks.CreateRequest.class);
-      boolean ofCluster = request.nodeLocal() ? cluster.active() : "overlay".equals(request.driver()) && !Boolean.TRUE.equals(request.configOnly());
+      boolean ofCluster =
+          request.nodeLocal()
+              ? cluster.active()
+              : "overlay".equals(request.driver()) && !Boolean.TRUE.equals(request.configOnly());
       if (!ofCluster && engine.answers()) {
         ClusterState state = versioned(exchange);
         boolean taken = names(state).anyMatch(request.name()::equals);
@@ -282,8 +295,7 @@ final class NetworkRoutes {
         engine.pass(exchange);
         return;
       }
-      JsonNode found =
-          ofCluster ? localNetworks.ofEngine(request.name()) : null;
+      JsonNode found = ofCluster ? localNetworks.ofEngine(request.name()) : null;
       if (found != null
           && !EngineNetworkMirror.isOfPlugin(found)
           && NetworkInstances.clusterId(found).isEmpty()
@@ -301,7 +313,10 @@ final class NetworkRoutes {
     if (shared != null) {
       exchange.replaceParam("id", shared.id());
       if (cluster.control().membership().manager() && !nodeLocal.dropInstance(shared, state)) {
-        throw new ApiException(403, "error while removing network: network %s id %s has active endpoints".formatted(shared.name(), shared.id()));
+        throw new ApiException(
+            403,
+            "error while removing network: network %s id %s has active endpoints"
+                .formatted(shared.name(), shared.id()));
       }
       cluster.onManager(exchange, this::remove, ClusterAccess.WORKER);
     } else if (local && isEngines(exchange, state)) {
@@ -322,7 +337,9 @@ final class NetworkRoutes {
   }
 
   private static Stream<String> names(ClusterState state) {
-    return Stream.concat(state.networks().values().stream().map(NetworkRecord::name), state.nodeLocalNetworks().values().stream().map(NodeLocalNetwork::name));
+    return Stream.concat(
+        state.networks().values().stream().map(NetworkRecord::name),
+        state.nodeLocalNetworks().values().stream().map(NodeLocalNetwork::name));
   }
 
   private static ApiException nameTaken(String name) {
@@ -358,7 +375,9 @@ final class NetworkRoutes {
       throw new ApiException(400, "IPAM.Options is not supported by meshd: omit it");
     }
     switch (propose(request, proposer)) {
-      case Outcome.Done done -> exchange.respond(201, new Networks.CreateResponse(done.id(), String.join("; ", warnings)));
+      case Outcome.Done done ->
+          exchange.respond(
+              201, new Networks.CreateResponse(done.id(), String.join("; ", warnings)));
       case Outcome.Refused refused ->
           // Docker's daemon checks the name itself, so this message has no gRPC prefix.
           throw ClusterAccess.error(refused, !refused.message().startsWith("network with name "));
@@ -368,7 +387,8 @@ final class NetworkRoutes {
   /** Proposes a network; an overlay on a subnet that no task still uses. */
   private Outcome propose(Networks.CreateRequest request, Proposer proposer) {
     if (request.nodeLocal()) {
-      return proposer.propose(new Command.CreateNodeLocalNetwork(cluster.now(), ids.next(), request));
+      return proposer.propose(
+          new Command.CreateNodeLocalNetwork(cluster.now(), ids.next(), request));
     }
     Networks.CreateRequest chosen = ending.withSubnet(request, proposer.state());
     Outcome outcome =

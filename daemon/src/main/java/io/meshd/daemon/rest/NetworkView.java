@@ -1,9 +1,7 @@
 package io.meshd.daemon.rest;
 
-import java.util.Objects;
-import io.meshd.daemon.state.NodeLocalNetwork;
-import io.meshd.daemon.state.AddressUsage;
 import io.meshd.api.Networks;
+import io.meshd.daemon.state.AddressUsage;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
@@ -11,6 +9,7 @@ import io.meshd.daemon.state.Ipv4Subnet;
 import io.meshd.daemon.state.Ipv6Subnet;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeAddress;
+import io.meshd.daemon.state.NodeLocalNetwork;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
 import java.nio.charset.StandardCharsets;
@@ -21,6 +20,7 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -49,14 +49,16 @@ final class NetworkView {
         network,
         containers(network, state, nodeId),
         peers(network, state),
-        verbose ? new NetworkServices(network, state).view() : null, usage ? AddressUsage.of(network, state) : null);
+        verbose ? new NetworkServices(network, state).view() : null,
+        usage ? AddressUsage.of(network, state) : null);
   }
 
   private static Networks.Network view(
       NetworkRecord network,
       Map<String, Networks.NetworkContainer> containers,
       @Nullable List<Networks.Peer> peers,
-      @Nullable Map<String, Networks.ServiceInfo> services, Networks.@Nullable Status status) {
+      @Nullable Map<String, Networks.ServiceInfo> services,
+      Networks.@Nullable Status status) {
     return new Networks.Network(
         network.name(),
         network.id(),
@@ -75,19 +77,33 @@ final class NetworkView {
         options(network),
         network.labels(),
         peers,
-        services, status);
+        services,
+        status);
   }
 
   /** A node-local network as the cluster defines it. */
   static Networks.Network listed(NodeLocalNetwork network) {
     Networks.CreateRequest request = network.request();
     return new Networks.Network(
-        network.name(), network.id(), network.createdAt(), "swarm", request.driverOrBridge(), true,
+        network.name(),
+        network.id(),
+        network.createdAt(),
+        "swarm",
+        request.driverOrBridge(),
+        true,
         Boolean.TRUE.equals(request.enableIpv6()),
         Objects.requireNonNullElse(request.ipam(), new Networks.Ipam("default", null, List.of())),
-        Boolean.TRUE.equals(request.internal()), Boolean.TRUE.equals(request.attachable()), false,
-        Map.of("Network", request.configNetwork()), false, Map.of(),
-        Objects.requireNonNullElse(request.options(), Map.of()), network.labels(), null, null, null);
+        Boolean.TRUE.equals(request.internal()),
+        Boolean.TRUE.equals(request.attachable()),
+        false,
+        Map.of("Network", request.configNetwork()),
+        false,
+        Map.of(),
+        Objects.requireNonNullElse(request.options(), Map.of()),
+        network.labels(),
+        null,
+        null,
+        null);
   }
 
   /** The options that the network was made with, and the VNI as Docker shows it. */
@@ -280,7 +296,8 @@ final class NetworkView {
         options,
         Map.of(),
         null,
-        null, null);
+        null,
+        null);
   }
 
   /** An ID of 64 hexadecimal digits, as Docker's node-local objects have, made from the names. */

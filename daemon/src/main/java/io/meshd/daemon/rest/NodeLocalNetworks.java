@@ -2,7 +2,6 @@ package io.meshd.daemon.rest;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.meshd.api.Containers;
 import io.meshd.api.Json;
 import io.meshd.api.Networks;
 import io.meshd.api.Paths;
@@ -24,7 +23,8 @@ final class NodeLocalNetworks {
   private static final Logger LOG = LoggerFactory.getLogger(NodeLocalNetworks.class);
 
   /** What an inspected network takes from its instance. */
-  private static final List<String> OF_INSTANCE = List.of("EnableIPv6", "IPAM", "Options", "Containers", "Status");
+  private static final List<String> OF_INSTANCE =
+      List.of("EnableIPv6", "IPAM", "Options", "Containers", "Status");
 
   private final Engine engine;
   private final NetworkInstances instances;
@@ -44,7 +44,9 @@ final class NodeLocalNetworks {
     ObjectNode view = Json.MAPPER.valueToTree(NetworkView.listed(network));
     JsonNode instance = instance(network);
     if (instance != null) {
-      OF_INSTANCE.stream().filter(instance::has).forEach(name -> view.set(name, instance.get(name)));
+      OF_INSTANCE.stream()
+          .filter(instance::has)
+          .forEach(name -> view.set(name, instance.get(name)));
     }
     return view;
   }
@@ -82,7 +84,9 @@ final class NodeLocalNetworks {
     }
     String filter = Engine.query(Map.of("network", List.of(instance.path("Id").asText())));
     JsonNode running = engine.document(Paths.CONTAINERS + "/json?filters=" + filter);
-    if (running.valueStream().anyMatch(one -> !one.path("Labels").has("com.docker.swarm.task.id"))) {
+    if (running
+        .valueStream()
+        .anyMatch(one -> !one.path("Labels").has("com.docker.swarm.task.id"))) {
       return false;
     }
     try {
@@ -96,8 +100,12 @@ final class NodeLocalNetworks {
   /** Warns of addresses that several nodes would assign on one LAN. */
   static List<String> warnings(Networks.CreateRequest request) {
     Networks.Ipam ipam = request.ipam();
-    return request.driverOrBridge().equals("bridge") || ipam == null || ipam.config() == null || ipam.config().isEmpty()
+    return request.driverOrBridge().equals("bridge")
+            || ipam == null
+            || ipam.config() == null
+            || ipam.config().isEmpty()
         ? List.of()
-        : List.of("each node assigns the addresses of this subnet by itself, so containers on different nodes may get the same one: give each node its own --ip-range with --config-only, and use --config-from");
+        : List.of(
+            "each node assigns the addresses of this subnet by itself, so containers on different nodes may get the same one: give each node its own --ip-range with --config-only, and use --config-from");
   }
 }

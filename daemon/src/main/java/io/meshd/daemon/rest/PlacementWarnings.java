@@ -1,13 +1,12 @@
 package io.meshd.daemon.rest;
 
-import java.util.ArrayList;
-import io.meshd.daemon.state.ServiceSpecs;
-import io.meshd.daemon.state.NodeRecord;
+import io.meshd.api.Services;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EngineFeature;
-import io.meshd.api.Services;
 import io.meshd.daemon.state.NodeLabels;
+import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.SpreadPreferences;
+import java.util.ArrayList;
 import java.util.List;
 
 /** Warns of a service's settings that have no effect, or that keep its tasks off some nodes. */
@@ -24,7 +23,14 @@ final class PlacementWarnings {
       if (!ServiceSpecs.container(spec)) {
         warnings.add("process tasks ignore " + feature.text());
       } else if (old > 0) {
-        warnings.add("the Docker Engine of %s is too old for %s: %s".formatted(old == 1 ? "1 node" : old + " nodes", feature.text(), feature.required() ? "no tasks are placed there" : "the setting has no effect there"));
+        warnings.add(
+            "the Docker Engine of %s is too old for %s: %s"
+                .formatted(
+                    old == 1 ? "1 node" : old + " nodes",
+                    feature.text(),
+                    feature.required()
+                        ? "no tasks are placed there"
+                        : "the setting has no effect there"));
       }
     }
     return warnings;

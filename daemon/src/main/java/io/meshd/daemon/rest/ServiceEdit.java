@@ -1,17 +1,16 @@
 package io.meshd.daemon.rest;
 
-import java.util.Map;
-import io.meshd.daemon.state.NodeLocalNetwork;
 import io.meshd.api.Services;
 import io.meshd.api.Services.PortConfig;
 import io.meshd.api.Services.ServiceSpec;
 import io.meshd.api.Services.TaskSpec;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
+import io.meshd.daemon.state.NodeLocalNetwork;
 import io.meshd.daemon.state.ServiceSpecs;
-import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -62,9 +61,15 @@ final class ServiceEdit {
   }
 
   /** ID, aliases and driver options of each network. */
-  private static List<Services.NetworkAttachmentConfig> networks(ServiceSpec spec, ClusterState state) {
+  private static List<Services.NetworkAttachmentConfig> networks(
+      ServiceSpec spec, ClusterState state) {
     return ServiceSpecs.attachments(spec).stream()
-        .map(one -> new Services.NetworkAttachmentConfig(id(one.target(), state), Objects.requireNonNullElse(one.aliases(), List.of()), Objects.requireNonNullElse(one.driverOpts(), Map.of())))
+        .map(
+            one ->
+                new Services.NetworkAttachmentConfig(
+                    id(one.target(), state),
+                    Objects.requireNonNullElse(one.aliases(), List.of()),
+                    Objects.requireNonNullElse(one.driverOpts(), Map.of())))
         .toList();
   }
 

@@ -110,7 +110,8 @@ final class ServiceFields {
                 "ContainerSpec: duplicate mount point: " + mount.target()),
             true);
       }
-      if ((type.equals("bind") || type.equals("image")) && (mount.source() == null || mount.source().isEmpty())) {
+      if ((type.equals("bind") || type.equals("image"))
+          && (mount.source() == null || mount.source().isEmpty())) {
         throw new ApiException(
             400, "invalid mount config for type \"" + type + "\": field Source must not be empty");
       }

@@ -1,20 +1,20 @@
 package io.meshd.daemon.rest;
 
-import java.util.stream.Stream;
-import io.meshd.daemon.state.ServiceSpecs;
-import io.meshd.daemon.state.NodeLocalNetwork;
 import io.meshd.api.Services;
 import io.meshd.api.Tasks;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.AwaitedNode;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
+import io.meshd.daemon.state.NodeLocalNetwork;
+import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Converts a task to the API's JSON. */
@@ -77,8 +77,11 @@ final class TaskView {
   private static @Nullable List<Tasks.NetworkAttachment> attachments(
       TaskRecord task, ClusterState state) {
     List<Tasks.NetworkAttachment> views =
-        Stream.concat(task.attachments().stream().map(attachment -> attachment(attachment, state.networks())),
-            ServiceSpecs.nodeLocalNetworks(task.spec()).stream().map(one -> attachment(state.nodeLocalNetworks().get(one.target()))))
+        Stream.concat(
+                task.attachments().stream()
+                    .map(attachment -> attachment(attachment, state.networks())),
+                ServiceSpecs.nodeLocalNetworks(task.spec()).stream()
+                    .map(one -> attachment(state.nodeLocalNetworks().get(one.target()))))
             .filter(Objects::nonNull)
             .toList();
     return views.isEmpty() ? null : views;
@@ -127,7 +130,15 @@ final class TaskView {
     spec.put("DriverConfiguration", Map.of("Name", driver));
     spec.put("Scope", "swarm");
     return new Tasks.NetworkAttachment(
-        new Tasks.AttachedNetwork(network.id(), new Services.Version(network.version()), network.createdAt(), network.createdAt(), spec, new Tasks.NetworkDriver(driver, Map.of()), new Tasks.IpamOptions(Map.of(), List.of())),
-        List.of(), null);
+        new Tasks.AttachedNetwork(
+            network.id(),
+            new Services.Version(network.version()),
+            network.createdAt(),
+            network.createdAt(),
+            spec,
+            new Tasks.NetworkDriver(driver, Map.of()),
+            new Tasks.IpamOptions(Map.of(), List.of())),
+        List.of(),
+        null);
   }
 }

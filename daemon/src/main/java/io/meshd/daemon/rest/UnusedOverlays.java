@@ -1,13 +1,13 @@
 package io.meshd.daemon.rest;
 
 import io.meshd.api.Networks;
-import io.meshd.daemon.state.NodeLocalNetwork;
 import io.meshd.api.Paths;
 import io.meshd.daemon.control.ClusterAccess;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
+import io.meshd.daemon.state.NodeLocalNetwork;
 import io.meshd.daemon.state.ServiceSpecs;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -38,7 +38,9 @@ final class UnusedOverlays {
    *
    * @throws ApiException when there is no leader
    */
-  List<String> remove(Exchange client, Predicate<Networks.Network> wanted, NodeLocalNetworks nodeLocal) throws Exception {
+  List<String> remove(
+      Exchange client, Predicate<Networks.Network> wanted, NodeLocalNetworks nodeLocal)
+      throws Exception {
     if (!cluster.active() || !cluster.control().membership().manager()) {
       return List.of();
     }
@@ -57,7 +59,10 @@ final class UnusedOverlays {
       }
     }
     for (NodeLocalNetwork network : state.nodeLocalNetworks().values()) {
-      if (!network.hasServices(state) && wanted.test(NetworkView.listed(network)) && nodeLocal.dropInstance(network, state) && remove(client, network.id(), network.name())) {
+      if (!network.hasServices(state)
+          && wanted.test(NetworkView.listed(network))
+          && nodeLocal.dropInstance(network, state)
+          && remove(client, network.id(), network.name())) {
         removed.add(network.name());
       }
     }
@@ -67,7 +72,10 @@ final class UnusedOverlays {
   /** False if somebody uses the network now. */
   private boolean remove(Exchange client, String id, String name) throws Exception {
     try {
-      cluster.onManager(new CallForClient(client, "DELETE", Paths.NETWORKS + "/" + id, id), remove, ClusterAccess.WORKER);
+      cluster.onManager(
+          new CallForClient(client, "DELETE", Paths.NETWORKS + "/" + id, id),
+          remove,
+          ClusterAccess.WORKER);
       return true;
     } catch (ApiException e) {
       if (e.status() == NO_LEADER) {

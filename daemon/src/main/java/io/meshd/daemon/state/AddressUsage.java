@@ -45,8 +45,13 @@ public final class AddressUsage {
     state.endpoints().values().forEach(endpoint -> attachments.add(endpoint.attachment()));
     state.nodeAddresses().values().forEach(address -> attachments.add(address.attachment()));
     return Stream.concat(
-        attachments.stream().filter(one -> one.networkId().equals(network.id())).map(one -> Ipv4.parse(one.address())),
-        state.services().values().stream().flatMap(service -> service.virtualIps().stream()).filter(vip -> vip.networkId().equals(network.id())).map(ServiceAddresses::address));
+        attachments.stream()
+            .filter(one -> one.networkId().equals(network.id()))
+            .map(one -> Ipv4.parse(one.address())),
+        state.services().values().stream()
+            .flatMap(service -> service.virtualIps().stream())
+            .filter(vip -> vip.networkId().equals(network.id()))
+            .map(ServiceAddresses::address));
   }
 
   private static Networks.SubnetStatus status(long inUse, long available) {

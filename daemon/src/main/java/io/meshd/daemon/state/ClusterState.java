@@ -27,9 +27,31 @@ public record ClusterState(
     PMap<String, NodeLocalNetwork> nodeLocalNetworks) {
 
   /** A state without node-local networks, such as the part of one overlay. */
-  public ClusterState(long version, @Nullable ClusterRecord cluster, PMap<String, NodeRecord> nodes, PMap<String, NetworkRecord> networks, PMap<String, ServiceRecord> services, PMap<String, TaskRecord> tasks, PMap<String, EndpointRecord> endpoints, PMap<String, NodeAddress> nodeAddresses, Allocation allocation, PayloadStore payloads) {
-    this(version, cluster, nodes, networks, services, tasks, endpoints, nodeAddresses, allocation, payloads, RecordMap.empty());
+  public ClusterState(
+      long version,
+      @Nullable ClusterRecord cluster,
+      PMap<String, NodeRecord> nodes,
+      PMap<String, NetworkRecord> networks,
+      PMap<String, ServiceRecord> services,
+      PMap<String, TaskRecord> tasks,
+      PMap<String, EndpointRecord> endpoints,
+      PMap<String, NodeAddress> nodeAddresses,
+      Allocation allocation,
+      PayloadStore payloads) {
+    this(
+        version,
+        cluster,
+        nodes,
+        networks,
+        services,
+        tasks,
+        endpoints,
+        nodeAddresses,
+        allocation,
+        payloads,
+        RecordMap.empty());
   }
+
   private static final ClusterState EMPTY =
       new ClusterState(
           0,
@@ -72,7 +94,8 @@ public record ClusterState(
   public boolean hasSameRecords(ClusterState other) {
     return cluster == other.cluster
         && nodes == other.nodes
-        && networks == other.networks && nodeLocalNetworks == other.nodeLocalNetworks
+        && networks == other.networks
+        && nodeLocalNetworks == other.nodeLocalNetworks
         && services == other.services
         && tasks == other.tasks
         && endpoints == other.endpoints
@@ -131,6 +154,7 @@ public record ClusterState(
         otherEndpoints,
         nodeAddresses,
         otherAllocation,
-        otherPayloads, nodeLocalNetworks);
+        otherPayloads,
+        nodeLocalNetworks);
   }
 }

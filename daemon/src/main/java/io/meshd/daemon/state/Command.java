@@ -52,8 +52,12 @@ import org.jspecify.annotations.Nullable;
   @JsonSubTypes.Type(value = Command.AddPayloadPart.class, name = "add-payload-part"),
   @JsonSubTypes.Type(value = Command.UpdatePayload.class, name = "update-payload"),
   @JsonSubTypes.Type(value = Command.RemovePayload.class, name = "remove-payload"),
-  @JsonSubTypes.Type(value = Command.CreateNodeLocalNetwork.class, name = "create-node-local-network"),
-  @JsonSubTypes.Type(value = Command.RemoveNodeLocalNetwork.class, name = "remove-node-local-network"),
+  @JsonSubTypes.Type(
+      value = Command.CreateNodeLocalNetwork.class,
+      name = "create-node-local-network"),
+  @JsonSubTypes.Type(
+      value = Command.RemoveNodeLocalNetwork.class,
+      name = "remove-node-local-network"),
 })
 public sealed interface Command {
 
@@ -214,7 +218,8 @@ public sealed interface Command {
     }
   }
 
-  record CreateNodeLocalNetwork(String at, String id, Networks.CreateRequest request) implements Command {
+  record CreateNodeLocalNetwork(String at, String id, Networks.CreateRequest request)
+      implements Command {
     @Override
     public int format() {
       return CommandFormat.NODE_LOCAL_NETWORKS;

@@ -112,7 +112,8 @@ final class Draft {
             endpoints,
             nodeAddresses,
             allocation,
-            payloads, nodeLocalNetworks);
+            payloads,
+            nodeLocalNetworks);
     return unchanged(next) ? base : next;
   }
 

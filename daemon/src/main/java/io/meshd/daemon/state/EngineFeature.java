@@ -51,7 +51,10 @@ public enum EngineFeature {
 
   /** The newest required feature of a task: an Engine that has it has all. Null for none. */
   public static @Nullable EngineFeature newestRequired(Services.TaskSpec task) {
-    return Arrays.stream(values()).filter(feature -> feature.required() && feature.isUsedBy(task)).max(Comparator.naturalOrder()).orElse(null);
+    return Arrays.stream(values())
+        .filter(feature -> feature.required() && feature.isUsedBy(task))
+        .max(Comparator.naturalOrder())
+        .orElse(null);
   }
 
   public boolean isUsedBy(Services.TaskSpec task) {
@@ -61,13 +64,22 @@ public enum EngineFeature {
         Containers.HealthConfig health = task.containerSpec().healthcheck();
         yield health != null && health.startInterval() != null && health.startInterval() != 0;
       }
-      case RECURSIVE_READ_ONLY -> anyBind(task, bind -> Boolean.TRUE.equals(bind.readOnlyForceRecursive()));
+      case RECURSIVE_READ_ONLY ->
+          anyBind(task, bind -> Boolean.TRUE.equals(bind.readOnlyForceRecursive()));
       case VOLUME_SUBPATHS ->
-          mounts(task).map(Containers.Mount::volumeOptions).anyMatch(volume -> volume != null && volume.subpath() != null && !volume.subpath().isEmpty());
+          mounts(task)
+              .map(Containers.Mount::volumeOptions)
+              .anyMatch(
+                  volume ->
+                      volume != null && volume.subpath() != null && !volume.subpath().isEmpty());
       case TMPFS_OPTIONS ->
-          mounts(task).map(Containers.Mount::tmpfsOptions).anyMatch(tmpfs -> tmpfs != null && tmpfs.options() != null && !tmpfs.options().isEmpty());
+          mounts(task)
+              .map(Containers.Mount::tmpfsOptions)
+              .anyMatch(
+                  tmpfs -> tmpfs != null && tmpfs.options() != null && !tmpfs.options().isEmpty());
       case ENDPOINT_SYSCTLS -> hasDriverOption(task, Services.NetworkAttachmentConfig.SYSCTLS);
-      case INTERFACE_NAMES -> hasDriverOption(task, Services.NetworkAttachmentConfig.INTERFACE_NAME);
+      case INTERFACE_NAMES ->
+          hasDriverOption(task, Services.NetworkAttachmentConfig.INTERFACE_NAME);
       case IMAGE_MOUNTS -> mounts(task).anyMatch(mount -> "image".equals(mount.type()));
     };
   }
@@ -77,10 +89,14 @@ public enum EngineFeature {
   }
 
   private static boolean anyBind(Services.TaskSpec task, Predicate<Containers.BindOptions> test) {
-    return mounts(task).map(Containers.Mount::bindOptions).anyMatch(bind -> bind != null && test.test(bind));
+    return mounts(task)
+        .map(Containers.Mount::bindOptions)
+        .anyMatch(bind -> bind != null && test.test(bind));
   }
 
   private static boolean hasDriverOption(Services.TaskSpec task, String name) {
-    return task.networks() != null && task.networks().stream().anyMatch(one -> one.driverOpts() != null && one.driverOpts().containsKey(name));
+    return task.networks() != null
+        && task.networks().stream()
+            .anyMatch(one -> one.driverOpts() != null && one.driverOpts().containsKey(name));
   }
 }

@@ -62,7 +62,8 @@ public final class KeptNetworks {
         state.endpoints(),
         addresses,
         state.allocation(),
-        state.payloads(), state.nodeLocalNetworks());
+        state.payloads(),
+        state.nodeLocalNetworks());
   }
 
   private static boolean isEnding(TaskRecord task) {

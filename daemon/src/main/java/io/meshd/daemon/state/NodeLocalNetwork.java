@@ -14,7 +14,8 @@ import org.pcollections.PMap;
  *
  * @param request as the user sent it
  */
-public record NodeLocalNetwork(String id, long version, String createdAt, Networks.CreateRequest request) {
+public record NodeLocalNetwork(
+    String id, long version, String createdAt, Networks.CreateRequest request) {
 
   public String name() {
     return request.name();
@@ -29,9 +30,16 @@ public record NodeLocalNetwork(String id, long version, String createdAt, Networ
     return find(state.nodeLocalNetworks(), state.networks(), reference);
   }
 
-  static @Nullable NodeLocalNetwork find(PMap<String, NodeLocalNetwork> networks, PMap<String, NetworkRecord> overlays, String reference) {
+  static @Nullable NodeLocalNetwork find(
+      PMap<String, NodeLocalNetwork> networks,
+      PMap<String, NetworkRecord> overlays,
+      String reference) {
     NodeLocalNetwork found = Draft.find(networks, NodeLocalNetwork::name, reference);
-    return found == null || found.isExactly(reference) || Draft.find(overlays, NetworkRecord::name, reference) == null ? found : null;
+    return found == null
+            || found.isExactly(reference)
+            || Draft.find(overlays, NetworkRecord::name, reference) == null
+        ? found
+        : null;
   }
 
   /** Whether the reference is its name or its whole ID. */
@@ -46,6 +54,7 @@ public record NodeLocalNetwork(String id, long version, String createdAt, Networ
 
   /** Whether a service is on the network. */
   public boolean hasServices(ClusterState state) {
-    return state.services().values().stream().anyMatch(service -> isUsedBy(service.spec().taskTemplate()));
+    return state.services().values().stream()
+        .anyMatch(service -> isUsedBy(service.spec().taskTemplate()));
   }
 }

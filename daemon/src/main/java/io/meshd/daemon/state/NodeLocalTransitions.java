@@ -16,10 +16,13 @@ final class NodeLocalTransitions {
     NetworkRequestCheck.checkName(request.name());
     check(request);
     NetworkTransitions.refuseTakenName(draft, request.name());
-    if (draft.networks.containsKey(command.id()) || draft.nodeLocalNetworks.containsKey(command.id())) {
+    if (draft.networks.containsKey(command.id())
+        || draft.nodeLocalNetworks.containsKey(command.id())) {
       throw Refusal.alreadyExists("network with ID " + command.id() + " already exists");
     }
-    draft.nodeLocalNetworks = draft.nodeLocalNetworks.plus(command.id(), new NodeLocalNetwork(command.id(), draft.version(), draft.at(), request));
+    draft.nodeLocalNetworks =
+        draft.nodeLocalNetworks.plus(
+            command.id(), new NodeLocalNetwork(command.id(), draft.version(), draft.at(), request));
     return command.id();
   }
 
@@ -32,7 +35,8 @@ final class NodeLocalTransitions {
       throw Refusal.invalid("IPv4 cannot be disabled in a network of the scope swarm");
     }
     Networks.Ipam ipam = request.ipam();
-    List<Networks.IpamConfig> pools = ipam == null || ipam.config() == null ? List.of() : ipam.config();
+    List<Networks.IpamConfig> pools =
+        ipam == null || ipam.config() == null ? List.of() : ipam.config();
     for (Networks.IpamConfig pool : pools) {
       checkCidr("subnet", pool.subnet());
       checkCidr("range", pool.ipRange());
@@ -44,17 +48,21 @@ final class NodeLocalTransitions {
             || (ipam != null && !usesDefaults(ipam));
     if (ownSettings && !request.configNetwork().isEmpty()) {
       throw Refusal.invalid(
-          "network %s gets its addressing and driver options from %s: set them there".formatted(request.name(), request.configNetwork()));
+          "network %s gets its addressing and driver options from %s: set them there"
+              .formatted(request.name(), request.configNetwork()));
     }
   }
 
   private static boolean usesDefaults(Networks.Ipam ipam) {
-    return Set.of("", "default").contains(NetworkRequestCheck.orEmpty(ipam.driver())) && (ipam.options() == null || ipam.options().isEmpty());
+    return Set.of("", "default").contains(NetworkRequestCheck.orEmpty(ipam.driver()))
+        && (ipam.options() == null || ipam.options().isEmpty());
   }
 
   private static void checkCidr(String name, @Nullable String cidr) {
     if (cidr != null && !cidr.isEmpty()) {
-      Object _ = NetworkRequestCheck.parse(name, cidr, text -> text.contains(":") ? Cidr6.parse(text) : Cidr.parse(text));
+      Object _ =
+          NetworkRequestCheck.parse(
+              name, cidr, text -> text.contains(":") ? Cidr6.parse(text) : Cidr.parse(text));
     }
   }
 

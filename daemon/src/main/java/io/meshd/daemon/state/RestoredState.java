@@ -120,7 +120,7 @@ public final class RestoredState {
         entries(taken.nodeAddresses),
         taken.payloads.isEmpty() ? null : entries(taken.payloads),
         taken.payloadParts.isEmpty() ? null : entries(taken.payloadParts),
- taken.nodeLocalNetworks.isEmpty() ? null : entries(taken.nodeLocalNetworks));
+        taken.nodeLocalNetworks.isEmpty() ? null : entries(taken.nodeLocalNetworks));
   }
 
   private static <V> StateDelta.Entries<V> entries(Map<String, V> puts) {

@@ -136,13 +136,18 @@ final class ServiceAddresses {
                     + " mode=host")
                 .formatted(config.target()));
       }
-      NodeLocalNetwork local = NodeLocalNetwork.find(draft.nodeLocalNetworks, draft.networks, config.target());
+      NodeLocalNetwork local =
+          NodeLocalNetwork.find(draft.nodeLocalNetworks, draft.networks, config.target());
       if (local != null) {
         if (!ServiceSpecs.container(spec)) {
-          throw Refusal.invalid("network %s has the Docker Engine's driver %s: only containers can be on it, not process tasks".formatted(local.name(), local.request().driverOrBridge()));
+          throw Refusal.invalid(
+              "network %s has the Docker Engine's driver %s: only containers can be on it, not process tasks"
+                  .formatted(local.name(), local.request().driverOrBridge()));
         }
         refuseSecond(seen, local.id(), local.name());
-        resolved.add(new Services.NetworkAttachmentConfig(local.id(), config.aliases(), config.driverOpts(), true));
+        resolved.add(
+            new Services.NetworkAttachmentConfig(
+                local.id(), config.aliases(), config.driverOpts(), true));
         continue;
       }
       NetworkRecord network = draft.network(config.target());

@@ -58,7 +58,11 @@ public final class ServiceSpecs {
 
   /** The task's attachments to {@link NodeLocalNetwork}s, in the user's order. */
   public static List<Services.NetworkAttachmentConfig> nodeLocalNetworks(Services.TaskSpec task) {
-    return task.networks() == null ? List.of() : task.networks().stream().filter(Services.NetworkAttachmentConfig::onNodeLocalNetwork).toList();
+    return task.networks() == null
+        ? List.of()
+        : task.networks().stream()
+            .filter(Services.NetworkAttachmentConfig::onNodeLocalNetwork)
+            .toList();
   }
 
   /** Whether its tasks are containers. */
@@ -180,7 +184,9 @@ public final class ServiceSpecs {
 
   /** The service's overlays in the user's order. */
   public static List<Services.NetworkAttachmentConfig> networks(Services.ServiceSpec spec) {
-    return attachments(spec).stream().filter(network -> !network.target().equals(HOST) && !network.onNodeLocalNetwork()).toList();
+    return attachments(spec).stream()
+        .filter(network -> !network.target().equals(HOST) && !network.onNodeLocalNetwork())
+        .toList();
   }
 
   /** Whether the tasks use their nodes' own interfaces, as all processes of the node do. */

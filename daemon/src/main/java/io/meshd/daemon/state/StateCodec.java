@@ -100,7 +100,8 @@ public final class StateCodec {
         new TreeMap<>(state.nodeAddresses()),
         state.allocation(),
         orNull(state.payloads().records()),
-        orNull(state.payloads().parts()), orNull(state.nodeLocalNetworks()));
+        orNull(state.payloads().parts()),
+        orNull(state.nodeLocalNetworks()));
   }
 
   /**
@@ -143,7 +144,8 @@ public final class StateCodec {
         persistent(read.endpoints),
         persistent(read.nodeAddresses),
         read.allocation == null ? Allocation.EMPTY : read.allocation,
-        new PayloadStore(persistent(read.payloads), persistent(read.payloadParts)), persistent(read.nodeLocalNetworks));
+        new PayloadStore(persistent(read.payloads), persistent(read.payloadParts)),
+        persistent(read.nodeLocalNetworks));
   }
 
   /** Leaves out empty maps, so that a state without payloads has the bytes of earlier versions. */

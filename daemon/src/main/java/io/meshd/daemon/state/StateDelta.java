@@ -94,7 +94,8 @@ public record StateDelta(
         Entries.between(old.endpoints(), next.endpoints()),
         Entries.between(old.nodeAddresses(), next.nodeAddresses()),
         changes(old.payloads().records(), next.payloads().records()),
-        changes(old.payloads().parts(), next.payloads().parts()), changes(old.nodeLocalNetworks(), next.nodeLocalNetworks()));
+        changes(old.payloads().parts(), next.payloads().parts()),
+        changes(old.nodeLocalNetworks(), next.nodeLocalNetworks()));
   }
 
   private static <V> @Nullable Entries<V> changes(PMap<String, V> old, PMap<String, V> next) {
@@ -115,7 +116,8 @@ public record StateDelta(
         endpoints,
         nodeAddresses,
         payloads,
-        payloadParts, nodeLocalNetworks);
+        payloadParts,
+        nodeLocalNetworks);
   }
 
   /** This delta with the changes between two stores of secrets and configs. */
@@ -131,7 +133,8 @@ public record StateDelta(
         endpoints,
         nodeAddresses,
         changes(old.records(), next.records()),
-        changes(old.parts(), next.parts()), nodeLocalNetworks);
+        changes(old.parts(), next.parts()),
+        nodeLocalNetworks);
   }
 
   /**
@@ -154,7 +157,9 @@ public record StateDelta(
         nodeAddresses.applyTo(old.nodeAddresses()),
         old.allocation(),
         applyTo(old.payloads()),
- nodeLocalNetworks == null ? old.nodeLocalNetworks() : nodeLocalNetworks.applyTo(old.nodeLocalNetworks()));
+        nodeLocalNetworks == null
+            ? old.nodeLocalNetworks()
+            : nodeLocalNetworks.applyTo(old.nodeLocalNetworks()));
   }
 
   /** Returns {@code old} itself if nothing changed. */

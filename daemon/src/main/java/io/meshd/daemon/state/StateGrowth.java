@@ -119,7 +119,8 @@ public final class StateGrowth {
         NodeRecord old = state.nodes().get(c.nodeId());
         yield old == null ? 0 : ofEdit(old.spec(), c.spec());
       }
-      case Command.CreateNetwork _, Command.CreateNodeLocalNetwork _, Command.AttachEndpoint _ -> StateSize.ofRecord(command);
+      case Command.CreateNetwork _, Command.CreateNodeLocalNetwork _, Command.AttachEndpoint _ ->
+          StateSize.ofRecord(command);
       default -> 0;
     };
   }

@@ -275,7 +275,8 @@ public final class TaskTemplates {
               mount.consistency(),
               mount.bindOptions(),
               volumeOptions(mount.volumeOptions(), filling),
-              mount.tmpfsOptions(), mount.imageOptions()));
+              mount.tmpfsOptions(),
+              mount.imageOptions()));
     }
     String host = container.hostname();
     return spec.with(

@@ -1,8 +1,8 @@
 package io.meshd.daemon.tasks;
 
-import io.meshd.api.Networks;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.meshd.api.Containers;
+import io.meshd.api.Networks;
 import io.meshd.api.Services;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,11 +19,15 @@ import org.jspecify.annotations.Nullable;
  *     cluster's IDs; null for none
  */
 public record DesiredContainer(
-    Services.TaskSpec spec, Map<String, String> labels, List<Network> networks,
-    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Map<String, Networks.CreateRequest> nodeLocalNetworks) {
+    Services.TaskSpec spec,
+    Map<String, String> labels,
+    List<Network> networks,
+    @JsonInclude(JsonInclude.Include.NON_NULL)
+        @Nullable Map<String, Networks.CreateRequest> nodeLocalNetworks) {
 
   /** A container without node-local networks. */
-  public DesiredContainer(Services.TaskSpec spec, Map<String, String> labels, List<Network> networks) {
+  public DesiredContainer(
+      Services.TaskSpec spec, Map<String, String> labels, List<Network> networks) {
     this(spec, labels, networks, null);
   }
 
@@ -78,7 +82,10 @@ public record DesiredContainer(
   /** Returns a copy with these mounts and no others. */
   public DesiredContainer withMounts(List<Containers.Mount> mounts) {
     return new DesiredContainer(
-        spec.with(spec.containerSpec().withMounts(mounts), spec.runtime()), labels, networks, nodeLocalNetworks);
+        spec.with(spec.containerSpec().withMounts(mounts), spec.runtime()),
+        labels,
+        networks,
+        nodeLocalNetworks);
   }
 
   /** The container's mounts, empty where there are none. */

@@ -1,17 +1,17 @@
 package io.meshd.daemon.orchestrate;
 
-import io.meshd.daemon.state.CommandFormat;
-import io.meshd.daemon.state.NodeRecord;
-import java.io.IOException;
-import io.meshd.api.Json;
 import static io.meshd.daemon.state.TestCluster.AT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.meshd.api.Json;
 import io.meshd.api.Services;
 import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.CommandFormat;
+import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.PayloadKind;
 import io.meshd.daemon.state.PayloadPart;
 import io.meshd.daemon.state.TestCluster;
+import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -56,7 +56,11 @@ class EarlierWorkersTest {
         """
         {"ContainerSpec":{"Image":"i","Mounts":[
          {"Type":"image","Source":"data","Target":"/d","ImageOptions":{"Subpath":"etc"}}]}}""";
-    sim.cluster.done(TestCluster.createService("s", TestCluster.spec("web", 1).withTaskTemplate(Json.MAPPER.readValue(task, Services.TaskSpec.class))));
+    sim.cluster.done(
+        TestCluster.createService(
+            "s",
+            TestCluster.spec("web", 1)
+                .withTaskTemplate(Json.MAPPER.readValue(task, Services.TaskSpec.class))));
     sim.settle();
     assertEquals(
         "no suitable node (meshd too old for swap settings, image mounts, interface options and node-local networks on 1 node; Docker Engine too old for image mounts (Engine 28, API 1.48) on 1 node)",

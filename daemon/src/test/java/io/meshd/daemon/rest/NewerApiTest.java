@@ -3,16 +3,12 @@ package io.meshd.daemon.rest;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.meshd.api.Json;
-import io.meshd.daemon.http.RawHttpClient;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import java.io.IOException;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -57,8 +53,18 @@ final class NewerApiTest extends ApiOnSocket {
   @Test
   void refusesInvalidSwapSettings() throws IOException {
     String invalid = "rpc error: code = InvalidArgument desc = ";
-    assertRefused(400, invalid + "memory swap provided, but no memory-limit was set", "POST", "/services/create", SWAP.formatted("\"SwapBytes\":0"));
-    assertRefused(400, invalid + "invalid memory swappiness 101: must be between 0 and 100, or -1", "POST", "/services/create", SWAP.formatted("\"MemorySwappiness\":101"));
+    assertRefused(
+        400,
+        invalid + "memory swap provided, but no memory-limit was set",
+        "POST",
+        "/services/create",
+        SWAP.formatted("\"SwapBytes\":0"));
+    assertRefused(
+        400,
+        invalid + "invalid memory swappiness 101: must be between 0 and 100, or -1",
+        "POST",
+        "/services/create",
+        SWAP.formatted("\"MemorySwappiness\":101"));
   }
 
   @Test
@@ -82,7 +88,8 @@ final class NewerApiTest extends ApiOnSocket {
     createService();
     ServiceRecord before = machine.service("web");
     String spec = SERVICE.replace("\"ov1\"", "\"ov1\",\"DriverOpts\":{\"a\":\"b\"}");
-    assertEquals(200, call("POST", "/services/web/update?version=" + before.version(), spec).status());
+    assertEquals(
+        200, call("POST", "/services/web/update?version=" + before.version(), spec).status());
     assertNotEquals(before.specVersion(), machine.service("web").specVersion());
   }
 }

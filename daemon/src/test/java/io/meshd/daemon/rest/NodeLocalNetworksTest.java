@@ -2,7 +2,6 @@ package io.meshd.daemon.rest;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -48,15 +47,20 @@ final class NodeLocalNetworksTest extends ApiOnSocket {
     assertEquals("cfg", get("/networks/" + id.substring(0, 5)).at("/ConfigFrom/Network").asText());
     JsonNode shown = get("/services/web");
     assertEquals(id, shown.at("/Spec/TaskTemplate/Networks/0/Target").asText());
-    assertEquals(List.of(machine.network("ov1").id()), values(shown.at("/Endpoint/VirtualIPs"), "NetworkID"));
-    assertEquals("lan", get("/tasks/task1").at("/NetworksAttachments/1/Network/Spec/Name").asText());
+    assertEquals(
+        List.of(machine.network("ov1").id()),
+        values(shown.at("/Endpoint/VirtualIPs"), "NetworkID"));
+    assertEquals(
+        "lan", get("/tasks/task1").at("/NetworksAttachments/1/Network/Spec/Name").asText());
 
     // As a second stack deploy, which names the networks again.
     ServiceRecord before = machine.service("web");
-    assertEquals(200, call("POST", "/services/web/update?version=" + before.version(), ON_LAN).status());
+    assertEquals(
+        200, call("POST", "/services/web/update?version=" + before.version(), ON_LAN).status());
     assertEquals(before.specVersion(), machine.service("web").specVersion());
 
-    assertTrue(call("DELETE", "/networks/lan", "").message().endsWith("is in use by service " + service));
+    assertTrue(
+        call("DELETE", "/networks/lan", "").message().endsWith("is in use by service " + service));
     assertEquals(200, call("DELETE", "/services/web", "").status());
     assertTrue(call("POST", "/networks/prune", "").text().contains("\"lan\""));
     assertEquals(404, call("GET", "/networks/lan", "").status());
@@ -68,11 +72,13 @@ final class NodeLocalNetworksTest extends ApiOnSocket {
     createLan();
     runService(ON_LAN);
     ClusterState state = machine.state();
-    StateDelta delta = StateCodec.decodeDelta(StateCodec.encode(NodeSecrets.between(before, state, "n3")));
+    StateDelta delta =
+        StateCodec.decodeDelta(StateCodec.encode(NodeSecrets.between(before, state, "n3")));
     ClusterState ofWorker = delta.applyTo(before);
     StateMachine restored = new StateMachine();
     RestoredState.commands(state, TestCluster.AT, 4096).forEach(restored::apply);
-    for (ClusterState copy : List.of(ofWorker, restored.state(), StateCodec.decode(StateCodec.encode(state)))) {
+    for (ClusterState copy :
+        List.of(ofWorker, restored.state(), StateCodec.decode(StateCodec.encode(state)))) {
       assertEquals(Map.copyOf(state.nodeLocalNetworks()), Map.copyOf(copy.nodeLocalNetworks()));
     }
     // A worker of an earlier version would take it for an overlay that is missing.
@@ -82,10 +88,19 @@ final class NodeLocalNetworksTest extends ApiOnSocket {
   @Test
   void refusesWhatNoEngineCouldCreate() throws IOException {
     createLan();
-    assertRefused(409, "network with name lan already exists", "POST", "/networks/create", "{\"Name\":\"lan\",\"Driver\":\"overlay\"}");
+    assertRefused(
+        409,
+        "network with name lan already exists",
+        "POST",
+        "/networks/create",
+        "{\"Name\":\"lan\",\"Driver\":\"overlay\"}");
     String options = LAN.replace("\"lan\"", "\"other\",\"Options\":{\"parent\":\"eth0\"}");
-    assertTrue(call("POST", "/networks/create", options).message().endsWith("from cfg: set them there"));
-    assertTrue(call("POST", "/services/create", SERVICE.replace("ov1", "lan")).message().endsWith("not process tasks"));
+    assertTrue(
+        call("POST", "/networks/create", options).message().endsWith("from cfg: set them there"));
+    assertTrue(
+        call("POST", "/services/create", SERVICE.replace("ov1", "lan"))
+            .message()
+            .endsWith("not process tasks"));
   }
 
   @Test
@@ -93,6 +108,11 @@ final class NodeLocalNetworksTest extends ApiOnSocket {
     String network =
         """
         {"Name":"lan","Driver":"ipvlan","Scope":"swarm","IPAM":{"Config":[{"Subnet":"10.9.0.0/24"}]}}""";
-    assertTrue(call("POST", "/networks/create", network).json().path("Warning").asText().contains("--config-from"));
+    assertTrue(
+        call("POST", "/networks/create", network)
+            .json()
+            .path("Warning")
+            .asText()
+            .contains("--config-from"));
   }
 }

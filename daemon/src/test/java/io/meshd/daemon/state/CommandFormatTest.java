@@ -1,16 +1,15 @@
 package io.meshd.daemon.state;
 
-import java.io.IOException;
-import io.meshd.api.Networks;
-import io.meshd.api.Json;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.meshd.api.Json;
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
 import io.meshd.daemon.raft.ReplicatedLog;
+import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -201,8 +200,14 @@ class CommandFormatTest {
 
   @Test
   void swapImageOptionsAndNodeLocalNetworksNeedFormat10() throws IOException {
-    for (String task : List.of("{\"ContainerSpec\":{},\"Resources\":{\"SwapBytes\":0}}", "{\"ContainerSpec\":{},\"Resources\":{\"MemorySwappiness\":0}}", "{\"ContainerSpec\":{\"Mounts\":[{\"ImageOptions\":{}}]}}")) {
-      Services.ServiceSpec spec = TestCluster.spec("web", 1).withTaskTemplate(Json.MAPPER.readValue(task, Services.TaskSpec.class));
+    for (String task :
+        List.of(
+            "{\"ContainerSpec\":{},\"Resources\":{\"SwapBytes\":0}}",
+            "{\"ContainerSpec\":{},\"Resources\":{\"MemorySwappiness\":0}}",
+            "{\"ContainerSpec\":{\"Mounts\":[{\"ImageOptions\":{}}]}}")) {
+      Services.ServiceSpec spec =
+          TestCluster.spec("web", 1)
+              .withTaskTemplate(Json.MAPPER.readValue(task, Services.TaskSpec.class));
       assertEquals(10, TestCluster.createService("s", spec).format(), task);
     }
     assertEquals(10, Filled.of(Command.CreateNodeLocalNetwork.class).format());

@@ -64,7 +64,7 @@ class GoldenFormatTest {
         HashTreePMap.singleton("a", Filled.of(NodeAddress.class)),
         Filled.of(Allocation.class),
         PayloadStore.EMPTY,
- HashTreePMap.singleton("l", Filled.of(NodeLocalNetwork.class)));
+        HashTreePMap.singleton("l", Filled.of(NodeLocalNetwork.class)));
   }
 
   /** Entries of a log, with the digest of the state after each group of entries. */

@@ -45,12 +45,23 @@ class NodeLocalNetworkTest {
         "service create -d --no-resolve-image --name lan --stop-signal KILL --constraint node.hostname==n2 --restart-delay 1s"
             + " --network lan --network beside --hostname on-lan busybox httpd -f -p 80 -h /etc");
     CommandWait.await("the task names the missing network")
-        .until(() -> meshctl("service ps --no-trunc lan"), tasks -> tasks.contains("does not exist on this node"));
+        .until(
+            () -> meshctl("service ps --no-trunc lan"),
+            tasks -> tasks.contains("does not exist on this node"));
 
-    docker("n2", "network create --config-only --subnet 10.99.0.0/24 --gateway 10.99.0.140 --ip-range 10.99.0.141/32 -o parent=eth0 lan-config");
+    docker(
+        "n2",
+        "network create --config-only --subnet 10.99.0.0/24 --gateway 10.99.0.140 --ip-range 10.99.0.141/32 -o parent=eth0 lan-config");
     CommandWait.await("a client on the LAN reaches the task")
-        .until(() -> cluster.run("client", "curl", "-sf", "-m", "1", "10.99.0.141/hostname").out() + meshctl("service ps --no-trunc lan"), out -> out.startsWith("on-lan"));
-    assertEquals("macvlan swarm", docker("n2", "network ls --filter name=^lan$ --format {{.Driver}}{{println}}{{.Scope}}").replace('\n', ' '));
+        .until(
+            () ->
+                cluster.run("client", "curl", "-sf", "-m", "1", "10.99.0.141/hostname").out()
+                    + meshctl("service ps --no-trunc lan"),
+            out -> out.startsWith("on-lan"));
+    assertEquals(
+        "macvlan swarm",
+        docker("n2", "network ls --filter name=^lan$ --format {{.Driver}}{{println}}{{.Scope}}")
+            .replace('\n', ' '));
     assertTrue(docker("n2", "network inspect lan").contains("10.99.0.141/24"));
 
     meshctl("service rm lan");
@@ -80,8 +91,14 @@ class NodeLocalNetworkTest {
         .orFail();
     docker("n1", "run -d --name visitor --stop-signal KILL --network " + id + " busybox sleep 600");
     CommandWait.await("the container reaches the task by its name")
-        .until(() -> stock.on("n1", "exec", "visitor", "timeout", "5", "wget", "-qO-", "web/hostname").out(), "on-bridge\n"::equals);
-    assertEquals(id, docker("n1", "inspect -f {{.NetworkSettings.Networks.side_net.NetworkID}} visitor"));
+        .until(
+            () ->
+                stock
+                    .on("n1", "exec", "visitor", "timeout", "5", "wget", "-qO-", "web/hostname")
+                    .out(),
+            "on-bridge\n"::equals);
+    assertEquals(
+        id, docker("n1", "inspect -f {{.NetworkSettings.Networks.side_net.NetworkID}} visitor"));
 
     docker("n1", "stack rm side");
     assertTrue(stock.refused("network", "rm", "side_net").contains("has active endpoints"));

@@ -1,9 +1,9 @@
 package io.meshd.cli.swarm.migration;
 
-import io.meshd.api.Networks;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
+import io.meshd.api.Networks;
 import io.meshd.api.Paths;
 import io.meshd.cli.http.ApiClient;
 import java.util.ArrayList;
@@ -68,7 +68,8 @@ final class ImportPlan {
           new ImportStep.LeftOut(
               "network",
               name,
-              "driver %s is not supported, only overlay, macvlan, ipvlan and bridge networks are imported".formatted(driver)));
+              "driver %s is not supported, only overlay, macvlan, ipvlan and bridge networks are imported"
+                  .formatted(driver)));
     } else if (!existing.isMissingNode()) {
       steps.add(new ImportStep.Present("network", name, subnetNotes(network, existing)));
     } else {
@@ -89,7 +90,9 @@ final class ImportPlan {
 
   private static List<String> configNotes(JsonNode network) {
     String config = network.at("/ConfigFrom/Network").asText();
-    return config.isEmpty() ? List.of() : List.of("uses the config-only network %s of each node's Engine".formatted(config));
+    return config.isEmpty()
+        ? List.of()
+        : List.of("uses the config-only network %s of each node's Engine".formatted(config));
   }
 
   private static ObjectNode request(JsonNode network) {

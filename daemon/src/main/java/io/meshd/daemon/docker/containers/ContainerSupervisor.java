@@ -1,10 +1,10 @@
 package io.meshd.daemon.docker.containers;
 
-import io.meshd.daemon.tasks.DesiredContainer;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.docker.engine.EngineEvents;
 import io.meshd.daemon.tasks.AbstractTaskRuntime;
+import io.meshd.daemon.tasks.DesiredContainer;
 import io.meshd.daemon.tasks.DesiredTask;
 import io.meshd.daemon.tasks.PayloadFolders;
 import io.meshd.daemon.tasks.StoredTask;

@@ -1,8 +1,6 @@
 package io.meshd.daemon.docker.containers;
 
 import com.google.common.math.LongMath;
-import java.util.stream.Stream;
-import java.util.Objects;
 import io.meshd.api.Containers;
 import io.meshd.api.Json;
 import io.meshd.api.Services;
@@ -11,13 +9,14 @@ import io.meshd.daemon.host.linux.NodeNamespace;
 import io.meshd.daemon.host.linux.ResolvConf;
 import io.meshd.daemon.tasks.DesiredContainer;
 import io.meshd.daemon.tasks.DesiredTask;
-import io.meshd.daemon.tasks.HostPort;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,7 +61,7 @@ final class CreateRequest {
     put(body, "StopSignal", spec.stopSignal());
     put(body, "Healthcheck", spec.healthcheck());
     Map<String, Object> exposed = new LinkedHashMap<>();
-    task.hostPorts().forEach(port -> exposed.put(key(port), Map.of()));
+    task.hostPorts().forEach(port -> exposed.put(PortBindings.key(port), Map.of()));
     put(body, "ExposedPorts", exposed);
     body.put("HostConfig", hostConfig(network));
     if (network != null) {
@@ -78,12 +77,16 @@ final class CreateRequest {
       return nodeLocalEndpoint(List.copyOf(container.nodeLocal().keySet()).get(index - overlays));
     }
     DesiredTask.TaskNetwork network = task.networks().get(index);
-    Map<String, String> options = new LinkedHashMap<>(Objects.requireNonNullElse(attachment(network.networkId()).driverOpts(), Map.of()));
+    Map<String, String> options =
+        new LinkedHashMap<>(
+            Objects.requireNonNullElse(attachment(network.networkId()).driverOpts(), Map.of()));
     options.put(PluginOptions.TASK, task.id());
     return Map.of("IPAMConfig", Map.of("IPv4Address", network.address()), "DriverOpts", options);
   }
 
-  /** Names the service only if it is on no overlay: the Engine's names would hide its virtual IP. */
+  /**
+   * Names the service only if it is on no overlay: the Engine's names would hide its virtual IP.
+   */
   private Map<String, Object> nodeLocalEndpoint(String networkId) {
     Services.NetworkAttachmentConfig attachment = attachment(networkId);
     Map<String, Object> endpoint = new LinkedHashMap<>();
@@ -98,7 +101,11 @@ final class CreateRequest {
 
   /** The spec's settings for a network; none for {@code ingress}, which no spec names. */
   private Services.NetworkAttachmentConfig attachment(String networkId) {
-    return Stream.ofNullable(container.spec().networks()).flatMap(List::stream).filter(one -> one.target().equals(networkId)).findFirst().orElse(new Services.NetworkAttachmentConfig(networkId, null, null));
+    return Stream.ofNullable(container.spec().networks())
+        .flatMap(List::stream)
+        .filter(one -> one.target().equals(networkId))
+        .findFirst()
+        .orElse(new Services.NetworkAttachmentConfig(networkId, null, null));
   }
 
   private Map<String, Object> hostConfig(@Nullable String network) {
@@ -116,7 +123,7 @@ final class CreateRequest {
     put(host, "DnsSearch", task.names().search());
     put(host, "DnsOptions", named ? optionsForOverlay() : task.names().options());
     put(host, "ExtraHosts", extraHosts(task.names().hosts()));
-    put(host, "PortBindings", bindings());
+    put(host, "PortBindings", PortBindings.of(task.hostPorts()));
     put(host, "Mounts", spec.mounts());
     put(host, "GroupAdd", spec.groups());
     put(host, "Init", spec.init());
@@ -181,25 +188,6 @@ final class CreateRequest {
       }
     }
     put(host, "MemorySwappiness", resources.memorySwappiness());
-  }
-
-  private Map<String, List<Map<String, String>>> bindings() {
-    Map<String, List<Map<String, String>>> bindings = new LinkedHashMap<>();
-    for (HostPort port : task.hostPorts()) {
-      bindings
-          .computeIfAbsent(key(port), key -> new ArrayList<>())
-          .add(
-              Map.of(
-                  "HostIp",
-                  port.hostIp() == null ? "" : port.hostIp(),
-                  "HostPort",
-                  port.published() == 0 ? "" : Integer.toString(port.published())));
-    }
-    return bindings;
-  }
-
-  private static String key(HostPort port) {
-    return port.target() + "/" + port.protocol();
   }
 
   /** Converts lines of a hosts file, address first, to {@code name:address}. */

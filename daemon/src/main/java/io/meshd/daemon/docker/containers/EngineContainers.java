@@ -1,9 +1,7 @@
 package io.meshd.daemon.docker.containers;
 
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
-import io.meshd.api.Networks;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.api.Networks;
 import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.host.linux.ResolvConf;
 import io.meshd.daemon.tasks.DesiredContainer;
@@ -21,6 +19,8 @@ import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Creates, starts, stops and inspects the containers of tasks. Every call blocks. After a {@link
@@ -149,7 +149,9 @@ final class EngineContainers {
         clearName(task);
         JsonNode created = calls.post(path, body, CREATE_LIMIT);
         // For example about a limit that the kernel does not support.
-        created.path("Warnings").forEach(warning -> LOG.warn("task {}: {}", task.name(), warning.asText()));
+        created
+            .path("Warnings")
+            .forEach(warning -> LOG.warn("task {}: {}", task.name(), warning.asText()));
         return created.path("Id").asText();
       } catch (RefusedException e) {
         Duration patience =

@@ -1,13 +1,12 @@
 package io.meshd.daemon.docker.containers;
 
-import java.util.regex.Pattern;
-import io.meshd.daemon.tasks.DesiredContainer;
-import io.meshd.api.Containers;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.MappingIterator;
+import io.meshd.api.Containers;
 import io.meshd.api.Json;
 import io.meshd.daemon.docker.engine.EngineAnswer;
 import io.meshd.daemon.http.ApiException;
+import io.meshd.daemon.tasks.DesiredContainer;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
@@ -18,6 +17,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,15 +66,20 @@ final class EngineImages {
   }
 
   /** Ensures a container's image and those that it mounts. The login goes only to its registry. */
-  void ensureAll(DesiredContainer container, @Nullable String registryAuth, LongConsumer pulling) throws IOException {
+  void ensureAll(DesiredContainer container, @Nullable String registryAuth, LongConsumer pulling)
+      throws IOException {
     ensure(container.image(), registryAuth, pulling);
     for (Containers.Mount mount : container.mounts()) {
       if ("image".equals(mount.type())) {
         String image = mount.source();
         if (image == null || !REFERENCE.matcher(image).matches()) {
-          throw new RefusedException(400, "mount %s: \"%s\" is not a valid image".formatted(mount.target(), image));
+          throw new RefusedException(
+              400, "mount %s: \"%s\" is not a valid image".formatted(mount.target(), image));
         }
-        ensure(image, registry(image).equals(registry(container.image())) ? registryAuth : null, pulling);
+        ensure(
+            image,
+            registry(image).equals(registry(container.image())) ? registryAuth : null,
+            pulling);
       }
     }
   }

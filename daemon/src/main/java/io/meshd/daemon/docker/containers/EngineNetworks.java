@@ -1,11 +1,11 @@
 package io.meshd.daemon.docker.containers;
 
-import io.meshd.daemon.http.ApiException;
-import io.meshd.daemon.docker.engine.NetworkInstances;
-import io.meshd.api.Networks;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.api.Networks;
 import io.meshd.daemon.docker.engine.Engine;
+import io.meshd.daemon.docker.engine.NetworkInstances;
 import io.meshd.daemon.docker.plugin.PluginOptions;
+import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.tasks.DesiredContainer;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -173,7 +173,10 @@ final class EngineNetworks {
       String query = "/networks?filters=" + Engine.query(Map.of("dangling", List.of("true")));
       List<JsonNode> unused = new ArrayList<>();
       for (JsonNode existing : calls.get(query)) {
-        String id = isForTasks(existing) ? existing.path("Options").path(PluginOptions.NETWORK).asText() : NetworkInstances.clusterId(existing);
+        String id =
+            isForTasks(existing)
+                ? existing.path("Options").path(PluginOptions.NETWORK).asText()
+                : NetworkInstances.clusterId(existing);
         if (!id.isEmpty() && !used.contains(id) && !hasContainers(existing)) {
           unused.add(existing);
         }

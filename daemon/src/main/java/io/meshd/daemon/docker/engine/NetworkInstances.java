@@ -2,7 +2,6 @@ package io.meshd.daemon.docker.engine;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.meshd.api.Containers;
 import io.meshd.api.Json;
 import io.meshd.api.Networks;
 import io.meshd.api.Paths;
@@ -25,7 +24,8 @@ public final class NetworkInstances {
   /** Label with the Engine's ID of the config-only network, empty for none. */
   private static final String CONFIG_LABEL = "io.meshd.network.config";
 
-  private static final List<String> SETTINGS = List.of("EnableIPv4", "EnableIPv6", "IPAM", "Options");
+  private static final List<String> SETTINGS =
+      List.of("EnableIPv4", "EnableIPv6", "IPAM", "Options");
 
   private final Engine engine;
 
@@ -45,7 +45,8 @@ public final class NetworkInstances {
   }
 
   private @Nullable JsonNode named(String name) throws IOException {
-    JsonNode found = engine.find(Paths.NETWORKS + "/" + URLEncoder.encode(name, StandardCharsets.UTF_8));
+    JsonNode found =
+        engine.find(Paths.NETWORKS + "/" + URLEncoder.encode(name, StandardCharsets.UTF_8));
     return found != null && found.path("Name").asText().equals(name) ? found : null;
   }
 
@@ -64,13 +65,17 @@ public final class NetworkInstances {
         return;
       }
       if (existing != null && clusterId(existing).isEmpty()) {
-        throw new ApiException(409, "the Docker Engine on this node already has a different network named %s: remove one of the two".formatted(network.name()));
+        throw new ApiException(
+            409,
+            "the Docker Engine on this node already has a different network named %s: remove one of the two"
+                .formatted(network.name()));
       }
       ObjectNode request = request(id, network, config);
       if (existing != null) {
         remove(existing);
       }
-      try (EngineAnswer answer = engine.call("POST", null, Paths.NETWORKS + "/create", Json.bytes(request))) {
+      try (EngineAnswer answer =
+          engine.call("POST", null, Paths.NETWORKS + "/create", Json.bytes(request))) {
         var _ = answer.json();
       }
     } finally {
@@ -85,9 +90,14 @@ public final class NetworkInstances {
   }
 
   /** Without the network's own labels, by which a stack would take an instance for its network. */
-  private static ObjectNode request(String id, Networks.CreateRequest network, @Nullable JsonNode config) {
-    if (!network.configNetwork().isEmpty() && (config == null || !config.path("ConfigOnly").asBoolean())) {
-      throw new ApiException(404, "configuration network \"%s\" does not exist on this node: create it with docker network create --config-only".formatted(network.configNetwork()));
+  private static ObjectNode request(
+      String id, Networks.CreateRequest network, @Nullable JsonNode config) {
+    if (!network.configNetwork().isEmpty()
+        && (config == null || !config.path("ConfigOnly").asBoolean())) {
+      throw new ApiException(
+          404,
+          "configuration network \"%s\" does not exist on this node: create it with docker network create --config-only"
+              .formatted(network.configNetwork()));
     }
     JsonNode settings = config == null ? Json.MAPPER.valueToTree(network) : config;
     ObjectNode request = Json.MAPPER.createObjectNode();

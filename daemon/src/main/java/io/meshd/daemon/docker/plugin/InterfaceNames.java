@@ -44,10 +44,13 @@ final class InterfaceNames {
   /** Notes the name in the options of a new endpoint, or refuses it. */
   void choose(PluginMessages.EndpointRequest request) throws IOException {
     if (request.options() != null
-        && request.options().get(Services.NetworkAttachmentConfig.INTERFACE_NAME) instanceof String name
+        && request.options().get(Services.NetworkAttachmentConfig.INTERFACE_NAME)
+            instanceof String name
         && !name.isEmpty()) {
       if (!VALID.matcher(name).matches()) {
-        throw new IOException("invalid interface name \"%s\": use at most 15 characters, without spaces, /, : and %%".formatted(name));
+        throw new IOException(
+            "invalid interface name \"%s\": use at most 15 characters, without spaces, /, : and %%"
+                .formatted(name));
       }
       chosen.put(request.endpointId(), name);
     }
@@ -89,7 +92,8 @@ final class InterfaceNames {
   }
 
   /** Linux before 6.2 renames only an interface that is down. */
-  private static void rename(String old, String name, Joined settings, Path sandbox) throws IOException {
+  private static void rename(String old, String name, Joined settings, Path sandbox)
+      throws IOException {
     String device = old;
     try {
       new IpChanges().down(old).rename(old, name).apply(sandbox);

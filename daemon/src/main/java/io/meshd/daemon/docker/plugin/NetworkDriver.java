@@ -243,7 +243,8 @@ final class NetworkDriver {
     if (subnets != null) {
       subnets.forEach(subnet -> routes.add(onLink(subnet)));
     }
-    String name = interfaceNames.join(endpoint.id(), routes, network.ipv6WithPrefix(endpoint.address()));
+    String name =
+        interfaceNames.join(endpoint.id(), routes, network.ipv6WithPrefix(endpoint.address()));
     return new PluginMessages.JoinAnswer(
         new PluginMessages.InterfaceName(endpoint.device(), name), routes, network.internal());
   }

@@ -56,6 +56,7 @@ final class NodeGroups {
       return false;
     }
     List<String> attached = networks(task);
-    return task.spec().networks().stream().anyMatch(config -> !config.onNodeLocalNetwork() && !attached.contains(config.target()));
+    return task.spec().networks().stream()
+        .anyMatch(config -> !config.onNodeLocalNetwork() && !attached.contains(config.target()));
   }
 }

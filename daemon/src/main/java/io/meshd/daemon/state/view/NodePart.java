@@ -69,7 +69,8 @@ public final class NodePart {
         endpoints,
         addresses,
         whole.allocation(),
-        whole.payloads(), whole.nodeLocalNetworks());
+        whole.payloads(),
+        whole.nodeLocalNetworks());
   }
 
   /**

@@ -187,7 +187,10 @@ class CreateRequestTest {
     JsonNode body = body(spec.formatted(20), List.of(), "mynet");
     assertEquals(120, body.at("/HostConfig/MemorySwap").asLong());
     assertEquals("0", body.at("/HostConfig/MemorySwappiness").toString());
-    assertEquals(json("{\"a\":\"b\",\"mesh.task\":\"id\"}"), body.at("/NetworkingConfig/EndpointsConfig/mynet/DriverOpts"));
-    assertEquals(-1, body(spec.formatted(-1), List.of(), "mynet").at("/HostConfig/MemorySwap").asLong());
+    assertEquals(
+        json("{\"a\":\"b\",\"mesh.task\":\"id\"}"),
+        body.at("/NetworkingConfig/EndpointsConfig/mynet/DriverOpts"));
+    assertEquals(
+        -1, body(spec.formatted(-1), List.of(), "mynet").at("/HostConfig/MemorySwap").asLong());
   }
 }
