@@ -1,5 +1,6 @@
 package io.meshd.daemon;
 
+import io.meshd.daemon.host.linux.PortConflict;
 import io.meshd.api.Overviews;
 import io.meshd.daemon.config.MeshdConfig;
 import io.meshd.daemon.dns.NodeNames;
@@ -174,14 +175,19 @@ final class NodeComponents implements AutoCloseable {
                   keeper,
                   InetAddress.ofLiteral(identity.advertiseAddress())));
       ingress.reportPortsTo(firewall::filter);
-      peers =
-          closeLater(
-              new Peers(
-                  identity.nodeId(),
-                  identity.advertiseAddress(),
-                  config.gossipPort(),
-                  identity.vtep(),
-                  this::onLiveState));
+      try {
+        peers =
+            closeLater(
+                new Peers(
+                    identity.nodeId(),
+                    identity.advertiseAddress(),
+                    config.gossipPort(),
+                    identity.vtep(),
+                    this::onLiveState));
+      } catch (IOException e) {
+        throw PortConflict.explain(
+            e, config.gossipPort(), "gossip-port in meshd.yaml", "tcp", "udp");
+      }
       reconciler =
           new Reconciler(
               identity.nodeId(),

@@ -231,7 +231,7 @@ final class ContainerTask extends ManagedTask {
       if (pid == null || pid != container.pid()) {
         change(
             stored()
-                .withHostPorts(container.ports())
+                .withHostPorts(PortBindings.reported(task().hostPorts(), container.ports()))
                 .withImage(container.imageId())
                 .withProcess(container.pid()));
       }

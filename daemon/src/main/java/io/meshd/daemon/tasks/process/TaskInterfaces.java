@@ -98,7 +98,7 @@ final class TaskInterfaces {
   void remove(String taskId) throws IOException {
     ErrorList errors = new ErrorList();
     errors.attempt(() -> namespaces.remove(taskId));
-    errors.attempt(() -> BridgePort.remove(hostDevice(taskId), hostNetns));
+    errors.attempt(() -> BridgePort.remove(BridgePort.hostDevice(taskId), hostNetns));
     errors.throwIfAny();
   }
 
@@ -136,7 +136,7 @@ final class TaskInterfaces {
     DesiredTask task = stored.task();
     boolean gateway = !task.networks().isEmpty();
     return new BridgePort(
-        hostDevice(task.id()),
+        BridgePort.hostDevice(task.id()),
         netns(task.id()),
         device,
         gateway ? NodeBridges.GATEWAY : NodeBridges.LOCAL,
@@ -147,10 +147,5 @@ final class TaskInterfaces {
 
   private String bridgeSubnet(DesiredTask task) {
     return task.networks().isEmpty() ? subnets.local() : subnets.gateway();
-  }
-
-  /** Name of the veth on the host, at most 15 bytes; 12 characters of an ID are unique here. */
-  static String hostDevice(String taskId) {
-    return "mv" + taskId.substring(0, Math.min(12, taskId.length()));
   }
 }

@@ -1,5 +1,6 @@
 package io.meshd.daemon.tasks.process;
 
+import io.meshd.daemon.host.linux.BridgePort;
 import static java.util.Objects.requireNonNull;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -222,7 +223,7 @@ class TaskSupervisorTest {
     node.tasks.release(id);
     assertFalse(Files.exists(node.tasks.netns(id)));
     assertFalse(node.tasks.hasDevices(id));
-    assertFalse(ip(node.host, "link").contains(TaskInterfaces.hostDevice(id)));
+    assertFalse(ip(node.host, "link").contains(BridgePort.hostDevice(id)));
     assertEquals(List.of("up", "bye"), node.output(id));
     node.tasks.forget(id);
     assertNull(node.tasks.status(id));
