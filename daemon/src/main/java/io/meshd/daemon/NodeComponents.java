@@ -1,6 +1,5 @@
 package io.meshd.daemon;
 
-import io.meshd.daemon.host.linux.PortConflict;
 import io.meshd.api.Overviews;
 import io.meshd.daemon.config.MeshdConfig;
 import io.meshd.daemon.dns.NodeNames;
@@ -16,6 +15,7 @@ import io.meshd.daemon.host.linux.ListeningSockets;
 import io.meshd.daemon.host.linux.NeighbourTable;
 import io.meshd.daemon.host.linux.NodeBridges;
 import io.meshd.daemon.host.linux.NodePlumbing;
+import io.meshd.daemon.host.linux.PortConflict;
 import io.meshd.daemon.host.linux.SocketKeeper;
 import io.meshd.daemon.host.linux.Sysctls;
 import io.meshd.daemon.host.systemd.Watchdog;

@@ -1,6 +1,5 @@
 package io.meshd.daemon.tasks.process;
 
-import io.meshd.daemon.host.linux.BridgePort;
 import static java.util.Objects.requireNonNull;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -10,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Json;
+import io.meshd.daemon.host.linux.BridgePort;
 import io.meshd.daemon.host.linux.NodeBridges;
 import io.meshd.daemon.host.linux.ScratchNamespaces;
 import io.meshd.daemon.tasks.DesiredTask;
