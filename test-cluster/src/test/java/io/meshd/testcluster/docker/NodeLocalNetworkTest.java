@@ -96,7 +96,7 @@ class NodeLocalNetworkTest {
                 stock
                     .on("n1", "exec", "visitor", "timeout", "5", "wget", "-qO-", "web/hostname")
                     .out(),
-            "on-bridge\n"::equals);
+            "on-bridge"::equals);
     assertEquals(
         id, docker("n1", "inspect -f {{.NetworkSettings.Networks.side_net.NetworkID}} visitor"));
 
