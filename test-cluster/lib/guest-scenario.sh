@@ -115,6 +115,9 @@ run_process_tasks() {
 }
 
 run_containers() {
+  # Docker itself needs this beside Type=ether.
+  [ "$GUEST" != debian12 ] ||
+    guest 'printf "[Match]\nName=veth*\n[Link]\nUnmanaged=yes\n" >/etc/systemd/network/10-docker.network && networkctl reload'
   guest docker load --input /mnt/busybox.tar
   # Only a stop with its own signal, while network and disk still exist, leaves this file.
   create_service stopper guest --runtime process --network plain --restart-condition on-failure \
