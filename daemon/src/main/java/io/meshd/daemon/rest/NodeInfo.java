@@ -1,5 +1,6 @@
 package io.meshd.daemon.rest;
 
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
@@ -24,14 +25,18 @@ final class NodeInfo {
     this.containers = containers;
   }
 
-  /** {@code engines}: the Engine's response, or an empty object. */
-  ObjectNode mergedWith(JsonNode engines) {
+  /**
+   * @param engines the Engine's response, or an empty object
+   * @param warnings are added to those of the Engine
+   */
+  ObjectNode mergedWith(JsonNode engines, List<String> warnings) {
     ObjectNode info = engines.deepCopy();
     ObjectNode own = Json.MAPPER.valueToTree(own(DockerVersion.of(engines, "ServerVersion")));
     info.setAll(own);
-    for (String warning : control.warnings()) {
-      info.withArray("/Warnings").add("WARNING: meshd is " + warning);
-    }
+    ArrayNode allWarnings = info.putArray("Warnings");
+    engines.path("Warnings").forEach(allWarnings::add); // null if the Engine has none
+    control.warnings().forEach(warning -> allWarnings.add("WARNING: meshd is " + warning));
+    warnings.forEach(allWarnings::add);
     long running =
         containers.list().stream().filter(task -> task.state().equals("running")).count();
     long all = containers.list().size();

@@ -119,8 +119,6 @@ final class SystemRoutes {
     } catch (IOException | ApiException e) {
       warnings = List.of("WARNING: " + e.getMessage());
     }
-    ObjectNode all = info.mergedWith(engines);
-    warnings.forEach(all.withArray("Warnings")::add);
-    exchange.respond(200, all);
+    exchange.respond(200, info.mergedWith(engines, warnings));
   }
 }

@@ -80,6 +80,12 @@ final class BesideEngineTest extends ApiOnSocket {
     assertEquals("0.1.0", get("/info").path("MeshdVersion").asText());
   }
 
+  /** Such an Engine sends null. In namespaces a dockerd always has warnings. */
+  @Test
+  void answersInfoBesideEngineWithoutWarnings() throws IOException {
+    assertEquals("[]", get("/info").path("Warnings").toString());
+  }
+
   /** The Engine of an older version would ignore newer fields without a word. */
   @Test
   void speaksNoNewerVersionThanEngine() throws IOException {

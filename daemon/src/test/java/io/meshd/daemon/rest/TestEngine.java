@@ -1,5 +1,6 @@
 package io.meshd.daemon.rest;
 
+import com.fasterxml.jackson.databind.node.NullNode;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -75,7 +76,12 @@ final class TestEngine implements AutoCloseable {
             exchange.respond(
                 200,
                 Map.of(
-                    "ServerVersion", "20.10.24", "Swarm", Map.of("LocalNodeState", swarmState))));
+                    "ServerVersion",
+                    "20.10.24",
+                    "Swarm",
+                    Map.of("LocalNodeState", swarmState),
+                    "Warnings",
+                    NullNode.getInstance())));
     add(
         "GET",
         "/networks",
