@@ -26,6 +26,9 @@ public record ClusterState(
     PayloadStore payloads,
     PMap<String, NodeLocalNetwork> nodeLocalNetworks) {
 
+  /** One instance, because {@link #hasSameRecords} compares by identity. */
+  private static final PMap<String, NodeLocalNetwork> NO_NODE_LOCAL_NETWORKS = RecordMap.empty();
+
   /** A state without node-local networks, such as the part of one overlay. */
   public ClusterState(
       long version,
@@ -49,7 +52,7 @@ public record ClusterState(
         nodeAddresses,
         allocation,
         payloads,
-        RecordMap.empty());
+        NO_NODE_LOCAL_NETWORKS);
   }
 
   private static final ClusterState EMPTY =
