@@ -61,6 +61,8 @@ final class RecordedDaemon implements AutoCloseable {
 
   static RecordedDaemon of(String name) throws IOException {
     RecordedDaemon daemon = new RecordedDaemon();
+    // Docker's client learns this from /_ping, so most recordings lack it.
+    daemon.answer("GET /version", 200, "{\"ApiVersion\":\"1.41\"}");
     try (InputStream in = resource("/recorded/" + name + ".json")) {
       for (JsonNode entry : Json.MAPPER.readTree(in)) {
         daemon.answer(
