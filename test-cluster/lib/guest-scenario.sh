@@ -47,6 +47,9 @@ CHECKSUM=$(seq 200000 | md5sum)
 in_task() { # SERVICE COMMAND...: in its task on the guest
   manager exec "$(manager ps -q --filter "name=$1")" "${@:2}"
 }
+in_other_task() { # SERVICE COMMAND...: in its task on n1
+  meshctl n1 exec "$(meshctl n1 ps -q --filter "name=$1")" "${@:2}"
+}
 # downloads HOST RUNNER...: the file arrives whole where the runner runs its command.
 downloads() { eventually prints "$CHECKSUM" "${@:2}" sh -c "busybox timeout 120 busybox wget -qO- http://$1/data | md5sum"; }
 reaches_outside() { eventually prints outside "$@" sh -c 'busybox timeout 60 busybox wget -qO- http://outside.example/ 2>&-'; }
@@ -98,7 +101,8 @@ open_firewall() {
 
 form_cluster() {
   local token
-  manager swarm init --advertise-addr "$GUEST_IP"
+  # While the guest is busy, the other node's TLS handshakes time out and its heartbeats are missing.
+  manager swarm init --advertise-addr "$GUEST_IP" --dispatcher-heartbeat 1m
   token=$(manager swarm join-token -q worker)
   await_meshd n1
   eventually meshctl n1 swarm join --token "$token" "$GUEST_IP:2377"
@@ -131,7 +135,7 @@ run_containers() {
 check_process_tasks() {
   downloads far in_task near
   downloads far-sealed in_task near
-  downloads near on n1 meshctl exec "$(meshctl n1 ps -q --filter name=far-sealed)"
+  downloads near in_other_task far-sealed
   reaches_outside in_task near
   local address
   for address in "$GUEST_IP":{8080,8081,8082,53} "$(ip_of n1):8080"; do downloads "$address" on client; done
