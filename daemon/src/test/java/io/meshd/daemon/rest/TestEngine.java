@@ -1,9 +1,9 @@
 package io.meshd.daemon.rest;
 
-import com.fasterxml.jackson.databind.node.NullNode;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.NullNode;
 import io.meshd.api.Json;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.ApiServer;
