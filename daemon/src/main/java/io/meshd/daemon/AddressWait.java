@@ -1,5 +1,6 @@
 package io.meshd.daemon;
 
+import io.meshd.daemon.control.SwarmControl;
 import io.meshd.api.Checkups;
 import io.meshd.daemon.config.AdvertiseAddress;
 import io.meshd.daemon.config.LocalAddress;
@@ -130,5 +131,17 @@ record AddressWait(NodeIdentity identity, String reason, String advice) {
         identity.dataPathPort(),
         /* translated= */ false,
         identity.listenAddress());
+  }
+
+  /** What {@code docker info} shows during the wait. */
+  SwarmControl.Membership membership() {
+    return new SwarmControl.Membership(
+        "pending",
+        identity.nodeId(),
+        identity.advertiseAddress(),
+        identity.manager(),
+        identity.clusterId(),
+        message(),
+        identity.managers());
   }
 }

@@ -1,8 +1,8 @@
 package io.meshd.daemon;
 
+import io.meshd.daemon.membership.RestoreRequest;
 import io.meshd.api.Swarm;
 import io.meshd.daemon.backup.Backup;
-import io.meshd.daemon.backup.LockedBackupException;
 import io.meshd.daemon.command.Ids;
 import io.meshd.daemon.command.Proposer;
 import io.meshd.daemon.command.RaftProposer;
@@ -396,45 +396,8 @@ final class NodeMembership implements SwarmControl, AutoCloseable {
   public synchronized String restore(
       byte[] file, @Nullable String advertiseAddr, @Nullable String unlockKey) {
     requireInactive();
-    Backup backup;
-    try {
-      backup = Backup.ofFile(file, unlockKey == null ? null : parsed(unlockKey));
-    } catch (LockedBackupException e) {
-      throw new ApiException(401, String.valueOf(e.getMessage()));
-    } catch (IOException e) {
-      throw new ApiException(400, String.valueOf(e.getMessage()));
-    }
-    if (advertiseAddr != null && !advertiseAddr.isBlank()) {
-      backup = MembershipRequests.moved(backup, advertiseAddr, config.listenAddr().getPort());
-    } else {
-      requireHere(backup);
-    }
-    return restore(backup);
-  }
-
-  private static UnlockKey parsed(String key) {
-    try {
-      return UnlockKey.parse(key);
-    } catch (IllegalArgumentException e) {
-      throw new ApiException(400, String.valueOf(e.getMessage()));
-    }
-  }
-
-  private static void requireHere(Backup backup) {
-    for (String address : List.of(backup.head().advertiseAddress(), backup.head().vtep())) {
-      if (!AdvertiseAddress.isHere(address)) {
-        throw new ApiException(
-            400,
-            "the backup was taken on a manager at "
-                + address
-                + ", which is not an address of this machine: assign that address first, or set"
-                + " --advertise-addr to a local address or one that NAT forwards to this"
-                + " machine");
-      }
-    }
-  }
-
-  private String restore(Backup backup) {
+    Backup backup =
+        RestoreRequest.read(file, advertiseAddr, unlockKey, config.listenAddr().getPort());
     String listen =
         MembershipRequests.restoredListenAddress(
             backup.head().controlAddress(), config.listenAddr());
@@ -443,16 +406,8 @@ final class NodeMembership implements SwarmControl, AutoCloseable {
             startFirstManager(
                 located(backup.identity()).withListenAddress(listen),
                 backup.unlockKey(),
-                restoreCommands(backup),
+                RestoreRequest.commands(backup),
                 "restored"));
-  }
-
-  /** The backup's commands. All other managers of the backup become workers. */
-  private static List<Command> restoreCommands(Backup backup) {
-    String at = Instant.now().toString();
-    List<Command> commands = new ArrayList<>(backup.commands(at));
-    commands.add(new Command.TakeOver(at, backup.head().nodeId()));
-    return commands;
   }
 
   @Override
@@ -492,7 +447,7 @@ final class NodeMembership implements SwarmControl, AutoCloseable {
           ? new ApiException(409, "swarm is not locked")
           : noManager(now);
     }
-    UnlockKey given = parsed(key);
+    UnlockKey given = MembershipRequests.unlockKey(key);
     var _ =
         withApiErrors(
             () -> {
@@ -725,15 +680,7 @@ final class NodeMembership implements SwarmControl, AutoCloseable {
   public Membership membership() {
     AddressWait wait = waiting;
     if (wait != null) {
-      NodeIdentity stored = wait.identity();
-      return new Membership(
-          "pending",
-          stored.nodeId(),
-          stored.advertiseAddress(),
-          stored.manager(),
-          stored.clusterId(),
-          wait.message(),
-          stored.managers());
+      return wait.membership();
     }
     ClusterMember member = ofActive(ActiveNode::member);
     if (member == null) {

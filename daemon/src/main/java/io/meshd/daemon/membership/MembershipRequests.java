@@ -1,5 +1,6 @@
 package io.meshd.daemon.membership;
 
+import io.meshd.daemon.security.UnlockKey;
 import io.meshd.api.Nodes;
 import io.meshd.api.Swarm;
 import io.meshd.daemon.backup.Backup;
@@ -230,5 +231,14 @@ public final class MembershipRequests {
 
   private static <T> List<T> orDefault(@Nullable List<T> given, List<T> otherwise) {
     return given == null || given.isEmpty() ? otherwise : given;
+  }
+
+  /** Parses an unlock key; one with the wrong syntax is a bad request. */
+  public static UnlockKey unlockKey(String text) {
+    try {
+      return UnlockKey.parse(text);
+    } catch (IllegalArgumentException e) {
+      throw new ApiException(400, String.valueOf(e.getMessage()));
+    }
   }
 }
