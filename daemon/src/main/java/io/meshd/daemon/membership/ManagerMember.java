@@ -122,6 +122,7 @@ public final class ManagerMember extends ClusterMember {
       throw e;
     }
     log = managersLog.log();
+    log.abstain(RoleProbe.FIRST_LIMIT);
     proposer = new RaftProposer(log, machine::state);
     liveness = new NodeLiveness(identity.nodeId(), this::proposer, NODE_GRACE);
     keys = new KeyRotator(this::proposer, InstantSource.system());

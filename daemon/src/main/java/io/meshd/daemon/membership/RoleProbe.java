@@ -25,8 +25,11 @@ final class RoleProbe implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RoleProbe.class);
   private static final Duration LEADERLESS_LIMIT = Duration.ofSeconds(3);
 
-  /** How long elections wait for the first answer. */
-  private static final Duration FIRST_LIMIT = Duration.ofSeconds(3);
+  /**
+   * How long elections wait for the first question to end, with or without an answer. Long, because
+   * a busy node needs many seconds from opening its log to asking.
+   */
+  static final Duration FIRST_LIMIT = Duration.ofSeconds(60);
 
   /**
    * How long this node stays out of elections after each answer that it is no manager any more.
@@ -48,7 +51,6 @@ final class RoleProbe implements AutoCloseable {
   RoleProbe(ManagerMember manager, AtomixLog log, Consumer<NodeRole> onRole) {
     this.manager = manager;
     this.log = log;
-    log.abstain(FIRST_LIMIT);
     this.onRole = onRole;
     this.thread = Thread.ofVirtual().name("role-probe").unstarted(Supervisor.restarting(this::run));
   }
