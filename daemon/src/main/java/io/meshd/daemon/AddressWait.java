@@ -1,10 +1,10 @@
 package io.meshd.daemon;
 
-import io.meshd.daemon.control.SwarmControl;
 import io.meshd.api.Checkups;
 import io.meshd.daemon.config.AdvertiseAddress;
 import io.meshd.daemon.config.LocalAddress;
 import io.meshd.daemon.config.MeshdConfig;
+import io.meshd.daemon.control.SwarmControl;
 import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.ipam.Ipv6;
 import java.io.IOException;

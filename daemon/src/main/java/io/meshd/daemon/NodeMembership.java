@@ -1,6 +1,5 @@
 package io.meshd.daemon;
 
-import io.meshd.daemon.membership.RestoreRequest;
 import io.meshd.api.Swarm;
 import io.meshd.daemon.backup.Backup;
 import io.meshd.daemon.command.Ids;
@@ -28,6 +27,7 @@ import io.meshd.daemon.membership.LockedMember;
 import io.meshd.daemon.membership.ManagerMember;
 import io.meshd.daemon.membership.MembershipRequests;
 import io.meshd.daemon.membership.NodeContext;
+import io.meshd.daemon.membership.RestoreRequest;
 import io.meshd.daemon.membership.RoleCertificate;
 import io.meshd.daemon.membership.RoleFollower;
 import io.meshd.daemon.membership.WorkerMember;

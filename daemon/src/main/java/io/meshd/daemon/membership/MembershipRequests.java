@@ -1,6 +1,5 @@
 package io.meshd.daemon.membership;
 
-import io.meshd.daemon.security.UnlockKey;
 import io.meshd.api.Nodes;
 import io.meshd.api.Swarm;
 import io.meshd.daemon.backup.Backup;
@@ -8,6 +7,7 @@ import io.meshd.daemon.config.AdvertiseAddress;
 import io.meshd.daemon.control.join.ClusterBootstrap;
 import io.meshd.daemon.control.join.JoinClient;
 import io.meshd.daemon.http.ApiException;
+import io.meshd.daemon.security.UnlockKey;
 import io.meshd.daemon.state.ControlAddress;
 import io.meshd.ipam.Ipv6;
 import java.net.Inet6Address;

@@ -209,15 +209,25 @@ class PublishedPortsTest {
             "dns-" + mode,
             List.of("--constraint", "node.hostname==n1", "-p", port, "-p", port + ",protocol=udp"),
             ServiceCommands.nameServer("--address=/who.test/10.2.2.2"));
-        cluster.sh("n1", stop + "; " + resolver);
-        for (String protocol : List.of("+tcp", "+notcp")) {
-          await().until(() -> who("client", protocol, Cluster.address("n1")).equals("10.2.2.2"));
-          assertEquals("10.1.1.1", who("n1", protocol, "127.0.0.53"));
+        try {
+          // The resolver restarts only once meshd has the port: a free port is taken whole.
+          assertTaskAndResolverAnswer();
+          cluster.sh("n1", stop + "; " + resolver);
+          assertTaskAndResolverAnswer();
+        } finally {
+          services.remove("dns-" + mode);
         }
-        services.remove("dns-" + mode);
+        await().until(() -> digResult("n1", 53).out().contains("connection refused"));
       }
     } finally {
       cluster.run("n1", "sh", "-c", stop);
+    }
+  }
+
+  private void assertTaskAndResolverAnswer() {
+    for (String protocol : List.of("+tcp", "+notcp")) {
+      await().until(() -> who("client", protocol, Cluster.address("n1")).equals("10.2.2.2"));
+      await().until(() -> who("n1", protocol, "127.0.0.53").equals("10.1.1.1"));
     }
   }
 
