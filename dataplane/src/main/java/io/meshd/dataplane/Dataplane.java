@@ -62,6 +62,9 @@ public interface Dataplane extends AutoCloseable {
   /** The backends of all virtual IPs in the tables. */
   List<BackendFlows> backends();
 
+  /** The counters of all protected groups in the tables. */
+  List<PolicyCount> policyCounts();
+
   /** The MTU and quality of the path to each VTEP in the tables. */
   List<PathMtu> paths();
 

@@ -39,6 +39,8 @@ public record ForwardingSpec(List<Network> networks, List<DataKey> dataKeys) {
    * @param services virtual IPs of the network and their backends
    * @param preserved published ports that keep the client's address
    * @param encrypted whether frames between nodes are encrypted; frames in clear are then dropped
+   * @param policy who may open flows to whom
+   * @param routed subnets behind endpoints
    */
   public record Network(
       String id,
@@ -52,12 +54,64 @@ public record ForwardingSpec(List<Network> networks, List<DataKey> dataKeys) {
       boolean nodeFlowsOnly,
       List<VirtualService> services,
       Preserved preserved,
-      boolean encrypted) {
+      boolean encrypted,
+      NetworkPolicy policy,
+      RoutedSubnets routed) {
     public Network {
       ports = List.copyOf(ports);
       remotes = List.copyOf(remotes);
       vteps = List.copyOf(vteps);
       services = List.copyOf(services);
+    }
+
+    /** A network without policy and routed subnets. */
+    public Network(
+        String id,
+        String name,
+        int vni,
+        Ipv4Address gateway,
+        @Nullable NodePort nodePort,
+        List<LocalPort> ports,
+        List<RemoteEndpoint> remotes,
+        List<IpAddress> vteps,
+        boolean nodeFlowsOnly,
+        List<VirtualService> services,
+        Preserved preserved,
+        boolean encrypted) {
+      this(
+          id,
+          name,
+          vni,
+          gateway,
+          nodePort,
+          ports,
+          remotes,
+          vteps,
+          nodeFlowsOnly,
+          services,
+          preserved,
+          encrypted,
+          NetworkPolicy.NONE,
+          RoutedSubnets.NONE);
+    }
+
+    /** This network with another policy and other routed subnets. */
+    public Network with(NetworkPolicy policy, RoutedSubnets routed) {
+      return new Network(
+          id,
+          name,
+          vni,
+          gateway,
+          nodePort,
+          ports,
+          remotes,
+          vteps,
+          nodeFlowsOnly,
+          services,
+          preserved,
+          encrypted,
+          policy,
+          routed);
     }
 
     /** A network in clear, without ports that keep the client's address. */

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param answer name of the counter of the switch's own answer; null if it gave none
  * @param dropped label of the {@code DropReason}; null if the packet was not dropped
  * @param meaning the drop reason as a sentence; null if the packet was not dropped
+ * @param policy null unless this node checked a new flow to a protected group
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared or changed
 public record ProbeStep(
@@ -32,7 +33,8 @@ public record ProbeStep(
     byte[] datagram,
     @Nullable String answer,
     @Nullable String dropped,
-    @Nullable String meaning) {
+    @Nullable String meaning,
+    @Nullable PolicyVerdict policy) {
 
   /**
    * The choice of a backend for a virtual IP.

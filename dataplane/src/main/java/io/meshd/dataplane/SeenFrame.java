@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param became headers on departure; null if it was dropped
  * @param dropped label of the drop reason; null if it was forwarded
  * @param meaning the drop reason as a sentence; null if it was forwarded
+ * @param policy null unless a policy denied or audited it, and still protects the group
  */
 public record SeenFrame(
     long nanos,
@@ -29,7 +30,8 @@ public record SeenFrame(
     @Nullable Packet packet,
     @Nullable Packet became,
     @Nullable String dropped,
-    @Nullable String meaning) {
+    @Nullable String meaning,
+    @Nullable PolicyVerdict policy) {
 
   /**
    * A port of this node, another node, both, or nowhere.

@@ -54,7 +54,8 @@ final class FrameDescription {
         packet(seen.before()),
         after == null || seen.newSource() == 0 ? after : withSource(after, seen.newSource()),
         reason == null ? null : reason.label(),
-        reason == null ? null : reason.meaning());
+        reason == null ? null : reason.meaning(),
+        null);
   }
 
   private static @Nullable String port(int slot, IntFunction<@Nullable String> ports) {

@@ -232,7 +232,8 @@ final class FrameDryRun {
         new byte[0],
         null,
         reason.label(),
-        reason.meaning());
+        reason.meaning(),
+        null);
   }
 
   @FunctionalInterface
@@ -347,7 +348,8 @@ final class FrameDryRun {
           datagram,
           answer(),
           reason == null ? null : reason.label(),
-          reason == null ? null : reason.meaning());
+          reason == null ? null : reason.meaning(),
+          null);
     }
 
     @Override

@@ -10,6 +10,7 @@ import io.meshd.dataplane.FrameFilter;
 import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.PathMtu;
+import io.meshd.dataplane.PolicyCount;
 import io.meshd.dataplane.Probe;
 import io.meshd.dataplane.ProbeStep;
 import io.meshd.dataplane.SeenFrame;
@@ -533,6 +534,11 @@ public final class LoopDataplane implements Dataplane {
   @Override
   public List<BackendFlows> backends() {
     return balancer.backends();
+  }
+
+  @Override
+  public List<PolicyCount> policyCounts() {
+    return List.of();
   }
 
   @Override

@@ -29,6 +29,7 @@ public enum DropReason {
   NOT_FOR_NODE(
       "not_for_node",
       "sent to the node's MAC address, but not to the gateway's or the node's IP address"),
+  POLICY_DENIED("policy_denied", "no rule allows the sender to reach this port of the destination"),
   PORT_NOT_ATTACHED("port_not_attached", "the destination endpoint has no interface (yet)"),
   PORT_DOWN("port_down", "the destination interface is down or was removed"),
   FRAME_TOO_BIG(
