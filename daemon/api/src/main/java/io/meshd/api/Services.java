@@ -25,6 +25,11 @@ public final class Services {
       return new ServiceSpec(
           name, labels, other, mode, updateConfig, rollbackConfig, networks, endpointSpec);
     }
+
+    public ServiceSpec withEndpointSpec(@Nullable EndpointSpec other) {
+      return new ServiceSpec(
+          name, labels, taskTemplate, mode, updateConfig, rollbackConfig, networks, other);
+    }
   }
 
   /**
@@ -81,6 +86,7 @@ public final class Services {
    * @param init whether a small init is process 1 of a container
    * @param dnsConfig {@link Containers.DnsConfig}
    * @param hosts lines of a hosts file, address first
+   * @param host meshd's own field: what a container gets of its node; null for Docker's defaults
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record ContainerSpec(
@@ -111,23 +117,90 @@ public final class Services {
       @JsonProperty("CapabilityDrop") @Nullable List<String> capabilityDrop,
       @JsonProperty("Ulimits") @Nullable List<Containers.Ulimit> ulimits,
       @JsonProperty("Secrets") @Nullable List<SecretReference> secrets,
-      @JsonProperty("Configs") @Nullable List<ConfigReference> configs) {
+      @JsonProperty("Configs") @Nullable List<ConfigReference> configs,
+      @Extension @JsonProperty("HostAccess") @Nullable HostAccess host) {
+    /** Creates a spec without meshd's own fields. */
+    public ContainerSpec(
+        @Nullable String image,
+        @Nullable Map<String, String> labels,
+        @Nullable List<String> command,
+        @Nullable List<String> args,
+        @Nullable String hostname,
+        @Nullable List<String> env,
+        @Nullable String dir,
+        @Nullable String user,
+        @Nullable String stopSignal,
+        @Nullable Long stopGracePeriod,
+        @Nullable Boolean init,
+        @Nullable String isolation,
+        @Nullable Map<String, Object> dnsConfig,
+        @Nullable List<String> hosts,
+        @Nullable List<String> groups,
+        Containers.@Nullable Privileges privileges,
+        @Nullable Boolean tty,
+        @Nullable Boolean openStdin,
+        @Nullable Boolean readOnly,
+        @Nullable List<Containers.Mount> mounts,
+        Containers.@Nullable HealthConfig healthcheck,
+        @Nullable Long oomScoreAdj,
+        @Nullable Map<String, String> sysctls,
+        @Nullable List<String> capabilityAdd,
+        @Nullable List<String> capabilityDrop,
+        @Nullable List<Containers.Ulimit> ulimits,
+        @Nullable List<SecretReference> secrets,
+        @Nullable List<ConfigReference> configs) {
+      this(
+          image,
+          labels,
+          command,
+          args,
+          hostname,
+          env,
+          dir,
+          user,
+          stopSignal,
+          stopGracePeriod,
+          init,
+          isolation,
+          dnsConfig,
+          hosts,
+          groups,
+          privileges,
+          tty,
+          openStdin,
+          readOnly,
+          mounts,
+          healthcheck,
+          oomScoreAdj,
+          sysctls,
+          capabilityAdd,
+          capabilityDrop,
+          ulimits,
+          secrets,
+          configs,
+          null);
+    }
+
+    public ContainerSpec withHost(@Nullable HostAccess other) {
+      return copy(image, hostname, env, stopGracePeriod, mounts, secrets, configs, other);
+    }
+
     public ContainerSpec withImage(@Nullable String other) {
-      return copy(other, hostname, env, stopGracePeriod, mounts, secrets, configs);
+      return copy(other, hostname, env, stopGracePeriod, mounts, secrets, configs, host);
     }
 
     public ContainerSpec withEnv(List<String> others) {
-      return copy(image, hostname, others, stopGracePeriod, mounts, secrets, configs);
+      return copy(image, hostname, others, stopGracePeriod, mounts, secrets, configs, host);
     }
 
     public ContainerSpec withStopGracePeriod(long nanoseconds) {
-      return copy(image, hostname, env, nanoseconds, mounts, secrets, configs);
+      return copy(image, hostname, env, nanoseconds, mounts, secrets, configs, host);
     }
 
     /** Replaces the fields that a task fills in. */
     public ContainerSpec filled(
-        @Nullable String host, @Nullable List<String> environment, List<Containers.Mount> mounted) {
-      return copy(image, host, environment, stopGracePeriod, mounted, secrets, configs);
+        @Nullable String name, @Nullable List<String> environment, List<Containers.Mount> mounted) {
+      return copy(image, name, environment, stopGracePeriod, mounted, secrets, configs, host);
     }
 
     public ContainerSpec withMounts(List<Containers.Mount> others) {
@@ -137,7 +210,7 @@ public final class Services {
     /** Replaces the secrets and configs. */
     public ContainerSpec with(
         List<SecretReference> otherSecrets, List<ConfigReference> otherConfigs) {
-      return copy(image, hostname, env, stopGracePeriod, mounts, otherSecrets, otherConfigs);
+      return copy(image, hostname, env, stopGracePeriod, mounts, otherSecrets, otherConfigs, host);
     }
 
     /** Copies the spec with new values for the fields that change; the only copy by position. */
@@ -148,7 +221,8 @@ public final class Services {
         @Nullable Long newStopGracePeriod,
         @Nullable List<Containers.Mount> newMounts,
         @Nullable List<SecretReference> newSecrets,
-        @Nullable List<ConfigReference> newConfigs) {
+        @Nullable List<ConfigReference> newConfigs,
+        @Nullable HostAccess newHost) {
       return new ContainerSpec(
           newImage,
           labels,
@@ -177,9 +251,22 @@ public final class Services {
           capabilityDrop,
           ulimits,
           newSecrets,
-          newConfigs);
+          newConfigs,
+          newHost);
     }
   }
+
+  /**
+   * What a container gets of its node.
+   *
+   * @param devices as for {@code docker run --device}: {@code /dev/a[:/dev/b][:rwm]}
+   * @param shmSize of /dev/shm, in bytes
+   */
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  public record HostAccess(
+      @JsonProperty("Devices") @Nullable List<String> devices,
+      @JsonProperty("Privileged") @Nullable Boolean privileged,
+      @JsonProperty("ShmSize") @Nullable Long shmSize) {}
 
   /** A secret that tasks get; Docker requires its ID and its name. */
   @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -306,18 +393,61 @@ public final class Services {
    * @param balancing meshd's own field: how a virtual IP and published ports choose a task; null
    *     for defaults
    * @param ingressDnsrr meshd's own field: explicit consent to publish in ingress mode with dnsrr
+   * @param policy meshd's own field: who may connect to the tasks; null for the networks' defaults
+   * @param routes meshd's own field: the subnets (CIDR) for which the tasks route
+   * @param addresses meshd's own field: addresses chosen by the user
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record EndpointSpec(
       @JsonProperty("Mode") @Nullable String mode,
       @JsonProperty("Ports") @Nullable List<PortConfig> ports,
       @Extension @JsonProperty("Balancing") @Nullable Balancing balancing,
-      @Extension @JsonProperty("IngressDNSRR") @Nullable Boolean ingressDnsrr) {
+      @Extension @JsonProperty("IngressDNSRR") @Nullable Boolean ingressDnsrr,
+      @Extension @JsonProperty("Policy") @Nullable Policy policy,
+      @Extension @JsonProperty("Routes") @Nullable List<String> routes,
+      @Extension @JsonProperty("Addresses") @Nullable FixedAddresses addresses) {
     /** Creates a spec without meshd's own fields. */
     public EndpointSpec(@Nullable String mode, @Nullable List<PortConfig> ports) {
       this(mode, ports, null, null);
     }
+
+    /** Creates a spec without policy, routes and fixed addresses. */
+    public EndpointSpec(
+        @Nullable String mode,
+        @Nullable List<PortConfig> ports,
+        @Nullable Balancing balancing,
+        @Nullable Boolean ingressDnsrr) {
+      this(mode, ports, balancing, ingressDnsrr, null, null, null);
+    }
+
+    /** Replaces Docker's fields, and keeps meshd's own. */
+    public EndpointSpec with(@Nullable String otherMode, @Nullable List<PortConfig> otherPorts) {
+      return new EndpointSpec(
+          otherMode, otherPorts, balancing, ingressDnsrr, policy, routes, addresses);
+    }
   }
+
+  /**
+   * Who may open connections to a service's tasks.
+   *
+   * @param allowFrom rules such as {@code app:5432}; empty for nobody, null for the networks'
+   *     defaults
+   * @param mode enforce (default), or audit: only report what would be dropped
+   */
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  public record Policy(
+      @JsonProperty("AllowFrom") @Nullable List<String> allowFrom,
+      @JsonProperty("Mode") @Nullable String mode) {}
+
+  /**
+   * Addresses chosen by the user. Each belongs to the service's network whose subnet contains it.
+   *
+   * @param slots the tasks' addresses, in the order of their slots
+   */
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  public record FixedAddresses(
+      @JsonProperty("VirtualIPs") @Nullable List<String> virtualIps,
+      @JsonProperty("Slots") @Nullable List<String> slots) {}
 
   /**
    * How new flows are distributed over a service's ready tasks.
@@ -346,6 +476,9 @@ public final class Services {
    * @param clientAddress meshd's own field: the client address that a task sees. snat (default):
    *     the node's. proxy-v2 (TCP): the node's, with the client's in a header before the first
    *     byte. preserve: the client's where possible; else the node's, and the reason is counted
+   * @param allow meshd's own field: the clients that may connect, as addresses or subnets (CIDR);
+   *     null for all
+   * @param floatingIps meshd's own field: addresses that one live node holds for this port
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record PortConfig(
@@ -355,7 +488,9 @@ public final class Services {
       @JsonProperty("PublishedPort") @Nullable Integer publishedPort,
       @JsonProperty("PublishMode") @Nullable String publishMode,
       @Extension @JsonProperty("HostIP") @Nullable String hostIp,
-      @Extension @JsonProperty("ClientAddress") @Nullable String clientAddress) {
+      @Extension @JsonProperty("ClientAddress") @Nullable String clientAddress,
+      @Extension @JsonProperty("Allow") @Nullable List<String> allow,
+      @Extension @JsonProperty("FloatingIPs") @Nullable List<String> floatingIps) {
     /** Creates a port without meshd's own fields. */
     public PortConfig(
         @Nullable String name,
@@ -364,6 +499,57 @@ public final class Services {
         @Nullable Integer publishedPort,
         @Nullable String publishMode) {
       this(name, protocol, targetPort, publishedPort, publishMode, null, null);
+    }
+
+    /** Creates a port without an allow-list and floating addresses. */
+    public PortConfig(
+        @Nullable String name,
+        @Nullable String protocol,
+        int targetPort,
+        @Nullable Integer publishedPort,
+        @Nullable String publishMode,
+        @Nullable String hostIp,
+        @Nullable String clientAddress) {
+      this(
+          name,
+          protocol,
+          targetPort,
+          publishedPort,
+          publishMode,
+          hostIp,
+          clientAddress,
+          null,
+          null);
+    }
+
+    public PortConfig withPublishedPort(int number) {
+      return new PortConfig(
+          name,
+          protocol,
+          targetPort,
+          number,
+          publishMode,
+          hostIp,
+          clientAddress,
+          allow,
+          floatingIps);
+    }
+
+    /** Replaces the settings that a node applies without the task. */
+    public PortConfig with(
+        @Nullable String otherClientAddress,
+        @Nullable List<String> otherAllow,
+        @Nullable List<String> otherFloatingIps) {
+      return new PortConfig(
+          name,
+          protocol,
+          targetPort,
+          publishedPort,
+          publishMode,
+          hostIp,
+          otherClientAddress,
+          otherAllow,
+          otherFloatingIps);
     }
   }
 

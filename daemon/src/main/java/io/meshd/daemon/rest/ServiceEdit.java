@@ -8,6 +8,7 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeLocalNetwork;
 import io.meshd.daemon.state.ServiceSpecs;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -38,11 +39,7 @@ final class ServiceEdit {
         sameTasks ? old.networks() : requested.networks(),
         endpoint == null
             ? null
-            : new Services.EndpointSpec(
-                endpoint.mode(),
-                ports(endpoint.ports(), ServiceSpecs.ports(old)),
-                endpoint.balancing(),
-                endpoint.ingressDnsrr()));
+            : endpoint.with(endpoint.mode(), ports(endpoint.ports(), ServiceSpecs.ports(old))));
   }
 
   /** Compares with what clients read first: most edits send the template back as it was. */
@@ -94,24 +91,39 @@ final class ServiceEdit {
     if (requested == null || before.isEmpty() || !hostPorts(requested).equals(hostPorts(before))) {
       return requested;
     }
+    List<PortConfig> unmatched = new ArrayList<>(requested);
     Iterator<PortConfig> next = before.iterator();
-    return requested.stream().map(port -> ServiceSpecs.host(port) ? next.next() : port).toList();
+    return requested.stream()
+        .map(port -> ServiceSpecs.host(port) ? withNewSettings(next.next(), unmatched) : port)
+        .toList();
+  }
+
+  /** An old port with the settings of the same requested one, which it takes from the list. */
+  private static PortConfig withNewSettings(PortConfig old, List<PortConfig> requested) {
+    PortConfig same =
+        requested.stream()
+            .filter(port -> ServiceSpecs.host(port) && identity(port).equals(identity(old)))
+            .findFirst()
+            .orElseThrow();
+    requested.remove(same);
+    // In host mode, snat and no value mean the same. The state refuses all other values.
+    boolean plain = same.clientAddress() == null || same.clientAddress().equals("snat");
+    return old.with(
+        plain ? old.clientAddress() : same.clientAddress(), same.allow(), same.floatingIps());
   }
 
   private static List<String> hostPorts(List<PortConfig> ports) {
-    return ports.stream()
-        .filter(ServiceSpecs::host)
-        .map(
-            port ->
-                String.join(
-                    "/",
-                    Objects.requireNonNullElse(port.name(), ""),
-                    ServiceSpecs.protocol(port),
-                    Integer.toString(port.targetPort()),
-                    Integer.toString(ServiceSpecs.publishedPort(port)),
-                    isAnyAddress(port.hostIp()) ? "" : port.hostIp()))
-        .sorted()
-        .toList();
+    return ports.stream().filter(ServiceSpecs::host).map(ServiceEdit::identity).sorted().toList();
+  }
+
+  private static String identity(PortConfig port) {
+    return String.join(
+        "/",
+        Objects.requireNonNullElse(port.name(), ""),
+        ServiceSpecs.protocol(port),
+        Integer.toString(port.targetPort()),
+        Integer.toString(ServiceSpecs.publishedPort(port)),
+        isAnyAddress(port.hostIp()) ? "" : port.hostIp());
   }
 
   private static boolean isAnyAddress(@Nullable String address) {

@@ -214,7 +214,10 @@ public sealed interface Command {
 
     @Override
     public int meaning() {
-      return CommandFormat.AUXILIARY_NAMES;
+      // Not in format(): an earlier meshd accepted the label, and its entries keep their effect.
+      return NetworkRecord.defaultPolicy(request.labels(), request.options()).equals("allow")
+          ? CommandFormat.AUXILIARY_NAMES
+          : CommandFormat.ACCESS_AND_ADDRESSES;
     }
   }
 

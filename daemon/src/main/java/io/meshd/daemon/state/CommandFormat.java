@@ -86,8 +86,11 @@ public final class CommandFormat {
   /** Networks of the Engines' local drivers. */
   static final int NODE_LOCAL_NETWORKS = 10;
 
+  /** Allow-lists, policies, routes, floating and fixed addresses, and access to the host. */
+  public static final int ACCESS_AND_ADDRESSES = 11;
+
   /** The highest format that this meshd knows. */
-  public static final int CURRENT = NODE_LOCAL_NETWORKS;
+  public static final int CURRENT = ACCESS_AND_ADDRESSES;
 
   /** The format of managers that announce none and of entries without a number. */
   static final int FIRST = 1;

@@ -32,7 +32,7 @@ final class EndpointSpecCheck {
     if (endpoint.ports() != null) {
       ports = ports(endpoint.ports(), mode.equals("dnsrr") && !ingressWithDnsrr);
     }
-    return new Services.EndpointSpec(mode, ports, endpoint.balancing(), endpoint.ingressDnsrr());
+    return endpoint.with(mode, ports);
   }
 
   private static List<Services.PortConfig> ports(
@@ -87,7 +87,9 @@ final class EndpointSpecCheck {
         published == 0 ? null : published,
         mode,
         hostIp(port.hostIp()),
-        clientAddress(port.clientAddress(), protocol, mode));
+        clientAddress(port.clientAddress(), protocol, mode),
+        port.allow(),
+        port.floatingIps());
   }
 
   /** The checked address, or null for all addresses (0.0.0.0 or nothing given). */

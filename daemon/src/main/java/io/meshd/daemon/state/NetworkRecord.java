@@ -55,6 +55,24 @@ public record NetworkRecord(
   /** Docker's driver option for encryption. Its presence counts, not its value (libnetwork). */
   public static final String ENCRYPTED_OPTION = "encrypted";
 
+  /** The label or driver option with the policy of services that have none of their own. */
+  public static final String DEFAULT_POLICY = "io.meshd.default-policy";
+
+  /** allow, deny or audit. */
+  public String defaultPolicy() {
+    return defaultPolicy(labels, options);
+  }
+
+  /** A label wins over an option. Other values, which an earlier meshd stored, mean allow. */
+  static String defaultPolicy(
+      @Nullable Map<String, String> labels, @Nullable Map<String, String> options) {
+    String value = labels == null ? null : labels.get(DEFAULT_POLICY);
+    if (value == null && options != null) {
+      value = options.get(DEFAULT_POLICY);
+    }
+    return value != null && List.of("deny", "audit").contains(value) ? value : "allow";
+  }
+
   /** This network with newer decisions of its Docker Swarm. */
   public NetworkRecord withSwarm(long newVersion, SwarmNetwork other) {
     return new NetworkRecord(

@@ -44,7 +44,8 @@ final class PublishedPorts {
       if (ServiceSpecs.ingress(port) && port.publishedPort() == null) {
         String protocol = ServiceSpecs.protocol(port);
         PortAllocator allocator = protocol.equals("udp") ? udp : tcp;
-        ports.set(i, numbered(port, allocator.allocate().orElseThrow(() -> full(protocol))));
+        ports.set(
+            i, port.withPublishedPort(allocator.allocate().orElseThrow(() -> full(protocol))));
         draft.nextPort.put(protocol, allocator.next());
       }
     }
@@ -71,7 +72,7 @@ final class PublishedPorts {
               && ServiceSpecs.protocol(before).equals(ServiceSpecs.protocol(port))
               && Objects.equals(before.hostIp(), port.hostIp());
       if (same && allocator.reserve(ServiceSpecs.publishedPort(before))) {
-        return numbered(port, ServiceSpecs.publishedPort(before));
+        return port.withPublishedPort(ServiceSpecs.publishedPort(before));
       }
     }
     return port;
@@ -82,17 +83,6 @@ final class PublishedPorts {
         Outcome.Reason.NO_SPACE,
         "dynamic port space is exhausted: all of %s-%s are published for %s"
             .formatted(PortAllocator.FIRST_DYNAMIC, PortAllocator.LAST_DYNAMIC, protocol));
-  }
-
-  private static Services.PortConfig numbered(Services.PortConfig port, int number) {
-    return new Services.PortConfig(
-        port.name(),
-        port.protocol(),
-        port.targetPort(),
-        number,
-        port.publishMode(),
-        port.hostIp(),
-        port.clientAddress());
   }
 
   private static Set<Integer> taken(Draft draft, String serviceId, String protocol) {

@@ -19,6 +19,9 @@ public final class ServiceSpecs {
 
   /** The lowest {@link CommandFormat} that supports such a service. */
   static int format(Services.ServiceSpec spec) {
+    if (format11Setting(spec) != null) {
+      return CommandFormat.ACCESS_AND_ADDRESSES;
+    }
     if (spec.taskTemplate() != null && hasSwapOrImageOptions(spec.taskTemplate())) {
       return CommandFormat.SWAP_AND_IMAGE_OPTIONS;
     }
@@ -35,6 +38,32 @@ public final class ServiceSpecs {
       return CommandFormat.PAYLOADS;
     }
     return container(spec) ? CommandFormat.CONTAINERS : CommandFormat.FIRST;
+  }
+
+  /** Names a setting of the spec that a meshd before log format 11 does not know; null if none. */
+  static @Nullable String format11Setting(Services.ServiceSpec spec) {
+    for (Services.PortConfig port : ports(spec)) {
+      if (port != null && port.allow() != null) {
+        return "an allow-list";
+      }
+      if (port != null && port.floatingIps() != null) {
+        return "a floating address";
+      }
+    }
+    Services.EndpointSpec endpoint = spec.endpointSpec();
+    if (endpoint != null && endpoint.policy() != null) {
+      return "a policy";
+    }
+    if (endpoint != null && endpoint.routes() != null) {
+      return "routes";
+    }
+    if (endpoint != null && endpoint.addresses() != null) {
+      return "fixed addresses";
+    }
+    Services.TaskSpec task = spec.taskTemplate();
+    return task != null && task.containerSpec() != null && task.containerSpec().host() != null
+        ? "devices, privileged mode or a shared memory size"
+        : null;
   }
 
   private static boolean hasSwapOrImageOptions(Services.TaskSpec task) {

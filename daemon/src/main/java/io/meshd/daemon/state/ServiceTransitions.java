@@ -228,9 +228,15 @@ final class ServiceTransitions {
     return ServiceSpecs.with(task, null, task.networks());
   }
 
-  /** Host-mode ports, which a task holds from start to end: changing them replaces the task. */
+  /**
+   * Host-mode ports, which a task holds from start to end: changing them replaces the task. Their
+   * allow-lists and floating addresses are the node's, and change without it.
+   */
   private static List<Services.PortConfig> hostPorts(List<Services.PortConfig> ports) {
-    return ports.stream().filter(ServiceSpecs::host).toList();
+    return ports.stream()
+        .filter(ServiceSpecs::host)
+        .map(port -> port.with(port.clientAddress(), null, null))
+        .toList();
   }
 
   /** Whether tasks without a network now need {@code ingress}, because a port is published. */
