@@ -66,3 +66,12 @@
 # If meshd has to enable IP forwarding, it sets the policy of the iptables FORWARD chain to DROP, as Docker
 # does, so that the host does not become a router. Set this to true to leave the policy unchanged.
 #ip-forward-no-drop: false
+
+# Devices that container tasks on this node may ask for (the label io.meshd.devices): paths, directories with
+# everything below them, and CDI names, as a YAML list or separated by commas. * matches any characters but
+# a slash. A symbolic link and its target must both be listed. Default: none.
+#allow-devices: /dev/dri, /dev/ttyUSB*, nvidia.com/gpu=*
+
+# Whether container tasks on this node may be privileged (the label io.meshd.privileged). Such a task has all
+# devices and is root on this node, so whoever can set a service's labels is too.
+#allow-privileged: false

@@ -264,6 +264,7 @@ final class MeshdNode implements AutoCloseable {
   private Map<String, String> labels() {
     Map<String, String> labels = new TreeMap<>(CommandFormat.labels());
     labels.putAll(StateLimit.labels());
+    labels.putAll(config.hostPermissions().labels());
     InetSocketAddress page = config.pageAddr();
     if (page != null && !page.getAddress().isLoopbackAddress()) {
       labels.put(NodeRecord.PAGE, page.getAddress().getHostAddress() + ":" + page.getPort());

@@ -152,6 +152,7 @@ final class NodeComponents implements AutoCloseable {
                   registryAuth,
                   payloads,
                   swarmSocket,
+                  config.hostPermissions(),
                   reports));
       tasks = new NodeTasks(processes, containers);
       // Names and ingress have threads in the node namespace that wake virtual threads, whose

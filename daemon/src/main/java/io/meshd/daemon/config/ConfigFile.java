@@ -9,12 +9,13 @@ import java.nio.file.Path;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.StringJoiner;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Reads meshd.yaml: one map of known keys to plain values.
+ * Reads meshd.yaml: one map of known keys to plain values, or to lists of them.
  *
  * <p>Every line that begins with {@code KEY:} starts an entry, and the YAML parser reads one entry
  * at a time. So an error names the line of the mistake, and no entry becomes part of the value
@@ -54,6 +55,9 @@ final class ConfigFile {
 
   /** Whether the next line may continue the entry. */
   private boolean open;
+
+  /** Whether the entry's key takes a list, whose lines need no indentation. */
+  private boolean list;
 
   /** Whether the whole file is one map in braces, as JSON is. */
   private boolean braces;
@@ -104,14 +108,15 @@ final class ConfigFile {
         put(key(found.group(2), number), number, plain.group(1));
         return;
       }
-      open = value.isEmpty() || MULTILINE_START.indexOf(value.charAt(0)) >= 0;
+      list = ConfigKey.find(found.group(2)).filter(ConfigKey::isList).isPresent();
+      open = list || value.isEmpty() || MULTILINE_START.indexOf(value.charAt(0)) >= 0;
       entry.append(found.group(2)).append(": ");
       entry.append(BEFORE_COMMENT.matcher(value).replaceAll(" #")).append('\n');
     } else if (begin == 0 && line.strip().startsWith("{")) {
       begin = number;
       braces = true;
       entry.append(line).append('\n');
-    } else if (braces || (open && Character.isWhitespace(line.charAt(0)))) {
+    } else if (braces || (open && (list || Character.isWhitespace(line.charAt(0))))) {
       entry.append(line).append('\n');
     } else {
       throw error(number, "must be KEY: VALUE, not \"" + shown(line) + "\"");
@@ -133,7 +138,9 @@ final class ConfigFile {
       while (parser.nextToken() == JsonToken.FIELD_NAME) {
         String name = parser.currentName();
         int line = begin + parser.currentTokenLocation().getLineNr() - 1;
-        put(key(name, line), line, value(parser, name, line));
+        ConfigKey key = key(name, line);
+        boolean isList = parser.nextToken() == JsonToken.START_ARRAY && key.isList();
+        put(key, line, isList ? items(parser, name, line) : value(parser, name, line));
       }
       if (parser.nextToken() != null) {
         throw error(begin, "unexpected text after the closing brace");
@@ -157,9 +164,19 @@ final class ConfigFile {
                 error(line, "unknown key " + name + " (allowed are " + ConfigKey.allKeys() + ")"));
   }
 
+  /** Reads a list, and joins its values with commas. */
+  private String items(YAMLParser parser, String name, int line)
+      throws IOException, StartupException {
+    StringJoiner items = new StringJoiner(",");
+    while (parser.nextToken() != JsonToken.END_ARRAY) {
+      items.add(value(parser, "an item of " + name, line));
+    }
+    return items.toString();
+  }
+
   private String value(YAMLParser parser, String name, int line)
       throws IOException, StartupException {
-    JsonToken token = parser.nextToken();
+    JsonToken token = parser.currentToken();
     if (token == JsonToken.VALUE_NULL || (token.isScalarValue() && parser.getText().isEmpty())) {
       throw error(line, name + " has no value; delete this line to use the default");
     }

@@ -1,5 +1,6 @@
 package io.meshd.daemon.config;
 
+import io.meshd.api.HostPermissions;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -45,7 +46,13 @@ public enum ConfigKey {
   IP_FORWARD_NO_DROP(
       "ip-forward-no-drop",
       "BOOL",
-      "Do not set the FORWARD policy to DROP when enabling IP forwarding (default: false)");
+      "Do not set the FORWARD policy to DROP when enabling IP forwarding (default: false)"),
+  ALLOW_DEVICES(
+      HostPermissions.DEVICES_KEY,
+      "LIST",
+      "Device paths, directories and CDI names that container tasks may use (default: none)"),
+  ALLOW_PRIVILEGED(
+      HostPermissions.PRIVILEGED_KEY, "BOOL", "Allow privileged container tasks (default: false)");
 
   private final String key;
   private final String placeholder;
@@ -71,6 +78,11 @@ public enum ConfigKey {
 
   String help() {
     return help;
+  }
+
+  /** Whether the file may have a YAML list in place of values that are separated by commas. */
+  boolean isList() {
+    return this == ALLOW_DEVICES;
   }
 
   static Optional<ConfigKey> find(String key) {

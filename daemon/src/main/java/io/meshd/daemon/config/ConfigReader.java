@@ -1,5 +1,6 @@
 package io.meshd.daemon.config;
 
+import io.meshd.api.HostPermissions;
 import io.meshd.api.Version;
 import io.meshd.daemon.config.ConfigFile.Value;
 import io.meshd.daemon.config.MeshdConfig.FlowCache;
@@ -11,8 +12,10 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -187,7 +190,27 @@ public final class ConfigReader {
         path(values.get(ConfigKey.PLUGIN_SOCKET), Path.of("/run/docker/plugins/meshd.sock")),
         word(values.get(ConfigKey.TASK_SOCKET), TaskSocket.SWARM, "swarm or engine"),
         word(values.get(ConfigKey.FLOW_CACHE), FlowCache.OFF, "off or kernel"),
-        isTrue(values.get(ConfigKey.IP_FORWARD_NO_DROP)));
+        isTrue(values.get(ConfigKey.IP_FORWARD_NO_DROP)),
+        new HostPermissions(
+            devices(values.get(ConfigKey.ALLOW_DEVICES)),
+            isTrue(values.get(ConfigKey.ALLOW_PRIVILEGED))));
+  }
+
+  private static List<String> devices(@Nullable Value value) throws StartupException {
+    if (value == null) {
+      return List.of();
+    }
+    List<String> patterns =
+        Arrays.stream(value.text().split("[,\\s]+")).filter(each -> !each.isEmpty()).toList();
+    for (String pattern : patterns) {
+      if (!HostPermissions.isPattern(pattern)) {
+        throw error(
+            new Value(pattern, value.origin()),
+            "a list of absolute paths without \"..\" and \":\", or of CDI names, such as"
+                + " /dev/ttyUSB* or nvidia.com/gpu=*");
+      }
+    }
+    return patterns;
   }
 
   private static boolean isTrue(@Nullable Value value) throws StartupException {

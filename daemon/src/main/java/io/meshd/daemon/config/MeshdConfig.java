@@ -1,5 +1,6 @@
 package io.meshd.daemon.config;
 
+import io.meshd.api.HostPermissions;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +37,8 @@ import org.jspecify.annotations.Nullable;
  * @param flowCache {@code flow-cache}: who carries the frames of open flows; default off
  * @param ipForwardNoDrop {@code ip-forward-no-drop}: leaves FORWARD's policy alone when meshd turns
  *     IP forwarding on; default false
+ * @param hostPermissions {@code allow-devices} and {@code allow-privileged}: what container tasks
+ *     may have of the host; default nothing
  */
 public record MeshdConfig(
     Path dataDir,
@@ -54,7 +57,8 @@ public record MeshdConfig(
     Path pluginSocket,
     TaskSocket taskSocket,
     FlowCache flowCache,
-    boolean ipForwardNoDrop) {
+    boolean ipForwardNoDrop,
+    HostPermissions hostPermissions) {
 
   /** Whether the kernel carries frames by itself; lower case in the file. */
   public enum FlowCache {

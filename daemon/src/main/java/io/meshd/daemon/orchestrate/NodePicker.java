@@ -5,6 +5,7 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Constraint;
 import io.meshd.daemon.state.EngineFeature;
 import io.meshd.daemon.state.GenericResources;
+import io.meshd.daemon.state.HostAccessCheck;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.PayloadReference;
@@ -378,6 +379,15 @@ final class NodePicker {
     }
     if (demand.engineFeature != null && node.lacks(demand.engineFeature)) {
       return Optional.of(Obstacle.OLD_ENGINE);
+    }
+    if (HostAccessCheck.isTooOld(node, demand.task)) {
+      return Optional.of(Obstacle.NO_HOST_ACCESS);
+    }
+    if (HostAccessCheck.forbidsPrivileged(node, demand.task)) {
+      return Optional.of(Obstacle.PRIVILEGED);
+    }
+    if (HostAccessCheck.forbidsDevice(node, demand.task)) {
+      return Optional.of(Obstacle.DEVICES);
     }
     if (demand.hostPorts.stream().anyMatch(port -> isTaken(node.id(), port))) {
       return Optional.of(Obstacle.HOST_PORT);

@@ -1,5 +1,6 @@
 package io.meshd.daemon.orchestrate;
 
+import io.meshd.api.HostPermissions;
 import io.meshd.daemon.state.EngineFeature;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +19,9 @@ enum Obstacle {
   NO_SUBNETS,
   OLD_MESHD,
   OLD_ENGINE,
+  NO_HOST_ACCESS,
+  PRIVILEGED,
+  DEVICES,
   HOST_PORT,
   MAX_REPLICAS,
   ERROR;
@@ -38,6 +42,13 @@ enum Obstacle {
               + on;
       case OLD_ENGINE ->
           "Docker Engine too old for " + Objects.requireNonNull(feature).text() + " on " + on;
+      case NO_HOST_ACCESS -> "meshd too old for devices, privileged and shm-size on " + on;
+      case PRIVILEGED ->
+          "privileged mode not allowed on %s: set %s in meshd.yaml"
+              .formatted(on, HostPermissions.PRIVILEGED_KEY);
+      case DEVICES ->
+          "devices not allowed on %s: list them under %s in meshd.yaml"
+              .formatted(on, HostPermissions.DEVICES_KEY);
       case HOST_PORT -> "host-mode port already in use on " + on;
       case MAX_REPLICAS -> "max replicas per node limit exceed";
       case ERROR -> "internal error on " + on + ", see meshctl doctor";

@@ -4,6 +4,7 @@ import io.meshd.api.Containers;
 import io.meshd.api.Services;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Constraint;
+import io.meshd.daemon.state.HostAccessCheck;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.RestartTiming;
 import io.meshd.daemon.state.ServiceRecord;
@@ -128,6 +129,7 @@ final class SlotBuilder {
     return node != null
         && node.status() != NodeRecord.NodeState.DOWN
         && !node.spec().availability().equals("drain")
+        && HostAccessCheck.allows(node, task.spec())
         && (Constraint.allowStay(service, task, node)
             || Constraint.newlyExclude(state, service, task)
             || changedWhilePaused(task, node));

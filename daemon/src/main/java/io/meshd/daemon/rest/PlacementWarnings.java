@@ -1,8 +1,10 @@
 package io.meshd.daemon.rest;
 
+import io.meshd.api.HostPermissions;
 import io.meshd.api.Services;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EngineFeature;
+import io.meshd.daemon.state.HostAccessCheck;
 import io.meshd.daemon.state.NodeLabels;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.SpreadPreferences;
@@ -32,6 +34,12 @@ final class PlacementWarnings {
                         ? "no tasks are placed there"
                         : "the setting has no effect there"));
       }
+    }
+    if (!state.nodes().isEmpty() && state.nodes().values().stream()
+        .noneMatch(node -> HostAccessCheck.allows(node, spec.taskTemplate()))) {
+      warnings.add(
+          "no node allows this service's devices or privileged mode: its tasks are pending until %s or %s in a node's meshd.yaml does"
+              .formatted(HostPermissions.DEVICES_KEY, HostPermissions.PRIVILEGED_KEY));
     }
     return warnings;
   }

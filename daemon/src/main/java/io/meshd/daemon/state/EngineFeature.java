@@ -1,6 +1,7 @@
 package io.meshd.daemon.state;
 
 import io.meshd.api.Containers;
+import io.meshd.api.Device;
 import io.meshd.api.Services;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -16,6 +17,7 @@ public enum EngineFeature {
   CREATE_MOUNTPOINT("CreateMountpoint of bind mounts", "1.42", 23),
   HEALTH_START_INTERVAL("the start interval of health checks", "1.44", 25),
   RECURSIVE_READ_ONLY("recursively read-only mounts", "1.44", 25),
+  CDI_DEVICES("CDI devices", "1.44", 25),
   VOLUME_SUBPATHS("subpaths of volumes", "1.45", 26),
   TMPFS_OPTIONS("options of tmpfs mounts", "1.46", 27),
   ENDPOINT_SYSCTLS("per-interface sysctls", "1.46", 27),
@@ -66,6 +68,7 @@ public enum EngineFeature {
       }
       case RECURSIVE_READ_ONLY ->
           anyBind(task, bind -> Boolean.TRUE.equals(bind.readOnlyForceRecursive()));
+      case CDI_DEVICES -> HostAccessCheck.devices(task).stream().anyMatch(Device::isCdiName);
       case VOLUME_SUBPATHS ->
           mounts(task)
               .map(Containers.Mount::volumeOptions)

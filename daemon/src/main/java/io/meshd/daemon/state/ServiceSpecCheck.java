@@ -48,6 +48,7 @@ final class ServiceSpecCheck {
       placement.constraints().forEach(Constraint::parse);
     }
     checkRuntime(task);
+    HostAccessCheck.check(task);
   }
 
   private static void checkRuntime(Services.TaskSpec task) {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.api.HostPermissions;
 import io.meshd.daemon.config.MeshdConfig.FlowCache;
 import io.meshd.daemon.config.MeshdConfig.LogLevel;
 import io.meshd.daemon.config.MeshdConfig.TaskSocket;
@@ -13,6 +14,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -40,7 +42,8 @@ class ConfigReaderTest {
             Path.of("/run/docker/plugins/meshd.sock"),
             TaskSocket.SWARM,
             FlowCache.OFF,
-            false),
+            false,
+            HostPermissions.NONE),
         read());
     assertEquals(4, new ConfigReader(file(), "m", 16).read().dataLoops());
   }
@@ -67,6 +70,8 @@ class ConfigReaderTest {
         task-socket: engine
         flow-cache: kernel
         ip-forward-no-drop: true
+        allow-devices: /dev/dri, nvidia.com/gpu=*
+        allow-privileged: true
         """);
     assertEquals(
         new MeshdConfig(
@@ -86,8 +91,28 @@ class ConfigReaderTest {
             Path.of("/p"),
             TaskSocket.ENGINE,
             FlowCache.KERNEL,
-            true),
+            true,
+            new HostPermissions(List.of("/dev/dri", "nvidia.com/gpu=*"), true)),
         read());
+  }
+
+  @Test
+  void allowedDevicesMayBeAYamlList() throws Exception {
+    for (String list :
+        List.of(
+            " [/dev/dri, \"/dev/tty*\"]",
+            " [\n  /dev/dri,\n  /dev/tty*\n]",
+            "\n  - /dev/dri # GPU\n  - /dev/tty*",
+            "\n- /dev/dri\n- /dev/tty*")) {
+      write("allow-devices:" + list + "\nhostname: n1\n");
+      assertEquals(List.of("/dev/dri", "/dev/tty*"), read().hostPermissions().devices(), list);
+    }
+    write("allow-devices: []");
+    assertEquals(HostPermissions.NONE, read().hostPermissions());
+    for (String wrong : List.of("true", "/", "/dev/../etc", "/dev/sda:r", "[[/dev/dri]]")) {
+      write("allow-devices: " + wrong);
+      assertTrue(failure().contains("allow-devices must be a "), wrong);
+    }
   }
 
   @Test
@@ -125,7 +150,7 @@ class ConfigReaderTest {
             + " line 3: unknown key data-dirr (allowed are data-dir, run-dir, socket, listen-addr,"
             + " gossip-port, data-loops, ingress-loops, log-level, hostname, health-addr,"
             + " metrics-addr, page-addr, docker-socket, plugin-socket, task-socket, flow-cache,"
-            + " ip-forward-no-drop)",
+            + " ip-forward-no-drop, allow-devices, allow-privileged)",
         failure());
   }
 

@@ -1,6 +1,7 @@
 package io.meshd.daemon.docker.containers;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.api.HostPermissions;
 import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.docker.engine.EngineEvents;
 import io.meshd.daemon.tasks.AbstractTaskRuntime;
@@ -52,9 +53,10 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
       Function<String, @Nullable String> registryAuth,
       PayloadFolders payloads,
       SwarmSocket swarm,
+      HostPermissions permissions,
       TaskStatus.Listener listener)
       throws IOException {
-    this(folder, engine, registryAuth, payloads, swarm, listener, ContainerTask.Limits.ORDINARY);
+    this(folder, engine, registryAuth, payloads, swarm, permissions, listener, ContainerTask.Limits.ORDINARY);
   }
 
   /** Continues the tasks with other limits. */
@@ -64,13 +66,14 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
       Function<String, @Nullable String> registryAuth,
       PayloadFolders payloads,
       SwarmSocket swarm,
+      HostPermissions permissions,
       TaskStatus.Listener listener,
       ContainerTask.Limits limits)
       throws IOException {
     this.folder = folder;
     this.limits = limits;
     this.engine = engine;
-    this.containers = new EngineContainers(engine, registryAuth, payloads, swarm);
+    this.containers = new EngineContainers(engine, registryAuth, payloads, swarm, permissions);
     this.swarm = swarm;
     this.payloads = payloads;
     this.listener = listener;

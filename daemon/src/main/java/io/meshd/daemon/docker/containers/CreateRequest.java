@@ -43,8 +43,9 @@ final class CreateRequest {
   /**
    * @param network the Engine's name of the task's first network, or null where it has none; see
    *     {@link #endpoint} for the order
+   * @param hostAccess the result of {@link HostAccessConfig}
    */
-  Map<String, Object> body(@Nullable String network) {
+  Map<String, Object> body(@Nullable String network, Map<String, Object> hostAccess) {
     Map<String, Object> body = new LinkedHashMap<>();
     body.put("Image", container.image());
     Map<String, String> labels = new LinkedHashMap<>(container.labels());
@@ -63,7 +64,7 @@ final class CreateRequest {
     Map<String, Object> exposed = new LinkedHashMap<>();
     task.hostPorts().forEach(port -> exposed.put(PortBindings.key(port), Map.of()));
     put(body, "ExposedPorts", exposed);
-    body.put("HostConfig", hostConfig(network));
+    body.put("HostConfig", hostConfig(network, hostAccess));
     if (network != null) {
       body.put("NetworkingConfig", Map.of("EndpointsConfig", Map.of(network, endpoint(0))));
     }
@@ -108,8 +109,8 @@ final class CreateRequest {
         .orElse(new Services.NetworkAttachmentConfig(networkId, null, null));
   }
 
-  private Map<String, Object> hostConfig(@Nullable String network) {
-    Map<String, Object> host = new LinkedHashMap<>();
+  private Map<String, Object> hostConfig(@Nullable String network, Map<String, Object> hostAccess) {
+    Map<String, Object> host = new LinkedHashMap<>(hostAccess);
     String other = task.onHostNetwork() ? "host" : "default";
     host.put("NetworkMode", network == null ? other : network);
     host.put("RestartPolicy", Map.of("Name", "no"));

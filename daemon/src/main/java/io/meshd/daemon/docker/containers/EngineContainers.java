@@ -1,6 +1,7 @@
 package io.meshd.daemon.docker.containers;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.api.HostPermissions;
 import io.meshd.api.Networks;
 import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.host.linux.ResolvConf;
@@ -55,6 +56,7 @@ final class EngineContainers {
   private final Function<String, @Nullable String> registryAuth;
   private final PayloadFolders payloads;
   private final SwarmSocket swarm;
+  private final HostPermissions permissions;
 
   /**
    * @param registryAuth finds the registry credentials for a task's image, by the task's ID
@@ -65,7 +67,9 @@ final class EngineContainers {
       Engine engine,
       Function<String, @Nullable String> registryAuth,
       PayloadFolders payloads,
-      SwarmSocket swarm) {
+      SwarmSocket swarm,
+      HostPermissions permissions) {
+    this.permissions = permissions;
     this.swarm = swarm;
     this.payloads = payloads;
     this.registryAuth = registryAuth;
@@ -110,6 +114,8 @@ final class EngineContainers {
    */
   String create(DesiredTask task, LongConsumer pulling) throws IOException {
     DesiredContainer asked = swarm.mountedBy(Objects.requireNonNull(task.container()));
+    Map<String, Object> hostAccess =
+        HostAccessConfig.of(asked.spec().containerSpec().host(), permissions);
     List<PayloadFolders.Binding> files = payloads.write(task.id());
     if (files.isEmpty() && asked.hasPayloads()) {
       // After a crash or a change of role, the node's state can be older than the task for a while.
@@ -126,7 +132,7 @@ final class EngineContainers {
       names.add(network.getValue().name());
     }
     CreateRequest request = new CreateRequest(task, container, ResolvConf.read(ResolvConf.HOST));
-    String id = make(task, request.body(names.isEmpty() ? null : names.getFirst()));
+    String id = make(task, request.body(names.isEmpty() ? null : names.getFirst(), hostAccess));
     for (int i = 1; i < names.size(); i++) {
       var _ =
           calls.post(

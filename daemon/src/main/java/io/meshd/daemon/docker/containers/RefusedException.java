@@ -2,7 +2,7 @@ package io.meshd.daemon.docker.containers;
 
 import java.io.IOException;
 
-/** The Engine refused a call, with its own message. Another try would fail too. */
+/** The Engine refused a call, or this node a task. Another try would fail too. */
 final class RefusedException extends IOException {
   private static final long serialVersionUID = 1L;
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.api.HostPermissions;
 import io.meshd.api.Json;
 import io.meshd.api.Services;
 import io.meshd.daemon.docker.engine.Engine;
@@ -342,6 +343,7 @@ class ContainerTaskTest {
         _ -> null,
         new PayloadFolders(folder.resolve("payloads"), _ -> List.of()),
         new SwarmSocket(engine, folder, socket, false),
+ HostPermissions.NONE,
         (_, _) -> {},
         new ContainerTask.Limits(PATIENT, PATIENT, PATIENT));
   }
@@ -399,7 +401,7 @@ class ContainerTaskTest {
                 new Engine(socket, folder.resolve("own")),
                 _ -> null,
                 new PayloadFolders(folder.resolve("payloads"), _ -> List.of()),
-                new SwarmSocket(engine, folder, socket, false)),
+                new SwarmSocket(engine, folder, socket, false), HostPermissions.NONE),
             listener,
             new ContainerTask.Limits(limit, PATIENT, PATIENT));
     task.begin();

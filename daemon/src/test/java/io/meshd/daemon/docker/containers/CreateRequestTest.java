@@ -68,7 +68,7 @@ class CreateRequestTest {
             List.of(),
             null);
     return Json.MAPPER.valueToTree(
-        new CreateRequest(task, container, ResolvConf.parse(node)).body(network));
+        new CreateRequest(task, container, ResolvConf.parse(node)).body(network, Map.of()));
   }
 
   private static JsonNode json(String text) throws IOException {

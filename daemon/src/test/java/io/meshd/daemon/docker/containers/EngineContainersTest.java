@@ -3,6 +3,7 @@ package io.meshd.daemon.docker.containers;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrowsExactly;
 
+import io.meshd.api.HostPermissions;
 import io.meshd.api.Json;
 import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.http.ApiException;
@@ -170,7 +171,7 @@ class EngineContainersTest {
         new Engine(socket, folder.resolve("own")),
         _ -> null,
         new PayloadFolders(folder.resolve("payloads"), _ -> List.of()),
-        new SwarmSocket(engine, folder, socket, false));
+        new SwarmSocket(engine, folder, socket, false), HostPermissions.NONE);
   }
 
   private static Map<String, Object> container(String id, List<String> names) {
