@@ -26,7 +26,8 @@ public record Device(String source, @Nullable String target, String permissions)
       return new Device(text, null, ALL);
     }
     String[] parts = text.split(":", -1);
-    boolean hasPermissions = parts.length > 1 && PERMISSIONS.matcher(parts[parts.length - 1]).matches();
+    boolean hasPermissions =
+        parts.length > 1 && PERMISSIONS.matcher(parts[parts.length - 1]).matches();
     int paths = parts.length - (hasPermissions ? 1 : 0);
     if (paths > 2 || !isPlainPath(parts[0]) || !isPlainPath(parts[paths - 1])) {
       throw new IllegalArgumentException(
@@ -34,14 +35,17 @@ public record Device(String source, @Nullable String target, String permissions)
                   + " \"..\", or a CDI name such as nvidia.com/gpu=all")
               .formatted(text));
     }
-    return new Device(trimmed(parts[0]), trimmed(parts[paths - 1]), hasPermissions ? parts[paths] : ALL);
+    return new Device(
+        trimmed(parts[0]), trimmed(parts[paths - 1]), hasPermissions ? parts[paths] : ALL);
   }
 
   public static boolean isCdiName(String text) {
     return CDI.matcher(text).matches();
   }
 
-  /** Whether a path is absolute and means what it reads, so that patterns can be matched with it. */
+  /**
+   * Whether a path is absolute and means what it reads, so that patterns can be matched with it.
+   */
   static boolean isPlainPath(String path) {
     return path.startsWith("/")
         && path.chars().noneMatch(Character::isISOControl)

@@ -28,7 +28,8 @@ public record HostPermissions(List<String> devices, boolean privileged) {
 
   /** Whether the text can be one of {@link #devices}. */
   public static boolean isPattern(String text) {
-    return Device.isCdiName(text.replace('*', 'x')) || (Device.isPlainPath(text) && !text.contains(":"));
+    return Device.isCdiName(text.replace('*', 'x'))
+        || (Device.isPlainPath(text) && !text.contains(":"));
   }
 
   /** Reads a node's engine labels. */

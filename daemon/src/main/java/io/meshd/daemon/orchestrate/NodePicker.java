@@ -297,6 +297,12 @@ final class NodePicker {
     return new Choice("", Obstacle.explain(obstacles, demand.engineFeature));
   }
 
+  /** Leaves a task without a node, until a change of the state ends the reason. */
+  Choice postpone(String why) {
+    refused = true;
+    return new Choice("", why);
+  }
+
   /** Whether some task got no node since the last call: any change may make room for it. */
   boolean takeRefused() {
     boolean was = refused;

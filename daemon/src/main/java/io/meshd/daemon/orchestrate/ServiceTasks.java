@@ -1,10 +1,12 @@
 package io.meshd.daemon.orchestrate;
 
+import io.meshd.api.Services;
 import io.meshd.daemon.state.AwaitedNode;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.SlotAddresses;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
 import java.time.Duration;
@@ -47,6 +49,9 @@ final class ServiceTasks {
 
   /** What the first attempt to create a task for a global service's update has shown. */
   private @Nullable String progress;
+
+  /** Made when the first task needs addresses. */
+  private @Nullable SlotAddresses addresses;
 
   ServiceTasks(
       ClusterState state, ServiceRecord service, NodePicker picker, Plan plan, TaskStarts starts) {
@@ -106,15 +111,31 @@ final class ServiceTasks {
   }
 
   private void create(Slot slot) {
-    plan.create(slot, picker.pick(service, service.spec().taskTemplate(), slot.live));
+    plan.create(slot, pickWithAddresses(slot, service.spec().taskTemplate(), slot.live));
     slot.created = true;
+  }
+
+  /** Picks the node for a task that has no addresses yet, as soon as those of its slot are free. */
+  private NodePicker.Choice pickWithAddresses(
+      Slot slot, Services.TaskSpec task, List<TaskRecord> leaving) {
+    if (addresses == null) {
+      addresses = SlotAddresses.of(state, service.spec());
+    }
+    String obstacle = addresses.obstacle(slot.number);
+    return obstacle == null ? picker.pick(service, task, leaving) : picker.postpone(obstacle);
   }
 
   /**
    * Adds missing slots with the lowest free numbers. Removes surplus slots with their history,
-   * after their tasks have drained.
+   * after their tasks have drained. With slot addresses, these are the slots above the replicas.
    */
   private void scale(Map<Long, Slot> bySlot, long wanted, int newSlots) {
+    if (SlotAddresses.isUsedBy(service.spec())) {
+      bySlot.values().stream()
+          .filter(slot -> slot.number > wanted)
+          .toList()
+          .forEach(slot -> remove(slot, bySlot));
+    }
     long now = Math.min(wanted, bySlot.size() + newSlots);
     for (long number = 1; bySlot.size() < now; number++) {
       bySlot.putIfAbsent(number, new Slot(number, "", List.of()));
@@ -126,14 +147,13 @@ final class ServiceTasks {
     removalOrder(bySlot.values()).stream()
         .limit(surplus)
         .toList()
-        .forEach(
-            slot -> {
-              slot.tasks.forEach(
-                  task ->
-                      plan.end(
-                          task, slotBuilder.drains(task) ? TaskState.SHUTDOWN : TaskState.REMOVE));
-              bySlot.remove(slot.number);
-            });
+        .forEach(slot -> remove(slot, bySlot));
+  }
+
+  private void remove(Slot slot, Map<Long, Slot> bySlot) {
+    slot.tasks.forEach(
+        task -> plan.end(task, slotBuilder.drains(task) ? TaskState.SHUTDOWN : TaskState.REMOVE));
+    bySlot.remove(slot.number);
   }
 
   /**
@@ -285,7 +305,11 @@ final class ServiceTasks {
       for (TaskRecord task : slot.live) {
         if (task.nodeId().isEmpty()
             && (!waitsForAddress(task) || addressRetries++ < MAX_ADDRESS_RETRIES)) {
-          assignOrExplain(task, picker.pick(service, task.spec(), List.of()), null);
+          NodePicker.Choice choice =
+              task.attachments().isEmpty()
+                  ? pickWithAddresses(slot, task.spec(), List.of())
+                  : picker.pick(service, task.spec(), List.of());
+          assignOrExplain(task, choice, null);
         }
       }
     }

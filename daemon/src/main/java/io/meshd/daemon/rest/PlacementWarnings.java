@@ -35,8 +35,9 @@ final class PlacementWarnings {
                         : "the setting has no effect there"));
       }
     }
-    if (!state.nodes().isEmpty() && state.nodes().values().stream()
-        .noneMatch(node -> HostAccessCheck.allows(node, spec.taskTemplate()))) {
+    if (!state.nodes().isEmpty()
+        && state.nodes().values().stream()
+            .noneMatch(node -> HostAccessCheck.allows(node, spec.taskTemplate()))) {
       warnings.add(
           "no node allows this service's devices or privileged mode: its tasks are pending until %s or %s in a node's meshd.yaml does"
               .formatted(HostPermissions.DEVICES_KEY, HostPermissions.PRIVILEGED_KEY));

@@ -80,7 +80,7 @@ final class AddressPools {
         new AddressPool(
             block, range == null ? null : Cidr.parse(range), nextHost.getOrDefault(key, 0L));
     pool.reserve(Ipv4.parse(subnet.gateway()));
-    reserveIpv6Gateway(pool, network);
+    pairOfIpv6Gateway(network).ifPresent(pool::reserve);
     if (network.auxiliaryAddresses() != null) {
       network.auxiliaryAddresses().values().forEach(a -> reserve(pool, block, Ipv4.parse(a)));
     }
@@ -92,6 +92,11 @@ final class AddressPools {
                 service.virtualIps().stream()
                     .filter(vip -> vip.networkId().equals(id))
                     .forEach(vip -> reserve(pool, block, ServiceAddresses.address(vip))));
+    for (ServiceRecord service : groups.servicesReserving(draft, id)) {
+      ChosenAddresses.on(network, service.spec())
+          .slots()
+          .forEach(a -> reserve(pool, block, Ipv4.parse(a)));
+    }
     groups
         .tasksOn(draft, id)
         .forEach(task -> task.attachments().forEach(a -> reserve(pool, block, id, a)));
@@ -100,13 +105,13 @@ final class AddressPools {
     return pool;
   }
 
-  /** Reserves the IPv4 address that is paired with the IPv6 gateway. */
-  private static void reserveIpv6Gateway(AddressPool pool, NetworkRecord network) {
+  /** The IPv4 address that is paired with the IPv6 gateway. */
+  static OptionalInt pairOfIpv6Gateway(NetworkRecord network) {
     DualStackSubnet pairs = network.pairs();
     Ipv6Subnet ipv6 = network.ipv6();
-    if (pairs != null && ipv6 != null) {
-      pairs.ipv4Of(Ipv6.parse(ipv6.gateway())).ifPresent(pool::reserve);
-    }
+    return pairs == null || ipv6 == null
+        ? OptionalInt.empty()
+        : pairs.ipv4Of(Ipv6.parse(ipv6.gateway()));
   }
 
   private static void reserve(

@@ -17,7 +17,8 @@ public final class AddressUsage {
   private AddressUsage() {}
 
   public static Networks.Status of(NetworkRecord network, ClusterState state) {
-    List<Integer> allocated = allocated(network, state).toList();
+    List<Integer> allocated =
+        Stream.concat(allocated(network, state), reserved(network, state)).distinct().toList();
     Map<String, Networks.SubnetStatus> subnets = new TreeMap<>();
     for (Ipv4Subnet subnet : network.subnets()) {
       Cidr block = Cidr.parse(subnet.subnet());
@@ -52,6 +53,15 @@ public final class AddressUsage {
             .flatMap(service -> service.virtualIps().stream())
             .filter(vip -> vip.networkId().equals(network.id()))
             .map(ServiceAddresses::address));
+  }
+
+  /** The addresses of slots, with or without a task. */
+  private static Stream<Integer> reserved(NetworkRecord network, ClusterState state) {
+    return state.services().values().stream()
+        .flatMap(
+            service -> ChosenAddresses.of(service.spec(), Map.of(network.id(), network)).stream())
+        .flatMap(chosen -> chosen.slots().stream())
+        .map(Ipv4::parse);
   }
 
   private static Networks.SubnetStatus status(long inUse, long available) {

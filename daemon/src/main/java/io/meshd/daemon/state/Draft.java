@@ -222,7 +222,7 @@ final class Draft {
         : Optional.empty();
   }
 
-  private static Attachment attachment(NetworkRecord network, int address) {
+  static Attachment attachment(NetworkRecord network, int address) {
     return new Attachment(network.id(), Ipv4.format(address), Mac.of(address));
   }
 

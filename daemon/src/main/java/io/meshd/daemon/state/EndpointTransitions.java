@@ -175,7 +175,19 @@ final class EndpointTransitions {
     }
     Optional<Attachment> attachment = draft.attach(network, address);
     return attachment.orElseThrow(
-        () -> new Refusal(Outcome.Reason.FORBIDDEN, "Address already in use: " + wanted));
+        () ->
+            new Refusal(
+                Outcome.Reason.FORBIDDEN,
+                "Address already in use: " + wanted + reservation(draft, network, wanted)));
+  }
+
+  /** Names the service that reserves an address: no list of tasks may show it. */
+  private static String reservation(Draft draft, NetworkRecord network, String address) {
+    return draft.groups.servicesReserving(draft, network.id()).stream()
+        .filter(service -> ChosenAddresses.on(network, service.spec()).slots().contains(address))
+        .map(service -> " is a slot address of service " + service.name())
+        .findFirst()
+        .orElse("");
   }
 
   static String detach(Draft draft, Command.DetachEndpoint command) {

@@ -42,7 +42,8 @@ public final class HostAccessCheck {
 
   /** Whether the node's meshd would run the task without these settings. */
   public static boolean isTooOld(NodeRecord node, Services.TaskSpec task) {
-    return isUsedBy(task) && CommandFormat.of(node.description()) < CommandFormat.ACCESS_AND_ADDRESSES;
+    return isUsedBy(task)
+        && CommandFormat.of(node.description()) < CommandFormat.ACCESS_AND_ADDRESSES;
   }
 
   /** Whether the task is privileged, and the node does not allow that. */

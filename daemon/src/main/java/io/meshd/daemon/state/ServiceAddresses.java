@@ -3,8 +3,10 @@ package io.meshd.daemon.state;
 import io.meshd.api.Services;
 import io.meshd.ipam.Ipv4;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -22,10 +24,17 @@ final class ServiceAddresses {
 
   /**
    * The service's virtual IPs: one on {@code ingress} if a port is published in ingress mode, as in
-   * Swarm, then one per network; none with dnsrr. Addresses in {@code old} are kept.
+   * Swarm, then one per network; none with dnsrr. Addresses in {@code old} are kept, unless the
+   * spec chooses others. Refuses {@link ChosenAddresses} that the service cannot have.
    */
   static List<Services.VirtualIp> virtualIps(
       Draft draft, Services.ServiceSpec spec, List<Services.VirtualIp> old) {
+    Map<String, String> chosen = new HashMap<>();
+    for (ChosenAddresses each : FixedAddressCheck.claim(draft, spec)) {
+      if (each.vip() != null) {
+        chosen.put(each.network().id(), each.network().withPrefix(each.vip()));
+      }
+    }
     List<Services.VirtualIp> vips = new ArrayList<>();
     if (ServiceSpecs.dnsrr(spec)) {
       return vips;
@@ -38,7 +47,11 @@ final class ServiceAddresses {
     for (NetworkRecord network : networks) {
       Optional<Services.VirtualIp> kept =
           old.stream().filter(vip -> vip.networkId().equals(network.id())).findFirst();
-      vips.add(kept.orElseGet(() -> allocate(draft, network)));
+      String address = chosen.get(network.id());
+      vips.add(
+          address != null
+              ? new Services.VirtualIp(network.id(), address)
+              : kept.orElseGet(() -> allocate(draft, network)));
     }
     return vips;
   }

@@ -70,6 +70,9 @@ final class ServiceTransitions {
     edit.previousSpecVersion = old.specVersion();
     edit.ports = PublishedPorts.allocate(draft, old.id(), spec, old.ports());
     edit.specVersion = specVersion(draft, old, spec, edit.ports, command.rollback() != null);
+    edit.specVersion =
+        SlotAddresses.specVersion(
+            draft, old, spec, edit.specVersion, task -> isSameTask(task, old, spec, edit.ports));
     if (draft.means(CommandFormat.EARLIER_PORTS)) {
       edit.earlierPorts = earlierPorts(draft, old, edit);
     }
@@ -160,20 +163,26 @@ final class ServiceTransitions {
    */
   private static long earlierVersion(
       Draft draft, ServiceRecord old, Services.ServiceSpec spec, List<Services.PortConfig> ports) {
-    Map<Long, List<Services.PortConfig>> known = knownPorts(old);
     return draft.groups.tasksOfService(draft, old.id()).stream()
         .filter(task -> !task.status().state().terminal())
         .filter(task -> task.desiredState().compareTo(TaskState.RUNNING) <= 0)
-        .filter(
-            task ->
-                sameTasks(
-                    spec.taskTemplate(),
-                    ports,
-                    task.spec(),
-                    known.getOrDefault(task.specVersion(), old.ports())))
+        .filter(task -> isSameTask(task, old, spec, ports))
         .mapToLong(TaskRecord::specVersion)
         .max()
         .orElse(draft.version());
+  }
+
+  /** Whether a new spec with these ports would make the task of {@code old} again. */
+  private static boolean isSameTask(
+      TaskRecord task,
+      ServiceRecord old,
+      Services.ServiceSpec spec,
+      List<Services.PortConfig> ports) {
+    return sameTasks(
+        spec.taskTemplate(),
+        ports,
+        task.spec(),
+        knownPorts(old).getOrDefault(task.specVersion(), old.ports()));
   }
 
   /** The ports of the service's tasks, by their version, where they may differ. */

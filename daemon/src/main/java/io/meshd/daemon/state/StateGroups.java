@@ -22,6 +22,12 @@ final class StateGroups {
               service.ownVirtualIps().size() < service.virtualIps().size()
                   ? List.of("")
                   : List.of());
+  private final RecordGroups<ServiceRecord> servicesReserving =
+      new RecordGroups<>(
+          service ->
+              SlotAddresses.isUsedBy(service.spec())
+                  ? ServiceSpecs.networks(service.spec()).stream().map(one -> one.target()).toList()
+                  : List.of());
   private final RecordGroups<EndpointRecord> endpointsByNetwork =
       new RecordGroups<>(endpoint -> List.of(endpoint.attachment().networkId()));
   private final RecordGroups<NodeAddress> nodesByNetwork =
@@ -52,6 +58,11 @@ final class StateGroups {
   /** Services with a virtual IP on a network that an update removed. */
   List<ServiceRecord> servicesOnRemovedNetworks(Draft draft) {
     return servicesOnRemovedNetworks.of(draft.services, "");
+  }
+
+  /** Services on the network that have slot addresses, there or on another. */
+  List<ServiceRecord> servicesReserving(Draft draft, String networkId) {
+    return servicesReserving.of(draft.services, networkId);
   }
 
   List<EndpointRecord> endpointsOn(Draft draft, String networkId) {

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param slot from 1 for replicated services, from 0 for replicated jobs, 0 for global ones
  * @param nodeId empty until assigned
- * @param specVersion the service's {@code specVersion} when the task was created
+ * @param specVersion the service's {@code specVersion} when the task was created, or after an
+ *     update of slot addresses that it has already
  * @param attachments addresses on the task's networks; empty when the task is terminal
  * @param registryAuth credentials that pull the image, null when the task is terminal; secret
  * @param jobIteration run of the job that the task belongs to; null if the service is no job
@@ -187,6 +188,7 @@ public record TaskRecord(
     private String updatedAt = TaskRecord.this.updatedAt;
     String nodeId = TaskRecord.this.nodeId;
     Services.TaskSpec spec = TaskRecord.this.spec;
+    long specVersion = TaskRecord.this.specVersion;
     TaskState desiredState = TaskRecord.this.desiredState;
     Status status = TaskRecord.this.status;
     List<Attachment> attachments = TaskRecord.this.attachments;

@@ -1,14 +1,17 @@
 package io.meshd.daemon.state;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Applies commands that create, assign, end and remove tasks. A task gets its addresses when it is
- * created, or when it is assigned if a network was full, and holds them until it is terminal.
+ * created, or when it is assigned if a network was full or its {@link SlotAddresses} were in use,
+ * and holds them until it is terminal.
  */
 final class TaskTransitions {
   private TaskTransitions() {}
@@ -22,6 +25,7 @@ final class TaskTransitions {
       throw Refusal.outOfSequence();
     }
     List<NetworkRecord> networks = ServiceAddresses.taskNetworks(draft, service.spec());
+    SlotAddresses fixed = SlotAddresses.of(draft, service.spec());
     for (Command.NewTask task : command.tasks()) {
       if (draft.tasks.containsKey(task.id())) {
         throw Refusal.alreadyExists("task " + task.id() + " already exists");
@@ -29,7 +33,8 @@ final class TaskTransitions {
       if (!task.nodeId().isEmpty() && !draft.nodes.containsKey(task.nodeId())) {
         throw Refusal.notFound("node", task.nodeId());
       }
-      Placement placement = place(draft, networks, task.nodeId(), task.message());
+      Placement placement =
+          place(draft, networks, fixed, task.slot(), task.nodeId(), task.message());
       draft.tasks =
           draft.tasks.plus(
               task.id(),
@@ -50,18 +55,30 @@ final class TaskTransitions {
                   service.registryAuth(),
                   command.jobIteration(),
                   GenericResources.assign(draft, placement.nodeId, service.spec().taskTemplate())));
+      fixed.handOver(draft, task.id());
     }
     return "";
   }
 
   private record Placement(String nodeId, TaskRecord.Status status, List<Attachment> attachments) {}
 
-  /** Places a task with an address on every network; leaves it pending if a network is full. */
+  /** Places a task with an address on every network; leaves it pending if it cannot have one. */
   private static Placement place(
-      Draft draft, List<NetworkRecord> networks, String nodeId, @Nullable String why) {
+      Draft draft,
+      List<NetworkRecord> networks,
+      SlotAddresses fixed,
+      long slot,
+      String nodeId,
+      @Nullable String why) {
+    String obstacle = fixed.obstacle(slot);
+    if (obstacle != null) {
+      return new Placement("", pending(draft, obstacle), List.of());
+    }
+    Map<String, Attachment> own = fixed.of(slot);
     List<Attachment> attachments = new ArrayList<>();
     for (NetworkRecord network : networks) {
-      Optional<Attachment> attachment = draft.attach(network);
+      Optional<Attachment> attachment =
+          Optional.ofNullable(own.get(network.id())).or(() -> draft.attach(network));
       if (attachment.isEmpty()) {
         return new Placement("", pending(draft, Draft.exhausted(network)), List.of());
       }
@@ -83,6 +100,7 @@ final class TaskTransitions {
 
   /** Assigns pending tasks; skips those whose task or node has gone meanwhile. */
   static String assign(Draft draft, Command.AssignTasks command) {
+    Map<String, SlotAddresses> byService = new HashMap<>();
     for (Command.Assignment assignment : command.assignments()) {
       TaskRecord task = draft.tasks.get(assignment.taskId());
       if (task == null
@@ -96,11 +114,15 @@ final class TaskTransitions {
       if (service == null) {
         continue;
       }
+      SlotAddresses fixed =
+          byService.computeIfAbsent(service.id(), _ -> SlotAddresses.of(draft, service.spec()));
       Placement placement =
           task.attachments().isEmpty()
               ? place(
                   draft,
                   ServiceAddresses.taskNetworks(draft, service.spec()),
+                  fixed,
+                  task.slot(),
                   assignment.nodeId(),
                   null)
               : new Placement(assignment.nodeId(), assigned(draft), task.attachments());
@@ -110,6 +132,7 @@ final class TaskTransitions {
       edit.attachments = placement.attachments;
       edit.genericResources = GenericResources.assign(draft, placement.nodeId, task.spec());
       put(draft, edit);
+      fixed.handOver(draft, task.id());
     }
     return "";
   }
@@ -152,6 +175,16 @@ final class TaskTransitions {
             null,
             null);
     edit.attachments = List.of();
+    put(draft, edit);
+  }
+
+  /** Takes all addresses from a task on a lost node, which is to stop if the node returns. */
+  static void disconnect(Draft draft, String taskId) {
+    TaskRecord.Edit edit = Objects.requireNonNull(draft.tasks.get(taskId)).new Edit();
+    edit.attachments = List.of();
+    if (edit.desiredState.compareTo(TaskState.RUNNING) <= 0) {
+      edit.desiredState = TaskState.SHUTDOWN;
+    }
     put(draft, edit);
   }
 

@@ -108,7 +108,17 @@ class HostAccessTest {
   @Test
   void refusesBadValuesAndProcessTasks() {
     for (String bad :
-        List.of("", "/", "sda", "/dev/dri/../sda", "/dev//sda", "/dev/a:b", "/a:/b:rr", "/a:/b:/c", "/a:", "/a\0")) {
+        List.of(
+            "",
+            "/",
+            "sda",
+            "/dev/dri/../sda",
+            "/dev//sda",
+            "/dev/a:b",
+            "/a:/b:rr",
+            "/a:/b:/c",
+            "/a:",
+            "/a\0")) {
       assertRefused("invalid device", devices(bad), "container");
     }
     assertRefused("two devices have the path /b", devices("/a:/b", "/b"), "container");

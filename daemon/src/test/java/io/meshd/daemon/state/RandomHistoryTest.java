@@ -6,9 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Nodes;
+import io.meshd.api.Services;
+import io.meshd.ipam.Cidr;
+import io.meshd.ipam.Ipv4;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -27,7 +31,10 @@ class RandomHistoryTest {
     int refused = 0;
     int attached = 0;
     for (int i = 0; i < COMMANDS; i++) {
-      byte[] entry = StateCodec.encode(known(commands.next(leader.state())));
+      byte[] entry =
+          StateCodec.encode(
+              withAddresses(
+                  known(commands.next(leader.state())), leader.state(), commands.random()));
       ClusterState before = leader.state();
       byte[] answer = leader.apply(entry);
       assertArrayEquals(answer, follower.apply(entry));
@@ -82,6 +89,51 @@ class RandomHistoryTest {
         node.controlAddress());
   }
 
+  /** Gives every other service a chosen virtual IP or slot addresses, which often conflict. */
+  private static Command withAddresses(Command command, ClusterState state, Random random) {
+    return switch (command) {
+      case Command.CreateService c ->
+          new Command.CreateService(c.at(), c.id(), withAddresses(c.spec(), state, random));
+      case Command.UpdateService c ->
+          new Command.UpdateService(
+              c.at(), c.service(), c.version(), withAddresses(c.spec(), state, random), null);
+      default -> command;
+    };
+  }
+
+  private static Services.ServiceSpec withAddresses(
+      Services.ServiceSpec spec, ClusterState state, Random random) {
+    List<Services.NetworkAttachmentConfig> networks = ServiceSpecs.networks(spec);
+    NetworkRecord network =
+        networks.isEmpty() ? null : state.networks().get(networks.getLast().target());
+    if (network == null || random.nextBoolean()) {
+      return spec;
+    }
+    Cidr subnet = Cidr.parse(network.subnet());
+    List<String> some =
+        random.ints(2, 24).distinct().limit(4).mapToObj(i -> Ipv4.format(subnet.at(i))).toList();
+    Services.FixedAddresses fixed =
+        new Services.FixedAddresses(some.subList(0, random.nextInt(2)), some.subList(1, 4));
+    String mode = ServiceSpecs.dnsrr(spec) ? "dnsrr" : null;
+    return spec.withEndpointSpec(
+        new Services.EndpointSpec(mode, ServiceSpecs.ports(spec), null, null, null, null, fixed));
+  }
+
+  /** Only a task can have a slot's address: the slot's own, or one that is to end. */
+  private static void assertReserved(ClusterState state, Set<String> addresses) {
+    Set<String> taken = new HashSet<>(addresses);
+    state.tasks().values().stream()
+        .flatMap(task -> task.attachments().stream())
+        .forEach(at -> taken.remove(at.networkId() + " " + at.address()));
+    for (ServiceRecord service : state.services().values()) {
+      for (ChosenAddresses chosen : ChosenAddresses.of(service.spec(), state.networks())) {
+        chosen
+            .slots()
+            .forEach(slot -> assertTrue(taken.add(chosen.network().id() + " " + slot), slot));
+      }
+    }
+  }
+
   private static void assertSound(ClusterState state) {
     Set<String> addresses = new HashSet<>();
     List<String> twice = new ArrayList<>();
@@ -102,6 +154,7 @@ class RandomHistoryTest {
         .filter(address -> !addresses.add(address))
         .forEach(twice::add);
     assertEquals(List.of(), twice, "addresses handed out twice");
+    assertReserved(state, addresses);
     Set<String> networks = state.networks().keySet();
     attachments.forEach(a -> assertTrue(networks.contains(a.networkId())));
     state.services().values().stream()

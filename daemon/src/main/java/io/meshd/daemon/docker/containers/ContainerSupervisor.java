@@ -56,7 +56,15 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
       HostPermissions permissions,
       TaskStatus.Listener listener)
       throws IOException {
-    this(folder, engine, registryAuth, payloads, swarm, permissions, listener, ContainerTask.Limits.ORDINARY);
+    this(
+        folder,
+        engine,
+        registryAuth,
+        payloads,
+        swarm,
+        permissions,
+        listener,
+        ContainerTask.Limits.ORDINARY);
   }
 
   /** Continues the tasks with other limits. */

@@ -343,7 +343,7 @@ class ContainerTaskTest {
         _ -> null,
         new PayloadFolders(folder.resolve("payloads"), _ -> List.of()),
         new SwarmSocket(engine, folder, socket, false),
- HostPermissions.NONE,
+        HostPermissions.NONE,
         (_, _) -> {},
         new ContainerTask.Limits(PATIENT, PATIENT, PATIENT));
   }
@@ -401,7 +401,8 @@ class ContainerTaskTest {
                 new Engine(socket, folder.resolve("own")),
                 _ -> null,
                 new PayloadFolders(folder.resolve("payloads"), _ -> List.of()),
-                new SwarmSocket(engine, folder, socket, false), HostPermissions.NONE),
+                new SwarmSocket(engine, folder, socket, false),
+                HostPermissions.NONE),
             listener,
             new ContainerTask.Limits(limit, PATIENT, PATIENT));
     task.begin();

@@ -171,7 +171,8 @@ class EngineContainersTest {
         new Engine(socket, folder.resolve("own")),
         _ -> null,
         new PayloadFolders(folder.resolve("payloads"), _ -> List.of()),
-        new SwarmSocket(engine, folder, socket, false), HostPermissions.NONE);
+        new SwarmSocket(engine, folder, socket, false),
+        HostPermissions.NONE);
   }
 
   private static Map<String, Object> container(String id, List<String> names) {

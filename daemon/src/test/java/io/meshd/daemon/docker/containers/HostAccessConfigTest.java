@@ -45,7 +45,9 @@ class HostAccessConfigTest {
     assertEquals(mapping("/dev/zero", "/z", "rwm"), config("/dev/zero:/z", "/dev/zero"));
     assertEquals(mapping("/dev/zero", "/z", "wr"), config("/dev/zero:/z:wr", "/dev/*"));
     assertEquals(
-        Map.of("DeviceRequests", List.of(Map.of("Driver", "cdi", "DeviceIDs", List.of("a.com/gpu=0:1")))),
+        Map.of(
+            "DeviceRequests",
+            List.of(Map.of("Driver", "cdi", "DeviceIDs", List.of("a.com/gpu=0:1")))),
         config("a.com/gpu=0:1", "a.com/gpu=*"));
   }
 
@@ -70,7 +72,9 @@ class HostAccessConfigTest {
     Path below = Files.createSymbolicLink(allowed.resolve("up"), other).resolve("tty");
     for (Path path : List.of(link, below)) {
       String refusal = refusal(path.toString(), allowed.toString());
-      assertTrue(refusal.startsWith("device %s (the target of %s) is not".formatted(target, path)), refusal);
+      assertTrue(
+          refusal.startsWith("device %s (the target of %s) is not".formatted(target, path)),
+          refusal);
       assertEquals(
           mapping(target, path, "rwm"), config(path.toString(), allowed.toString(), other + "/*"));
     }
@@ -81,11 +85,14 @@ class HostAccessConfigTest {
     HostAccess privileged = new HostAccess(null, true, null);
     assertEquals(
         "privileged mode is not allowed on this node: set allow-privileged in its meshd.yaml",
-        assertThrows(RefusedException.class, () -> HostAccessConfig.of(privileged, HostPermissions.NONE))
+        assertThrows(
+                RefusedException.class, () -> HostAccessConfig.of(privileged, HostPermissions.NONE))
             .getMessage());
     assertEquals(
-        Map.of("Privileged", true), HostAccessConfig.of(privileged, new HostPermissions(List.of(), true)));
+        Map.of("Privileged", true),
+        HostAccessConfig.of(privileged, new HostPermissions(List.of(), true)));
     assertEquals(
-        Map.of("ShmSize", 5L), HostAccessConfig.of(new HostAccess(null, false, 5L), HostPermissions.NONE));
+        Map.of("ShmSize", 5L),
+        HostAccessConfig.of(new HostAccess(null, false, 5L), HostPermissions.NONE));
   }
 }
