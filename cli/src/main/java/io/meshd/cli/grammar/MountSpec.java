@@ -1,6 +1,7 @@
 package io.meshd.cli.grammar;
 
 import io.meshd.api.Containers;
+import io.meshd.api.settings.ByteSize;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,6 +1,8 @@
 package io.meshd.cli.grammar;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Services.PortConfig;
+import io.meshd.api.settings.ServiceSetting;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -14,11 +16,12 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   short:  [published:]target[/protocol]          8080:80/udp   8000-8002:80-82   80
  *   long:   published=8080,target=80[,protocol=udp][,mode=host][,ip=10.0.0.1]
- *             [,client-address=snat|proxy-v2|preserve]
+ *             [,client-address=snat|proxy-v2|preserve][,allow=203.0.113.0/24]...
+ *             [,floating-ip=192.0.2.50]...
  * </pre>
  *
- * {@code ip} and {@code client-address} are not Docker's. {@code ip} is the only address on which a
- * node answers. Without a published port the swarm picks one: the port is then 0 on the wire.
+ * The keys from {@code ip} on are not Docker's. {@code ip} is the only address on which a node
+ * answers. Without a published port the swarm picks one: the port is then 0 on the wire.
  */
 public record PublishSpec(List<PortConfig> ports) {
   private static final Pattern IPV4 = Pattern.compile("\\d{1,3}(\\.\\d{1,3}){3}");
@@ -41,6 +44,8 @@ public record PublishSpec(List<PortConfig> ports) {
     int target = 0;
     int published = 0;
     String clientAddress = null;
+    List<String> allow = new ArrayList<>();
+    List<String> floating = new ArrayList<>();
     for (String field : text.split(",", -1)) {
       String[] pair = field.toLowerCase(Locale.ROOT).split("=", 2);
       if (pair.length != 2 || pair[0].isEmpty()) {
@@ -54,6 +59,8 @@ public record PublishSpec(List<PortConfig> ports) {
         case "ip" -> ip = hostIp(value);
         case "published" -> published = longPort("published", value);
         case "client-address" -> clientAddress = clientAddress(value);
+        case "allow" -> allow.add(value);
+        case "floating-ip" -> floating.add(value);
         default -> throw new IllegalArgumentException("invalid field key: " + pair[0]);
       }
     }
@@ -62,7 +69,27 @@ public record PublishSpec(List<PortConfig> ports) {
     }
     return List.of(
         new PortConfig(
-            null, protocol, target, published == 0 ? null : published, mode, ip, clientAddress));
+            null,
+            protocol,
+            target,
+            published == 0 ? null : published,
+            mode,
+            ip,
+            clientAddress,
+            list(ServiceSetting.ALLOW, allow),
+            list(ServiceSetting.FLOATING_IPS, floating)));
+  }
+
+  /** Joins the values of a key that may be repeated; null if it was not given. */
+  private static @Nullable List<String> list(ServiceSetting setting, List<String> values) {
+    try {
+      return values.isEmpty()
+          ? null
+          : setting.parse(String.join(",", values)).valueStream().map(JsonNode::asText).toList();
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException(
+          "invalid %s value: %s".formatted(setting.word(), e.getMessage()), e);
+    }
   }
 
   private static String hostIp(String value) {

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.NullNode;
 import io.meshd.api.Json;
 import io.meshd.api.Paths;
 import io.meshd.api.http.UnixHttp;
+import io.meshd.api.settings.ServiceSetting;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.FilterSpec;
 import java.io.IOException;
@@ -56,7 +57,7 @@ public final class ApiClient {
   private ApiClient(String host, String prefix) {
     this.prefix = prefix;
     this.host = host;
-    this.http = new UnixHttp(socketPath(host), "meshctl");
+    this.http = new UnixHttp(socketPath(host), ServiceSetting.USER_AGENT);
   }
 
   private static Path socketPath(String host) {

@@ -1,6 +1,6 @@
 package io.meshd.cli.service;
 
-import io.meshd.cli.grammar.ByteSize;
+import io.meshd.api.settings.ByteSize;
 import io.meshd.cli.grammar.Failure;
 import java.math.BigDecimal;
 

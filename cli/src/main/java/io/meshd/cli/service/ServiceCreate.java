@@ -30,6 +30,8 @@ public final class ServiceCreate extends CliCommand {
 
   @Mixin ContainerListFlags lists = new ContainerListFlags();
 
+  @Mixin AccessFlags.Lists accessLists = new AccessFlags.Lists();
+
   @Option(names = "--name", paramLabel = "string", description = "Service name")
   String name = "";
 
@@ -142,6 +144,11 @@ public final class ServiceCreate extends CliCommand {
     SpecTree spec = new SpecTree(Json.MAPPER.createObjectNode());
     spec.root().put("Name", name);
     spec.root().set("Labels", Json.MAPPER.valueToTree(KeyValue.map(labels)));
+    LabelConflicts.refuse(spec, () -> applyFlags(spec));
+    return spec.root();
+  }
+
+  private void applyFlags(SpecTree spec) {
     command(spec);
     SpecTree.put(spec.container(), "Env", environment());
     if (!containerLabels.isEmpty()) {
@@ -163,7 +170,7 @@ public final class ServiceCreate extends CliCommand {
         "update and rollback configuration is not supported for jobs");
     lists.applyTo(spec);
     GenericResourceFlags.edit(spec, List.of(), genericResources);
-    return spec.root();
+    accessLists.applyTo(spec);
   }
 
   static List<Containers.PlacementPreference> preferences(List<PlacementPreference> given) {

@@ -113,6 +113,8 @@ final class ServiceFlags {
 
   @Mixin BalancingFlags balancing = new BalancingFlags();
 
+  @Mixin AccessFlags access = new AccessFlags();
+
   @Option(
       names = "--no-resolve-image",
       description = "Do not query the registry to resolve image digest and supported platforms")
@@ -169,6 +171,7 @@ final class ServiceFlags {
     rollback.applyTo(spec);
     container.applyTo(spec);
     balancing.applyTo(spec);
+    access.applyTo(spec);
   }
 
   private void restart(ObjectNode policy) {

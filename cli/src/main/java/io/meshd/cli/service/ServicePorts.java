@@ -39,12 +39,13 @@ final class ServicePorts {
 
   /**
    * Removes ports that have the target, protocol and mode of one in {@code remove}. A port in
-   * {@code add} replaces an equal one.
+   * {@code add} replaces an equal one, and keeps its allow-list and floating addresses unless it
+   * has its own.
    */
   private static List<PortConfig> edit(
       List<PortConfig> current, List<PortConfig> remove, List<PortConfig> add) {
     Map<String, PortConfig> byText = new LinkedHashMap<>();
-    current.forEach(port -> byText.putIfAbsent(text(port), port));
+    current.forEach(port -> byText.putIfAbsent(text(port) + port.floatingIps(), port));
     List<PortConfig> result = new ArrayList<>();
     for (PortConfig port : byText.values()) {
       if (remove.stream().noneMatch(removed -> sameTarget(port, removed))) {
@@ -52,10 +53,23 @@ final class ServicePorts {
       }
     }
     Set<String> added = add.stream().map(ServicePorts::text).collect(Collectors.toSet());
+    List<PortConfig> kept = List.copyOf(result);
     result.removeIf(port -> added.contains(text(port)));
-    add.stream().filter(port -> added.remove(text(port))).forEach(result::add);
+    add.stream()
+        .filter(port -> added.remove(text(port)))
+        .map(port -> inheriting(port, kept))
+        .forEach(result::add);
     result.sort(Comparator.comparing(ServicePorts::text));
     return result;
+  }
+
+  private static PortConfig inheriting(PortConfig port, List<PortConfig> old) {
+    PortConfig same =
+        old.stream().filter(one -> text(one).equals(text(port))).findFirst().orElse(port);
+    return port.with(
+        port.clientAddress(),
+        port.allow() == null ? same.allow() : port.allow(),
+        port.floatingIps() == null ? same.floatingIps() : port.floatingIps());
   }
 
   static boolean sameTarget(PortConfig left, PortConfig right) {
@@ -68,9 +82,11 @@ final class ServicePorts {
     return Objects.requireNonNullElse(port.publishedPort(), 0);
   }
 
-  /** Returns the only address on which the port answers, or a star for all. */
-  static String address(PortConfig port) {
-    return Objects.requireNonNullElse(port.hostIp(), "*");
+  /** Returns the addresses on which the port answers, or a star for all. */
+  static List<String> addresses(PortConfig port) {
+    return port.floatingIps() == null || port.floatingIps().isEmpty()
+        ? List.of(Objects.requireNonNullElse(port.hostIp(), "*"))
+        : port.floatingIps().stream().map(ip -> ip.contains(":") ? "[" + ip + "]" : ip).toList();
   }
 
   static String protocol(PortConfig port) {

@@ -16,16 +16,10 @@ final class ServicePortsColumn {
 
   private record Range(
       String ip, int published, int publishedEnd, int target, int targetEnd, String protocol) {
-    static Range of(PortConfig port) {
+    static Range of(String address, PortConfig port) {
       int published = ServicePorts.published(port);
       int target = port.targetPort();
-      return new Range(
-          ServicePorts.address(port),
-          published,
-          published,
-          target,
-          target,
-          ServicePorts.protocol(port));
+      return new Range(address, published, published, target, target, ServicePorts.protocol(port));
     }
 
     /**
@@ -68,7 +62,7 @@ final class ServicePortsColumn {
     List<Range> sorted =
         ports.stream()
             .filter(port -> ServicePorts.mode(port).equals("ingress"))
-            .map(Range::of)
+            .flatMap(port -> ServicePorts.addresses(port).stream().map(ip -> Range.of(ip, port)))
             .sorted(
                 Comparator.comparing(Range::protocol)
                     .thenComparing(Range::ip)

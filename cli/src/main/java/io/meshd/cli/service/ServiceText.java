@@ -4,6 +4,7 @@ import io.meshd.api.Containers;
 import io.meshd.api.Json;
 import io.meshd.api.Services;
 import io.meshd.api.Services.PortConfig;
+import io.meshd.api.settings.ServiceSetting;
 import io.meshd.cli.format.HumanText;
 import io.meshd.cli.grammar.GoDuration;
 import io.meshd.cli.task.TaskTable;
@@ -161,6 +162,12 @@ final class ServiceText {
     field(" Dir:\t\t", container.dir());
     field(" Init:\t\t", container.init());
     field(" User: ", container.user());
+    Services.HostAccess host = container.host();
+    if (host != null) {
+      list(" Devices:\t", host.devices());
+      field(" Privileged:\t", host.privileged());
+      field(" Shm size:\t", host.shmSize() == null ? null : HumanText.bytes(host.shmSize()));
+    }
     capabilities(container);
     values("SysCtls:", " ", ": ", container.sysctls());
     ulimits(container.ulimits());
@@ -276,7 +283,10 @@ final class ServiceText {
     Services.ServiceEndpoint endpoint = service.endpoint();
     Services.EndpointSpec spec = endpoint == null ? null : endpoint.spec();
     line("Endpoint Mode:\t" + (spec == null || spec.mode() == null ? "" : spec.mode()));
-    balancing(spec == null ? null : spec.balancing());
+    if (spec != null) {
+      balancing(spec.balancing());
+      access(spec);
+    }
     List<PortConfig> ports = endpoint == null ? null : endpoint.ports();
     if (ports == null || ports.isEmpty()) {
       return;
@@ -293,8 +303,35 @@ final class ServiceText {
       if (port.clientAddress() != null) {
         out.append("\n  ClientAddress = ").append(port.clientAddress());
       }
+      if (port.allow() != null) {
+        out.append("\n  Allow = ").append(clients(port.allow()));
+      }
+      if (port.floatingIps() != null) {
+        out.append("\n  FloatingIPs = ").append(String.join(" ", port.floatingIps()));
+      }
     }
     line(" ");
+  }
+
+  private void access(Services.EndpointSpec spec) {
+    field("Publish with dnsrr: ", spec.ingressDnsrr());
+    Services.Policy policy = spec.policy();
+    if (policy != null) {
+      line("Policy:");
+      field(" Allow from:\t", policy.allowFrom() == null ? null : clients(policy.allowFrom()));
+      field(" Mode:\t\t", policy.mode());
+    }
+    list("Routes:\t\t", spec.routes());
+    Services.FixedAddresses addresses = spec.addresses();
+    if (addresses != null) {
+      line("Fixed addresses:");
+      list(" Virtual IPs:\t", addresses.virtualIps());
+      list(" Slots:\t\t", addresses.slots());
+    }
+  }
+
+  private static String clients(List<String> allowed) {
+    return allowed.isEmpty() ? ServiceSetting.NOBODY : String.join(" ", allowed);
   }
 
   private void healthcheck(Services.@Nullable ContainerSpec container) {

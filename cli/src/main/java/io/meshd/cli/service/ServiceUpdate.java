@@ -1,11 +1,13 @@
 package io.meshd.cli.service;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Containers;
 import io.meshd.api.Networks;
 import io.meshd.api.Paths;
 import io.meshd.api.Services.NetworkAttachmentConfig;
 import io.meshd.api.Services.PortConfig;
+import io.meshd.api.settings.ServiceLabels;
 import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.EnvSpec;
@@ -35,6 +37,8 @@ public final class ServiceUpdate extends CliCommand {
   @Mixin ServiceFlags flags = new ServiceFlags();
 
   @Mixin ContainerListEditFlags lists = new ContainerListEditFlags();
+
+  @Mixin AccessFlags.ListEdits accessLists = new AccessFlags.ListEdits();
 
   @Option(names = "--image", paramLabel = "string", description = "Service image tag")
   @Nullable String image;
@@ -188,6 +192,7 @@ public final class ServiceUpdate extends CliCommand {
         || args != null
         || flags.changesSpec()
         || lists.given()
+        || accessLists.given()
         || ContainerListEditFlags.any(secretAdd, secretRemove, configAdd, configRemove)
         || ContainerListEditFlags.any(publishAdd, publishRemove, envAdd, envRemove)
         || ContainerListEditFlags.any(labelAdd, labelRemove, constraintAdd, constraintRemove)
@@ -198,8 +203,19 @@ public final class ServiceUpdate extends CliCommand {
 
   /** Writes the given flags into the spec. Everything else stays as it is. */
   void apply(SpecTree spec) {
+    ObjectNode replaced = SpecTree.child(spec.root().deepCopy(), "Labels");
+    labels(spec.root(), labelAdd, labelRemove);
+    JsonNode labels = spec.root().path("Labels");
+    replaced.properties().removeIf(label -> label.getValue().equals(labels.get(label.getKey())));
+    // Before the flags, which may take over the setting of a removed label.
+    ServiceLabels.of(replaced, spec.root()).reset();
+    LabelConflicts.refuse(spec, () -> applyFlags(spec));
+  }
+
+  private void applyFlags(SpecTree spec) {
     flags.applyTo(spec);
     lists.applyTo(spec);
+    accessLists.applyTo(spec);
     replicas(spec);
     if (image != null) {
       spec.container().put("Image", ImageDigest.withTag(image));
@@ -211,7 +227,6 @@ public final class ServiceUpdate extends CliCommand {
       spec.task().put("ForceUpdate", spec.task().path("ForceUpdate").asLong() + 1);
     }
     environment(spec.container());
-    labels(spec.root(), labelAdd, labelRemove);
     labels(spec.container(), containerLabelAdd, containerLabelRemove);
     GenericResourceFlags.edit(spec, genericResourceRemove, genericResourceAdd);
     constraints(spec);

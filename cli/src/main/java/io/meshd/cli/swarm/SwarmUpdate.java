@@ -2,9 +2,9 @@ package io.meshd.cli.swarm;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
+import io.meshd.api.settings.ByteSize;
 import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.grammar.Arguments;
-import io.meshd.cli.grammar.ByteSize;
 import io.meshd.cli.grammar.Failure;
 import java.util.Map;
 import java.util.Set;

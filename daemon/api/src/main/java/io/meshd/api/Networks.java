@@ -50,6 +50,19 @@ public final class Networks {
     }
 
     public CreateRequest withIpam(Ipam other) {
+      return copy(other, options, labels);
+    }
+
+    /** Replaces the driver options and the labels. */
+    public CreateRequest with(
+        @Nullable Map<String, String> otherOptions, @Nullable Map<String, String> otherLabels) {
+      return copy(ipam, otherOptions, otherLabels);
+    }
+
+    private CreateRequest copy(
+        @Nullable Ipam newIpam,
+        @Nullable Map<String, String> newOptions,
+        @Nullable Map<String, String> newLabels) {
       return new CreateRequest(
           name,
           driver,
@@ -57,14 +70,14 @@ public final class Networks {
           checkDuplicate,
           enableIpv4,
           enableIpv6,
-          other,
+          newIpam,
           internal,
           attachable,
           ingress,
           configOnly,
           configFrom,
-          options,
-          labels);
+          newOptions,
+          newLabels);
     }
   }
 

@@ -285,6 +285,8 @@ final class NetworkRoutes {
           request.nodeLocal()
               ? cluster.active()
               : "overlay".equals(request.driver()) && !Boolean.TRUE.equals(request.configOnly());
+      NetworkLabels.refuseUnlessOverlay(request);
+      OlderManagers.checkNetwork(request, cluster.control().state());
       if (!ofCluster && engine.answers()) {
         ClusterState state = versioned(exchange);
         boolean taken = names(state).anyMatch(request.name()::equals);
@@ -349,7 +351,9 @@ final class NetworkRoutes {
   /** Creates a network, on the leader. */
   void create(Exchange exchange, Proposer proposer) {
     RequestFields fields = new RequestFields();
-    Networks.CreateRequest request = fields.read(exchange, Networks.CreateRequest.class);
+    Networks.CreateRequest request =
+        NetworkLabels.checked(fields.read(exchange, Networks.CreateRequest.class));
+    OlderManagers.checkNetwork(request, proposer.state());
     String driver = request.driverOrBridge();
     if (!driver.equals("overlay") && !request.nodeLocal()) {
       throw new ApiException(

@@ -124,7 +124,14 @@ final class RequestFields {
     }
   }
 
-  /** One sentence for each ignored field, without its value. */
+  /** Adds a warning about a value of the request. */
+  void warn(String sentence) {
+    if (warnings.size() < MAX_WARNINGS && !warnings.contains(sentence)) {
+      warnings.add(sentence);
+    }
+  }
+
+  /** One sentence for each ignored field, without its value, and the other warnings. */
   List<String> warnings() {
     return List.copyOf(warnings);
   }

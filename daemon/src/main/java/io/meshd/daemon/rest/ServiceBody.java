@@ -33,7 +33,8 @@ final class ServiceBody {
    */
   static Services.ServiceSpec created(
       Exchange exchange, RequestFields fields, String name, ClusterState state) {
-    Services.ServiceSpec spec = read(exchange, fields, name, requested -> {});
+    Services.ServiceSpec spec =
+        LabelSettings.apply(read(exchange, fields, name, requested -> {}), null, fields::warn);
     checkValues(spec, null, state);
     return spec;
   }
@@ -41,12 +42,18 @@ final class ServiceBody {
   /** The new spec of an existing service. */
   static Services.ServiceSpec updated(
       Exchange exchange, RequestFields fields, ServiceRecord old, ClusterState state) {
-    Services.ServiceSpec requested =
+    Services.ServiceSpec stored = old.spec();
+    Services.ServiceSpec unlabeled = LabelSettings.reset(stored, stored);
+    Services.ServiceSpec sent =
         read(
             exchange,
             fields,
             old.name(),
-            tree -> ServiceExtensions.keep(exchange, tree, old.spec()));
+            tree -> ServiceExtensions.keep(exchange, tree, unlabeled));
+    // Other clients than meshctl may send back the fields of labels that they change or remove.
+    Services.ServiceSpec own =
+        ServiceExtensions.knowsAll(exchange) ? sent : LabelSettings.reset(sent, stored);
+    Services.ServiceSpec requested = LabelSettings.apply(own, stored, fields::warn);
     Services.ServiceSpec spec = ServiceEdit.of(requested, old.spec(), state);
     checkValues(spec, old, state);
     return spec;

@@ -21,6 +21,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -49,9 +50,28 @@ final class ServiceRoutes {
   void addTo(Routes routes) {
     cluster.add(routes, "GET", Paths.SERVICES, this::list);
     cluster.add(routes, "GET", Paths.SERVICES + "/{id}", this::inspect);
-    cluster.add(routes, "POST", Paths.SERVICES + "/create", this::create);
-    cluster.add(routes, "POST", Paths.SERVICES + "/{id}/update", this::update);
+    addChange(routes, "/create", _ -> null, this::create);
+    addChange(routes, "/{id}/update", exchange -> exchange.param("id"), this::update);
     cluster.add(routes, "DELETE", Paths.SERVICES + "/{id}", this::remove);
+  }
+
+  /** Adds a call with a spec, which this node checks before an older leader can get it. */
+  private void addChange(
+      Routes routes,
+      String path,
+      Function<Exchange, @Nullable String> service,
+      ClusterAccess.OnLeader handler) {
+    routes.add(
+        Routes.Access.LOCAL_AND_NODES,
+        "POST",
+        Paths.SERVICES + path,
+        exchange -> {
+          if (cluster.control().membership().manager()) {
+            OlderManagers.checkService(
+                exchange, service.apply(exchange), cluster.control().state());
+          }
+          cluster.onManager(exchange, handler, ClusterAccess.WORKER);
+        });
   }
 
   private void list(Exchange exchange, Proposer proposer) {
@@ -180,7 +200,10 @@ final class ServiceRoutes {
           Outcome.Reason.FAILED_PRECONDITION,
           "service %s does not have a previous spec".formatted(service.id()));
     } else {
-      spec = previous;
+      // The previous spec may have labels that an earlier meshd stored without reading them.
+      spec =
+          ServiceEdit.of(
+              LabelSettings.apply(previous, previous, fields::warn), previous, proposer.state());
       why = Command.UpdateService.BY_USER;
     }
     // Existing containers wait for an Engine that is down; a process would be replaced by nothing.
@@ -231,6 +254,7 @@ final class ServiceRoutes {
     boolean unexpected =
         now != null
             && now.jobStatus() == null
+            && ServiceSpecs.networks(now.spec()).isEmpty()
             && now.specVersion() != old.specVersion()
             && now.spec().taskTemplate().equals(old.spec().taskTemplate())
             && now.ports().stream()

@@ -1,6 +1,7 @@
 package io.meshd.daemon.state;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.meshd.api.settings.LabelKeys;
 import io.meshd.ipam.Cidr;
 import io.meshd.ipam.Cidr6;
 import io.meshd.ipam.DualStackSubnet;
@@ -56,7 +57,7 @@ public record NetworkRecord(
   public static final String ENCRYPTED_OPTION = "encrypted";
 
   /** The label or driver option with the policy of services that have none of their own. */
-  public static final String DEFAULT_POLICY = "io.meshd.default-policy";
+  public static final String DEFAULT_POLICY = LabelKeys.DEFAULT_POLICY;
 
   /** allow, deny or audit. */
   public String defaultPolicy() {

@@ -37,7 +37,8 @@ final class NodeAddresses {
       }
       for (NodeRecord node : draft.nodesByAge()) {
         String key = NodeAddress.key(networkId, node.id());
-        if (draft.nodeAddresses.containsKey(key)) {
+        if (draft.nodeAddresses.containsKey(key)
+            || RuleSupport.unenforced(draft, node.description()) != null) {
           continue;
         }
         Optional<Attachment> attachment = draft.attach(network);
@@ -50,6 +51,16 @@ final class NodeAddresses {
       }
     }
     return full;
+  }
+
+  /** Frees all addresses of a node. */
+  static void release(Draft draft, String nodeId) {
+    for (NodeAddress address : Draft.sorted(draft.nodeAddresses)) {
+      if (address.nodeId().equals(nodeId)) {
+        draft.nodeAddresses =
+            draft.nodeAddresses.minus(NodeAddress.key(address.attachment().networkId(), nodeId));
+      }
+    }
   }
 
   /** Gives freed addresses to nodes that joined while their networks were full. */

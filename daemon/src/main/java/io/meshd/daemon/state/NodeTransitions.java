@@ -59,7 +59,11 @@ final class NodeTransitions {
       }
       NodeRecord.Edit edit = old.new Edit();
       edit.description = command.description();
+      RuleSupport.described(draft, old, edit);
       put(draft, edit.build(draft));
+      if (RuleSupport.upgraded(draft, old, command.description())) {
+        NodeAddresses.complete(draft);
+      }
     }
     return old.id();
   }
@@ -151,12 +155,7 @@ final class NodeTransitions {
       throw Refusal.precondition("node " + node.id() + " is not down and can't be removed");
     }
     draft.nodes = draft.nodes.minus(node.id());
-    for (NodeAddress address : Draft.sorted(draft.nodeAddresses)) {
-      if (address.nodeId().equals(node.id())) {
-        draft.nodeAddresses =
-            draft.nodeAddresses.minus(NodeAddress.key(address.attachment().networkId(), node.id()));
-      }
-    }
+    NodeAddresses.release(draft, node.id());
     for (EndpointRecord endpoint : Draft.sorted(draft.endpoints)) {
       if (endpoint.nodeId().equals(node.id())) {
         draft.endpoints = draft.endpoints.minus(endpoint.id());

@@ -15,6 +15,7 @@ final class Transitions {
     if (!(command instanceof Command.InitCluster)) {
       draft.requireCluster();
     }
+    RuleSupport.check(draft, command);
     String id = change(draft, command);
     NodeNumbers.complete(draft);
     ServiceAddresses.freeUnreached(draft);

@@ -33,7 +33,18 @@ public final class TestCluster {
     return cluster;
   }
 
+  /** Creates a cluster whose only node, the manager n1, supports log formats up to 10. */
+  public static TestCluster withOlderManager() {
+    TestCluster cluster = of(0);
+    cluster.node(1, Map.of("meshd.log-format", "10"));
+    return cluster;
+  }
+
   public void node(int i) {
+    node(i, CommandFormat.labels());
+  }
+
+  private void node(int i, Map<String, String> engineLabels) {
     done(
         new Command.UpsertNode(
             AT,
@@ -43,7 +54,7 @@ public final class TestCluster {
                 "host" + i,
                 new Nodes.Platform("x86_64", "linux"),
                 new Nodes.Resources(1, 1),
-                new Nodes.Engine("1", CommandFormat.labels())),
+                new Nodes.Engine("1", engineLabels)),
             "192.0.2." + i,
             "192.0.2." + i + ":2377"));
     status(i, NodeRecord.NodeState.READY);

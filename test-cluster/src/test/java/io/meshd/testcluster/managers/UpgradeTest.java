@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
+import io.meshd.testcluster.harness.CommandResult;
 import io.meshd.testcluster.harness.ServiceCommands;
 import io.meshd.testcluster.harness.Task;
 import io.meshd.testcluster.peer.Requests;
@@ -79,12 +80,17 @@ class UpgradeTest {
           }
         }
         assertMixWorks(nodes, workload, "new-followers");
+        String upgraded =
+            nodes.managers().stream().filter(one -> !one.equals(leader)).findFirst().orElseThrow();
+        awaitRuleRefused(nodes, upgraded, leader);
 
         nodes.moveLeadershipFrom(leader);
         assertMixWorks(nodes, workload, "new-leader");
+        assertOlderManagerForwardsRefusal(nodes, leader);
 
         nodes.upgrade(leader);
         assertMixWorks(nodes, workload, "new-managers");
+        awaitRuleRefused(nodes, "n1", "n5");
 
         nodes.upgrade("n5");
         assertMixWorks(nodes, workload, "all-new");
@@ -98,6 +104,33 @@ class UpgradeTest {
       assertTrue(lostNode || result.endsWith(" requests, 0 failed"), result);
       assertReleasedMetricsExist(nodes);
       workload.assertReleasedMeshctlWorks();
+    }
+  }
+
+  private static CommandResult createWithRule(ReleasedCluster nodes, String manager) {
+    String line =
+        "service create -d --name guarded --replicas 0 --network plain --runtime process"
+            + " --label io.meshd.allow-from=none true";
+    return nodes.cluster().meshctl(manager, line.split(" ", -1));
+  }
+
+  /** Repeats the call while an election or a node's new description is under way. */
+  private static void awaitRuleRefused(ReleasedCluster nodes, String manager, String older) {
+    await()
+        .untilAsserted(
+            () -> {
+              String error = createWithRule(nodes, manager).err();
+              assertTrue(error.contains("meshd is too old on " + older + ":"), error);
+            });
+  }
+
+  /** On a busy machine the older manager may lead again, and then accepts the label itself. */
+  private static void assertOlderManagerForwardsRefusal(ReleasedCluster nodes, String older) {
+    CommandResult result = createWithRule(nodes, older);
+    if (!result.err().contains("meshd is too old on " + older + ":")) {
+      nodes.moveLeadershipFrom(older);
+      var _ = nodes.cluster().meshctl(older, "service", "rm", "guarded");
+      awaitRuleRefused(nodes, older, older);
     }
   }
 

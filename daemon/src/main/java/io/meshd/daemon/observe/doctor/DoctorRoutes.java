@@ -131,6 +131,7 @@ public final class DoctorRoutes {
     List<Checkups.Finding> findings = new ArrayList<>(nodes.findings());
     findings.addAll(
         SchedulerFindings.of(hostname, cluster.control().schedulingProblems(), proposer.state()));
+    findings.addAll(RuleFindings.of(hostname, proposer.state()));
     findings.sort(Comparator.comparing(Checkups.Finding::node));
     exchange.respond(200, new Checkup(nodes.nodes(), findings));
   }

@@ -1,4 +1,4 @@
-package io.meshd.cli.grammar;
+package io.meshd.api.settings;
 
 import java.math.BigDecimal;
 import java.util.Locale;
@@ -17,10 +17,14 @@ public final class ByteSize {
    */
   public static long parse(String text) {
     Matcher size = SIZE.matcher(text.toLowerCase(Locale.ROOT));
-    if (!size.matches()) {
-      throw new IllegalArgumentException("invalid size: '%s'".formatted(text));
+    if (size.matches()) {
+      int power = size.group(2).isEmpty() ? 0 : UNITS.indexOf(size.group(2)) + 1;
+      BigDecimal bytes =
+          new BigDecimal(size.group(1)).multiply(BigDecimal.valueOf(1024).pow(power));
+      if (bytes.compareTo(BigDecimal.valueOf(Long.MAX_VALUE)) <= 0) {
+        return bytes.longValue();
+      }
     }
-    int power = size.group(2).isEmpty() ? 0 : UNITS.indexOf(size.group(2)) + 1;
-    return new BigDecimal(size.group(1)).multiply(BigDecimal.valueOf(1024).pow(power)).longValue();
+    throw new IllegalArgumentException("invalid size: '%s'".formatted(text));
   }
 }

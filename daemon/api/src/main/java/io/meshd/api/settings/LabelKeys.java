@@ -1,0 +1,82 @@
+package io.meshd.api.settings;
+
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+
+/**
+ * Recognizes the keys of meshd's labels, and finds the valid key that is nearest to a wrong one.
+ */
+public final class LabelKeys {
+  public static final String PREFIX = "io.meshd.";
+
+  /** The only label of a network. */
+  public static final String DEFAULT_POLICY = PREFIX + "default-policy";
+
+  private static final Pattern PORT = Pattern.compile("\\d{1,5}(-\\d{1,5})?(/(tcp|udp))?");
+
+  private LabelKeys() {}
+
+  /** The key in lower case and without spaces. */
+  public static String canonical(String key) {
+    return SettingValues.trim(key).replace(" ", "").toLowerCase(Locale.ROOT);
+  }
+
+  public static boolean isMeshds(String key) {
+    return key.toLowerCase(Locale.ROOT).contains("meshd") && canonical(key).startsWith(PREFIX);
+  }
+
+  /** Whether a key looks like one of meshd's with a mistyped prefix: {@code meshd.allow-from}. */
+  public static boolean hasWrongPrefix(String key) {
+    String lower = key.toLowerCase(Locale.ROOT);
+    return lower.contains("mesh")
+        && !isMeshds(key)
+        && Arrays.stream(ServiceSetting.values()).anyMatch(one -> lower.endsWith("." + one.word()));
+  }
+
+  /** Says what to write in place of a service's unknown key, which is canonical. */
+  static String advice(String key) {
+    if (key.equals(DEFAULT_POLICY)) {
+      return "it is a label of networks; a service has " + PREFIX + "allow-from";
+    }
+    if (key.equals(PREFIX + "runtime")) {
+      return "use the image \"process\" for process tasks";
+    }
+    String wrong = key.substring(0, Math.min(key.length(), 100));
+    Matcher port = PORT.matcher(wrong);
+    boolean numbered = port.find();
+    String ofPort = PREFIX + "port." + (numbered ? port.group() : "PORT") + ".";
+    // Without a number, only the words are compared: io.meshd.client-address lacks just its port.
+    String compared = numbered || wrong.contains(".port") ? ofPort : PREFIX;
+    ServiceSetting nearest =
+        Arrays.stream(ServiceSetting.values())
+            .min(
+                Comparator.comparingInt(
+                    one -> distance(wrong, (one.ofPort() ? compared : PREFIX) + one.word())))
+            .orElseThrow();
+    ServiceSetting meant =
+        Arrays.stream(ServiceSetting.values())
+            .filter(one -> one.word().endsWith("-" + wrong.substring(PREFIX.length())))
+            .filter(one -> !one.ofPort())
+            .findFirst()
+            .orElse(nearest);
+    return "the nearest valid key is " + (meant.ofPort() ? ofPort : PREFIX) + meant.word();
+  }
+
+  /** Levenshtein's edit distance. */
+  private static int distance(String from, String to) {
+    int[] row = IntStream.rangeClosed(0, to.length()).toArray();
+    for (int i = 0; i < from.length(); i++) {
+      int diagonal = row[0]++;
+      for (int j = 1; j < row.length; j++) {
+        int replaced = diagonal + (from.charAt(i) == to.charAt(j - 1) ? 0 : 1);
+        diagonal = row[j];
+        row[j] = Math.min(replaced, Math.min(row[j], row[j - 1]) + 1);
+      }
+    }
+    return row[to.length()];
+  }
+}

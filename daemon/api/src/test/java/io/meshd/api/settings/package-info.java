@@ -1,0 +1,4 @@
+@NullMarked
+package io.meshd.api.settings;
+
+import org.jspecify.annotations.NullMarked;

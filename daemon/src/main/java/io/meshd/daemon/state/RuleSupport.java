@@ -1,0 +1,187 @@
+package io.meshd.daemon.state;
+
+import io.meshd.api.Nodes;
+import io.meshd.api.Services;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps rules away from nodes that would ignore them: those before {@link
+ * CommandFormat#ACCESS_AND_ADDRESSES}. Rules are allow-lists, floating addresses, policies, routes
+ * and the default policies of networks, which every node has to enforce.
+ *
+ * <ul>
+ *   <li>A new or changed rule is refused while the cluster has an older node, even one that is
+ *       down.
+ *   <li>While rules exist, an older node cannot join.
+ *   <li>A worker that is downgraded while rules exist is drained, and loses its own addresses on
+ *       the overlays, from which its published ports reach the tasks.
+ * </ul>
+ *
+ * All this begins when the managers agree on that format, so logs of earlier versions give the same
+ * state as before. Until then the API refuses rules.
+ */
+public final class RuleSupport {
+  private static final String DRAIN = "drain";
+
+  private RuleSupport() {}
+
+  /** Refuses a command that would bring a rule and an older node together. */
+  static void check(Draft draft, Command command) {
+    switch (command) {
+      case Command.CreateService create -> checkRules(draft, rules(create.spec()));
+      case Command.UpdateService update -> {
+        // The leader's rollback of a failed update must succeed. The doctor then names the node.
+        boolean byUser =
+            update.rollback() == null || update.rollback().equals(Command.UpdateService.BY_USER);
+        List<Rule> rules = rules(update.spec());
+        if (byUser && !rules.isEmpty()) {
+          rules.removeAll(rules(draft.service(update.service()).spec()));
+          checkRules(draft, rules);
+        }
+      }
+      case Command.CreateNetwork create ->
+          checkDefault(
+              draft,
+              NetworkRecord.defaultPolicy(create.request().labels(), create.request().options()));
+      case Command.AdoptNetwork adopt when !isAdopted(draft, adopt.swarmId()) ->
+          checkDefault(draft, NetworkRecord.defaultPolicy(null, adopt.options()));
+      case Command.UpsertNode join when !draft.nodes.containsKey(join.nodeId()) ->
+          checkNode(draft, join.description(), "joins");
+      case Command.UpdateNodeSpec update when !DRAIN.equals(update.spec().availability()) -> {
+        NodeRecord node = draft.node(update.nodeId());
+        if (DRAIN.equals(node.spec().availability())) {
+          checkNode(draft, node.description(), "runs tasks");
+        }
+      }
+      default -> {}
+    }
+  }
+
+  /** {@code kind}: for a sentence. {@code value}: tells a changed rule from an unchanged one. */
+  private record Rule(String kind, Object value) {}
+
+  private static List<Rule> rules(Services.ServiceSpec spec) {
+    List<Rule> rules = new ArrayList<>();
+    for (Services.PortConfig port : ServiceSpecs.ports(spec)) {
+      if (port.allow() != null) {
+        rules.add(
+            new Rule("an allow-list", List.of(ServiceSpecs.publishedPort(port), port.allow())));
+      }
+      if (port.floatingIps() != null) {
+        rules.add(new Rule("a floating address", port.floatingIps()));
+      }
+    }
+    Services.EndpointSpec endpoint = spec.endpointSpec();
+    if (endpoint != null && endpoint.policy() != null && endpoint.policy().allowFrom() != null) {
+      rules.add(new Rule("a policy", endpoint.policy()));
+    }
+    if (endpoint != null && endpoint.routes() != null) {
+      rules.add(new Rule("a route", endpoint.routes()));
+    }
+    return rules;
+  }
+
+  private static boolean isAdopted(Draft draft, String swarmId) {
+    return draft.networks.values().stream()
+        .anyMatch(network -> network.swarm() != null && network.swarm().id().equals(swarmId));
+  }
+
+  private static void checkDefault(Draft draft, String policy) {
+    if (!policy.equals("allow")) {
+      checkRules(draft, List.of(new Rule("a default policy", policy)));
+    }
+  }
+
+  private static void checkRules(Draft draft, List<Rule> rules) {
+    List<NodeRecord> older = rules.isEmpty() ? List.of() : older(draft.nodes.values());
+    if (!older.isEmpty() && begun(draft)) {
+      throw Refusal.precondition(
+          ("%s must be enforced by every node, but meshd is too old on %s: upgrade it there, or"
+                  + " remove the node")
+              .formatted(rules.getFirst().kind(), names(older.stream())));
+    }
+  }
+
+  private static void checkNode(Draft draft, Nodes.NodeDescription node, String action) {
+    String rule = unenforced(draft, node);
+    if (rule != null) {
+      throw Refusal.precondition(
+          "%s, which meshd on %s is too old to enforce: upgrade it before the node %s"
+              .formatted(rule, node.hostname(), action));
+    }
+  }
+
+  /** Says which rule a node with this description would ignore; null for none. */
+  static @Nullable String unenforced(Draft draft, Nodes.NodeDescription node) {
+    return isOlder(node) && begun(draft)
+        ? anyRule(draft.services.values(), draft.networks.values())
+        : null;
+  }
+
+  /** Says which service or network has a rule, the same one on every manager; null for none. */
+  public static @Nullable String anyRule(
+      Collection<ServiceRecord> services, Collection<NetworkRecord> networks) {
+    return Stream.concat(
+            services.stream()
+                .flatMap(
+                    one ->
+                        rules(one.spec()).stream()
+                            .map(rule -> "service " + one.name() + " has " + rule.kind())),
+            networks.stream()
+                .filter(one -> !one.defaultPolicy().equals("allow"))
+                .map(one -> "network " + one.name() + " has a default policy"))
+        .min(Comparator.naturalOrder())
+        .orElse(null);
+  }
+
+  /** Isolates a node that was downgraded while rules exist. */
+  static void described(Draft draft, NodeRecord old, NodeRecord.Edit edit) {
+    if (!isOlder(old.description()) && unenforced(draft, edit.description) != null) {
+      Nodes.NodeSpec spec = old.spec();
+      edit.spec = new Nodes.NodeSpec(spec.name(), spec.labels(), spec.role(), DRAIN);
+      NodeAddresses.release(draft, old.id());
+    }
+  }
+
+  /** Whether a node may have been without its addresses, and can have them again. */
+  static boolean upgraded(Draft draft, NodeRecord old, Nodes.NodeDescription now) {
+    return isOlder(old.description()) && !isOlder(now) && begun(draft);
+  }
+
+  /** The refusal of a setting that some managers do not know. */
+  public static Outcome.Refused needsNewerManagers(String what, ClusterState state) {
+    return Refusal.precondition(
+            "%s must be known to every manager, but meshd is too old on %s: upgrade it there first"
+                .formatted(
+                    what,
+                    names(older(state.nodes().values()).stream().filter(NodeRecord::manager))))
+        .outcome();
+  }
+
+  /** The nodes that cannot enforce rules. */
+  public static List<NodeRecord> older(Collection<NodeRecord> nodes) {
+    return nodes.stream().filter(node -> isOlder(node.description())).toList();
+  }
+
+  private static boolean isOlder(Nodes.NodeDescription node) {
+    return CommandFormat.of(node) < CommandFormat.ACCESS_AND_ADDRESSES;
+  }
+
+  private static boolean begun(Draft draft) {
+    return older(draft.nodes.values()).stream().noneMatch(NodeRecord::manager);
+  }
+
+  private static String names(Stream<NodeRecord> nodes) {
+    return nodes
+        .map(
+            node -> node.hostname() + (node.status() == NodeRecord.NodeState.DOWN ? " (down)" : ""))
+        .sorted()
+        .collect(Collectors.joining(", "));
+  }
+}
