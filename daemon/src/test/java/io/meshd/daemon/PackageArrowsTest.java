@@ -17,6 +17,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.Ipv6Address;
+import io.meshd.ipam.AddressSet;
 import io.meshd.ipam.Cidr;
 import io.meshd.ipam.Cidr6;
 import io.meshd.ipam.DualStackSubnet;
@@ -227,6 +228,7 @@ class PackageArrowsTest {
                 .and(
                     not(
                         belongToAnyOf(
+                            AddressSet.class,
                             Cidr.class,
                             Cidr6.class,
                             DualStackSubnet.class,

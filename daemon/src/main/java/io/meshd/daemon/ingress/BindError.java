@@ -46,7 +46,7 @@ public record BindError(
     String protocol = port.protocol().label();
     int number = port.publishedPort();
     String ip = port.hostIp();
-    boolean absent = ip != null && !isLocalAddress(ip);
+    boolean absent = ip != null && !port.floating() && !isLocalAddress(ip);
     String message;
     if (absent) {
       message =
@@ -107,10 +107,11 @@ public record BindError(
     return isLocalAddress(main.getHostAddress()) ? Clients.OF_OTHER_ADDRESSES : Clients.ALL;
   }
 
-  /** Such as 8080/tcp, or 10.0.0.1:8080/tcp. */
+  /** Such as 8080/tcp, 10.0.0.1:8080/tcp or [fd00::1]:8080/tcp. */
   static String portLabel(IngressPort port) {
     String number = port.publishedPort() + "/" + port.protocol().label();
-    return port.hostIp() == null ? number : port.hostIp() + ":" + number;
+    String ip = port.hostIp();
+    return ip == null ? number : (ip.contains(":") ? "[" + ip + "]" : ip) + ":" + number;
   }
 
   private static boolean isLocalAddress(String ip) {

@@ -33,6 +33,8 @@ final class HostSockets {
   private static final int SOL_SOCKET = 1;
   private static final int SO_REUSEADDR = 2;
   private static final int SO_REUSEPORT = 15;
+  private static final int IPPROTO_IP = 0;
+  private static final int IP_FREEBIND = 15;
   private static final int IPPROTO_IPV6 = 41;
   private static final int IPV6_V6ONLY = 26;
 
@@ -44,11 +46,12 @@ final class HostSockets {
    * Holds a port: bound, not listening.
    *
    * @param hostIp the only address to bind, or null for [::] and so for 0.0.0.0 too
+   * @param floating whether to bind an address that this node does not have
    * @return the descriptor, the caller's to close
    * @throws IOException when another process holds the port
    */
-  static int reserve(@Nullable String hostIp, int port) throws IOException {
-    int first = socket(hostIp);
+  static int reserve(@Nullable String hostIp, int port, boolean floating) throws IOException {
+    int first = socket(hostIp, floating);
     try {
       set(first, SO_REUSEADDR, 1);
       bind(first, hostIp, port);
@@ -58,7 +61,7 @@ final class HostSockets {
       Libc.close(first);
       throw e;
     }
-    int second = socket(hostIp);
+    int second = socket(hostIp, floating);
     try {
       set(second, SO_REUSEPORT, 1);
       bind(second, hostIp, port);
@@ -77,8 +80,8 @@ final class HostSockets {
    *
    * @return the descriptor, the caller's to close
    */
-  static int listen(@Nullable String hostIp, int port) throws IOException {
-    int fd = socket(hostIp);
+  static int listen(@Nullable String hostIp, int port, boolean floating) throws IOException {
+    int fd = socket(hostIp, floating);
     try {
       set(fd, SO_REUSEADDR, 1);
       set(fd, SO_REUSEPORT, 1);
@@ -101,7 +104,7 @@ final class HostSockets {
     return true;
   }
 
-  private static int socket(@Nullable String hostIp) throws IOException {
+  private static int socket(@Nullable String hostIp, boolean floating) throws IOException {
     boolean v6 = address(hostIp) instanceof Inet6Address;
     int fd =
         Errno.check(
@@ -112,6 +115,9 @@ final class HostSockets {
             "socket");
     if (v6) {
       Libc.setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, 0);
+    }
+    if (floating) {
+      Libc.setsockopt(fd, IPPROTO_IP, IP_FREEBIND, 1); // a failure shows at bind
     }
     return fd;
   }

@@ -84,7 +84,11 @@ public enum IngressCounter {
   /** Client datagrams that the kernel did not take, mostly for lack of buffer space. */
   UDP_DROPPED_TO_BACKEND("ingress.udp.dropped.to_backend"),
   /** Backend datagrams that the kernel did not take, mostly for lack of buffer space. */
-  UDP_DROPPED_TO_CLIENT("ingress.udp.dropped.to_client");
+  UDP_DROPPED_TO_CLIENT("ingress.udp.dropped.to_client"),
+  /** Client reset: it is not on the port's allow-list, or was removed from it. */
+  FAILED_NOT_ALLOWED("ingress.failed.not_allowed"),
+  /** Client datagrams dropped because the client is not on the port's allow-list. */
+  UDP_DROPPED_NOT_ALLOWED("ingress.udp.dropped.not_allowed");
 
   private final String label;
 

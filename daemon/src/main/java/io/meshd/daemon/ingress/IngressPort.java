@@ -8,11 +8,13 @@ import org.jspecify.annotations.Nullable;
  * A published port as this node is to serve it.
  *
  * @param publishedPort port in the host namespace, 1-65535
- * @param hostIp the only address to bind, dotted IPv4; null for [::], which includes IPv4
+ * @param hostIp the only address to bind, IPv6 only if floating; null for [::], which includes IPv4
  * @param serviceName for counters and logs
  * @param preserving what this node may use for {@link ClientAddress#PRESERVE}
  * @param backends ready tasks on any node; if empty, the port is bound and the kernel refuses
  * @param wantsTasks whether the service is to have tasks; false when it was scaled to 0
+ * @param floating whether {@code hostIp} moves between nodes; it is bound before the node has it
+ * @param allow addresses and CIDR blocks of the clients that may use the port; null for everybody
  */
 public record IngressPort(
     Protocol protocol,
@@ -23,7 +25,34 @@ public record IngressPort(
     PreservationConfig preserving,
     Balancing balancing,
     List<Backend> backends,
-    boolean wantsTasks) {
+    boolean wantsTasks,
+    boolean floating,
+    @Nullable List<String> allow) {
+
+  /** A port for everybody. */
+  public IngressPort(
+      Protocol protocol,
+      int publishedPort,
+      @Nullable String hostIp,
+      String serviceName,
+      ClientAddress clientAddress,
+      PreservationConfig preserving,
+      Balancing balancing,
+      List<Backend> backends,
+      boolean wantsTasks) {
+    this(
+        protocol,
+        publishedPort,
+        hostIp,
+        serviceName,
+        clientAddress,
+        preserving,
+        balancing,
+        backends,
+        wantsTasks,
+        false,
+        null);
+  }
 
   /** A TCP port with all defaults. */
   public IngressPort(int publishedPort, String serviceName, List<Backend> backends) {
@@ -37,6 +66,37 @@ public record IngressPort(
         Balancing.DEFAULT,
         backends,
         true);
+  }
+
+  public IngressPort withAllow(@Nullable List<String> list) {
+    return new IngressPort(
+        protocol,
+        publishedPort,
+        hostIp,
+        serviceName,
+        clientAddress,
+        preserving,
+        balancing,
+        backends,
+        wantsTasks,
+        floating,
+        list);
+  }
+
+  /** This port on a floating address, in canonical form. */
+  public IngressPort onFloating(String address) {
+    return new IngressPort(
+        protocol,
+        publishedPort,
+        address,
+        serviceName,
+        clientAddress,
+        preserving,
+        balancing,
+        backends,
+        wantsTasks,
+        true,
+        allow);
   }
 
   public enum Protocol {

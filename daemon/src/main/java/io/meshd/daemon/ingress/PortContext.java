@@ -15,6 +15,7 @@ final class PortContext {
   static final long SUCCESSOR_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   private final BackendPool pool;
+  private final AllowList allowList;
   private final Preservation preservation;
   private final AtomicInteger open = new AtomicInteger();
   private final LongAdder total = new LongAdder();
@@ -32,8 +33,13 @@ final class PortContext {
 
   /** {@code limiter}: shared by all published ports. */
   PortContext(
-      ConnectionShares limiter, BackendPool pool, Preservation preservation, BackendLimits limits) {
+      ConnectionShares limiter,
+      BackendPool pool,
+      AllowList allowList,
+      Preservation preservation,
+      BackendLimits limits) {
     this.pool = pool;
+    this.allowList = allowList;
     this.limiter = limiter;
     this.preservation = preservation;
     this.limits = limits;
@@ -91,6 +97,9 @@ final class PortContext {
 
   /** Counts a connection in, or returns why it is refused. */
   @Nullable IngressCounter enter(Client client) {
+    if (!allowList.admits(client)) {
+      return IngressCounter.FAILED_NOT_ALLOWED;
+    }
     IngressCounter refusal = limiter.enter(client.limitKey());
     if (refusal == null) {
       open.incrementAndGet();

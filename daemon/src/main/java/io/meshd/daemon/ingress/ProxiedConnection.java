@@ -467,6 +467,13 @@ final class ProxiedConnection implements Poller.Ready {
     }
   }
 
+  /** Resets this connection if it is the named port's and its client is not listed; on the loop. */
+  void resetUnlisted(String portName, AllowList list) {
+    if (port.name().equals(portName) && !list.admits(client)) {
+      failed(IngressCounter.FAILED_NOT_ALLOWED);
+    }
+  }
+
   /** Whether a time-out is running that needs a short tick. */
   boolean hasTimeout() {
     return state == State.CONNECTING || state == State.WAITING || state == State.DRAINING;

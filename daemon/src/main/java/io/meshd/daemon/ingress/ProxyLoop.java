@@ -231,7 +231,7 @@ final class ProxyLoop {
   }
 
   /** Runs a task for each connection; an exception ends only the connection that caused it. */
-  private void forEach(Consumer<ProxiedConnection> task) {
+  void forEach(Consumer<ProxiedConnection> task) {
     ProxiedConnection connection = first;
     while (connection != null) {
       ProxiedConnection after = connection.next;

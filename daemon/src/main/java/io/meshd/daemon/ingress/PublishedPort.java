@@ -22,6 +22,7 @@ abstract sealed class PublishedPort permits TcpPort, UdpPort {
   final SocketKeeper keeper;
   final InetAddress main;
   final BackendPool pool = new BackendPool();
+  final AllowList allowList = new AllowList();
   final Preservation preservation;
   IngressPort desired;
   private @Nullable BindError error;
@@ -44,6 +45,9 @@ abstract sealed class PublishedPort permits TcpPort, UdpPort {
   /** Changes the sockets to match. */
   final void apply(IngressPort wanted) {
     desired = wanted;
+    if (allowList.replace(wanted.allow())) {
+      endUnlisted();
+    }
     BindError next;
     try {
       update();
@@ -83,6 +87,9 @@ abstract sealed class PublishedPort permits TcpPort, UdpPort {
 
   /** The addresses on which this port is held. */
   abstract PortAddresses<?> addresses();
+
+  /** Ends the connections or sessions of clients that are not on {@link #allowList}. */
+  abstract void endUnlisted();
 
   /** Changes the sockets to match {@link #desired}. */
   abstract void update() throws IOException;

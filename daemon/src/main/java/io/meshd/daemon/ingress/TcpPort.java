@@ -17,7 +17,7 @@ final class TcpPort extends PublishedPort {
 
   private final PortContext context;
   private final PortAddresses<Held> addresses =
-      new PortAddresses<>(Held::new, HostSockets::reserve);
+      new PortAddresses<>(Held::new, (address, port) -> HostSockets.reserve(address, port, false));
 
   TcpPort(
       IngressPort desired,
@@ -26,7 +26,7 @@ final class TcpPort extends PublishedPort {
       SocketKeeper keeper,
       InetAddress main) {
     super(desired, loops, keeper, main);
-    context = new PortContext(limiter, pool, preservation, loops.limits());
+    context = new PortContext(limiter, pool, allowList, preservation, loops.limits());
   }
 
   /** The port on one address of this node, or on all. */
@@ -41,14 +41,16 @@ final class TcpPort extends PublishedPort {
       name = BindError.portLabel(desired) + suffix;
       reservation =
           keeper.takeOr(
-              name + RESERVED, () -> HostSockets.reserve(address, desired.publishedPort()));
+              name + RESERVED,
+              () -> HostSockets.reserve(address, desired.publishedPort(), desired.floating()));
     }
 
     void listen() throws IOException {
       if (listener == null) {
         int listening =
             keeper.takeOr(
-                name + LISTENING, () -> HostSockets.listen(address, desired.publishedPort()));
+                name + LISTENING,
+                () -> HostSockets.listen(address, desired.publishedPort(), desired.floating()));
         listener = serve(listening);
         loops.counters().count(IngressCounter.LISTEN_OPENED);
       }
@@ -115,6 +117,14 @@ final class TcpPort extends PublishedPort {
     } else if (!context.expectsBackend()) {
       stopListening();
     }
+  }
+
+  /** By name, to include connections from an earlier publication of this port. */
+  @Override
+  void endUnlisted() {
+    String name = BindError.portLabel(desired);
+    loops.onEach(_ -> {}); // a client that the old list admitted may be on its way to another loop
+    loops.onEach(loop -> loop.forEach(connection -> connection.resetUnlisted(name, allowList)));
   }
 
   @Override

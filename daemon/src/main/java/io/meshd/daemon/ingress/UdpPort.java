@@ -17,7 +17,7 @@ final class UdpPort extends PublishedPort {
   private static final String PREFIX = "port\t";
 
   private final ConnectionShares limiter;
-  private final PortAddresses<Held> addresses = new PortAddresses<>(Held::new, UdpPort::bind);
+  private final PortAddresses<Held> addresses = new PortAddresses<>(Held::new, this::bind);
 
   UdpPort(
       IngressPort desired,
@@ -47,6 +47,7 @@ final class UdpPort extends PublishedPort {
             loops.nextForHandles(),
             socket,
             pool,
+            allowList,
             loops.counters(),
             preservation,
             limiter,
@@ -95,9 +96,14 @@ final class UdpPort extends PublishedPort {
     }
   }
 
-  private static int bind(@Nullable String ip, int port) throws IOException {
+  @Override
+  void endUnlisted() {
+    addresses.sockets().forEach(held -> held.server.endUnlisted());
+  }
+
+  private int bind(@Nullable String ip, int port) throws IOException {
     byte[] address = ip == null ? null : InetAddress.ofLiteral(ip).getAddress();
-    return DualUdpSocket.bind(address, port).fd();
+    return DualUdpSocket.bind(address, port, desired.floating()).fd();
   }
 
   @Override

@@ -83,6 +83,7 @@ final class UdpServer implements EpollIoHandle {
   private final DualUdpSocket socket;
   private final FileDescriptor descriptor;
   private final BackendPool pool;
+  private final AllowList allowList;
   private final IngressCounters counters;
   private final Preservation preservation;
   private final ConnectionShares limiter;
@@ -105,6 +106,7 @@ final class UdpServer implements EpollIoHandle {
       IoEventLoop loop,
       DualUdpSocket socket,
       BackendPool pool,
+      AllowList allowList,
       IngressCounters counters,
       Preservation preservation,
       ConnectionShares limiter,
@@ -114,6 +116,7 @@ final class UdpServer implements EpollIoHandle {
     this.socket = socket;
     this.descriptor = new FileDescriptor(socket.fd());
     this.pool = pool;
+    this.allowList = allowList;
     this.counters = counters;
     this.preservation = preservation;
     this.sourcePorts = sourcePorts;
@@ -130,13 +133,14 @@ final class UdpServer implements EpollIoHandle {
       IoEventLoop loop,
       DualUdpSocket socket,
       BackendPool pool,
+      AllowList allowList,
       IngressCounters counters,
       Preservation preservation,
       ConnectionShares limiter,
       SourcePorts sourcePorts) {
     socket.receiveBuffer(RECEIVE_BUFFER_BYTES);
     UdpServer server =
-        new UdpServer(loop, socket, pool, counters, preservation, limiter, sourcePorts);
+        new UdpServer(loop, socket, pool, allowList, counters, preservation, limiter, sourcePorts);
     server.runOnLoop(server::start);
     return server;
   }
@@ -166,6 +170,16 @@ final class UdpServer implements EpollIoHandle {
   /** Ends all sessions, because the next ones use another source address. */
   void restart() {
     runOnLoop(() -> retireAllExcept(Set.of()));
+  }
+
+  /** Ends the sessions of clients that are not on the allow-list. */
+  void endUnlisted() {
+    runOnLoop(
+        () -> {
+          Predicate<UdpSession> unlisted = session -> !allowList.admits(session.peer());
+          endIf(sessions.values(), unlisted);
+          endIf(retired, unlisted);
+        });
   }
 
   PortStatus.Usage usage() {
@@ -218,8 +232,14 @@ final class UdpServer implements EpollIoHandle {
       batch.peer(i, received);
       if (session == null || !session.peer().equals(received)) {
         forward(session, batch, from, i, now);
-        session = sessionOf(received, now);
-        from = i;
+        if (allowList.admits(received)) {
+          session = sessionOf(received, now);
+          from = i;
+        } else {
+          counters.count(IngressCounter.UDP_DROPPED_NOT_ALLOWED);
+          session = null;
+          from = i + 1;
+        }
       }
     }
     forward(session, batch, from, Math.max(count, 0), now);
@@ -450,8 +470,9 @@ final class UdpServer implements EpollIoHandle {
     sweep = null;
     long now = System.nanoTime();
     try {
-      endIdle(sessions.values(), now);
-      endIdle(retired, now);
+      Predicate<UdpSession> idle = session -> session.isExpired(now);
+      counters.add(IngressCounter.UDP_SESSION_EXPIRED, endIf(sessions.values(), idle));
+      endIf(retired, idle);
     } catch (RuntimeException | Error e) {
       LOG.error("failed to expire idle UDP sessions", e);
     }
@@ -460,18 +481,18 @@ final class UdpServer implements EpollIoHandle {
     }
   }
 
-  private void endIdle(Collection<UdpSession> all, long now) {
+  /** Returns how many sessions it has ended. */
+  private int endIf(Collection<UdpSession> all, Predicate<UdpSession> over) {
+    int before = all.size();
     Iterator<UdpSession> each = all.iterator();
     while (each.hasNext()) {
       UdpSession session = each.next();
-      if (session.isExpired(now)) {
+      if (over.test(session)) {
         each.remove();
         end(session);
-        if (!session.retired()) {
-          counters.count(IngressCounter.UDP_SESSION_EXPIRED);
-        }
       }
     }
+    return before - all.size();
   }
 
   /** Netty calls this too when the loop ends. */

@@ -27,6 +27,9 @@
  * routes go some seconds after the port, so that resets still arrive. Where the address cannot be
  * preserved the node's is used, counted for each port and reason (Preservation).
  *
+ * <p>A port's AllowList is checked before a backend is chosen, so an unlisted client costs no
+ * connection to a task. No kernel rule is involved: while meshd is down, nobody gets through.
+ *
  * <p>Ports in host mode have no proxy: {@code linux.HostPortRules} leads them to the task by
  * destination NAT. Where {@code net.bridge.bridge-nf-call-iptables} is 1, a task cannot reach
  * another overlay task of its own node through a host-mode port of that node.

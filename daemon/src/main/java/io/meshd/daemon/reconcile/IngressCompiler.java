@@ -174,7 +174,9 @@ final class IngressCompiler {
             .sorted(Comparator.comparing(ServiceBackend::id))
             .map(backend -> backend(backend, balancing, backend.targetPort(service, port)))
             .toList(),
-        ServiceSpecs.wantsTasks(service.spec()));
+        ServiceSpecs.wantsTasks(service.spec()),
+        false,
+        port.allow());
   }
 
   private static IngressPort.ClientAddress clientAddress(PortConfig port) {

@@ -1,6 +1,7 @@
 package io.meshd.daemon.reconcile;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.meshd.daemon.host.linux.AllowListFilter;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.LinuxException;
 import io.meshd.daemon.host.linux.NodePlumbing;
@@ -44,6 +45,7 @@ import org.slf4j.LoggerFactory;
  *   <li>the node's own TAP on each of its networks
  *   <li>namespaces and interfaces of tasks; TAPs of endpoints, after those of removed ones are gone
  *   <li>announce to the other nodes what this one has
+ *   <li>allow-lists of published ports
  *   <li>start new tasks' commands; the tables are ready for their first packet
  *   <li>published ports
  *   <li>remove the devices of ended tasks
@@ -82,6 +84,7 @@ public final class Reconciler implements StateListener, AutoCloseable {
   private final NodeTaps nodeTaps;
   private final EndpointTaps endpointTaps;
   private final SeenVersion seen;
+  private final AllowLists allowLists;
   private final Thread thread;
 
   // Guarded by this.
@@ -152,6 +155,7 @@ public final class Reconciler implements StateListener, AutoCloseable {
     this.nodeTaps = new NodeTaps(dataplane, plumbing.node().path());
     this.endpointTaps = new EndpointTaps(dataplane, dataDir.resolve("endpoints.json"), replyPaths);
     this.seen = new SeenVersion(dataDir.resolve("seen-version"));
+    this.allowLists = new AllowLists(plumbing.allowLists());
     reports.onChange(this::onTask);
     this.thread =
         Thread.ofPlatform().daemon().name("reconcile").unstarted(Supervisor.restarting(this::run));
@@ -283,6 +287,11 @@ public final class Reconciler implements StateListener, AutoCloseable {
             0);
   }
 
+  /** Counters of the kernel's rules for published ports. */
+  public Map<String, Long> counters() {
+    return Map.of(AllowListFilter.DROPPED, plumbing.allowLists().dropped());
+  }
+
   public PassStatus status() {
     PassStatus now = status;
     ClusterState state = served.get();
@@ -331,7 +340,8 @@ public final class Reconciler implements StateListener, AutoCloseable {
       problems.attempt(() -> taskPass.connect(state, stale, checkDevices));
       problems.attempt(() -> endpointTaps.attach(state, nodeId));
       announce.accept(presences(spec, state));
-      taskPass.launch(state, stale);
+      problems.attempt(() -> allowLists.enforce(state, taskPass.notEnded(), ports.compile(state)));
+      taskPass.launch(state, stale, id -> allowLists.mayStart(state, id));
       publish(state);
       served.onState(state);
       problems.attempt(() -> taskPass.removeEnded(state, stale));
@@ -399,7 +409,7 @@ public final class Reconciler implements StateListener, AutoCloseable {
   }
 
   private void publish(ClusterState state) {
-    List<IngressPort> compiled = ports.compile(state);
+    List<IngressPort> compiled = allowLists.newest(state, ports.compile(state));
     Set<String> lost = IngressCompiler.lost(state);
     if (!compiled.equals(published) || !lost.equals(lostTasks)) {
       ingress.accept(compiled, lost);

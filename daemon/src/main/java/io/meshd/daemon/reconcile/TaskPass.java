@@ -27,6 +27,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /** The steps of a reconcile pass that concern this node's tasks, in the order in which they run. */
 final class TaskPass {
@@ -253,7 +254,7 @@ final class TaskPass {
   }
 
   /** 3. Starts prepared tasks. The switch knows them by now, so their first packet passes. */
-  void launch(ClusterState state, boolean stale) {
+  void launch(ClusterState state, boolean stale, Predicate<String> mayStart) {
     if (stale) {
       return;
     }
@@ -263,7 +264,8 @@ final class TaskPass {
           && record.nodeId().equals(nodeId)
           && record.reachable()
           && record.desiredState() == TaskState.RUNNING
-          && connected.contains(id)) {
+          && connected.contains(id)
+          && mayStart.test(id)) {
         tasks.launch(id);
       }
     }

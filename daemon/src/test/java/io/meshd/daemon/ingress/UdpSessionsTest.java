@@ -124,6 +124,7 @@ class UdpSessionsTest extends PublishedUdpPort {
             loop,
             socket,
             pool,
+            new AllowList(),
             counters,
             new Preservation(),
             new ConnectionShares(100),

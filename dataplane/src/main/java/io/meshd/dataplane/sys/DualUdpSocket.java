@@ -23,6 +23,7 @@ public final class DualUdpSocket implements AutoCloseable {
   private static final int IPPROTO_IP = 0;
   private static final int IP_PKTINFO = 8;
   private static final int IP_MTU_DISCOVER = 10;
+  private static final int IP_FREEBIND = 15;
   private static final int PMTUDISC_DONT = 0;
   private static final int SOL_SOCKET = 1;
   private static final int SO_BINDTOIFINDEX = 62;
@@ -42,10 +43,16 @@ public final class DualUdpSocket implements AutoCloseable {
    * @throws IOException if another socket has the port, or this machine does not have the address
    */
   public static DualUdpSocket bind(byte @Nullable [] address, int port) throws IOException {
+    return bind(address, port, false);
+  }
+
+  /** {@code free}: also binds an address that this machine does not have (IP_FREEBIND, ip(7)). */
+  public static DualUdpSocket bind(byte @Nullable [] address, int port, boolean free)
+      throws IOException {
     int fd =
         Libc.socket(Libc.AF_INET6, Libc.SOCK_DGRAM | Libc.SOCK_NONBLOCK | Libc.SOCK_CLOEXEC, 0);
     if (fd == -Errno.EAFNOSUPPORT && (address == null || address.length == 4)) {
-      return bindIpv4(address == null ? new byte[4] : address, port);
+      return bindIpv4(address == null ? new byte[4] : address, port, free);
     }
     Errno.check(fd, "cannot create a UDP socket");
     DualUdpSocket socket = new DualUdpSocket(fd);
@@ -58,6 +65,7 @@ public final class DualUdpSocket implements AutoCloseable {
       // Without DF: a datagram that came in fragments may have to leave in fragments.
       Libc.setsockopt(fd, IPPROTO_IPV6, IPV6_MTU_DISCOVER, PMTUDISC_DONT);
       Libc.setsockopt(fd, IPPROTO_IP, IP_MTU_DISCOVER, PMTUDISC_DONT);
+      Libc.setsockopt(fd, IPPROTO_IP, IP_FREEBIND, free ? 1 : 0);
       MemorySegment name = arena.allocate(DatagramBatch.NAME_SIZE, 8);
       DatagramBatch.writeName(name, 0, high(address), low(address), port, 0);
       Errno.check(Libc.bind(fd, name, DatagramBatch.NAME_SIZE), "cannot bind");
@@ -70,12 +78,13 @@ public final class DualUdpSocket implements AutoCloseable {
   }
 
   /** Like {@link #bind}, for a kernel without IPv6. */
-  static DualUdpSocket bindIpv4(byte[] address, int port) throws IOException {
+  static DualUdpSocket bindIpv4(byte[] address, int port, boolean free) throws IOException {
     int fd = UdpSocket.open(Libc.AF_INET);
     DualUdpSocket socket = new DualUdpSocket(fd);
     try {
       Errno.check(Libc.setsockopt(fd, IPPROTO_IP, IP_PKTINFO, 1), "cannot enable IP_PKTINFO");
       Libc.setsockopt(fd, IPPROTO_IP, IP_MTU_DISCOVER, PMTUDISC_DONT);
+      Libc.setsockopt(fd, IPPROTO_IP, IP_FREEBIND, free ? 1 : 0);
       SocketAddress name = new SocketAddress(InetAddress.getByAddress(address), port);
       Errno.check(Libc.bind(fd, name.address(), name.length()), "cannot bind");
       socket.deaf(true);

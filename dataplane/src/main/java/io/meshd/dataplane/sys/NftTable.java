@@ -43,12 +43,20 @@ public final class NftTable {
   private static final int NEW_CHAIN = 0xa03;
   private static final int NEW_RULE = 0xa06;
   private static final int GET_GENERATION = 0xa10;
+  private static final int GET_OBJECT = 0xa13;
 
   /** Names the subsystem of a batch. */
   private static final byte[] BATCH = {0, 0, 0, 10};
 
   private static final byte[] IPV4 = {Libc.AF_INET, 0, 0, 0};
 
+  private static final byte[] INET = {1, 0, 0, 0};
+
+  private static final int OBJECT_NAME = 2;
+  private static final int OBJECT_TYPE = 3;
+  private static final int OBJECT_DATA = 4;
+  private static final int COUNTER = 1;
+  private static final int COUNTER_PACKETS = 2;
   private static final int GENERATION = 1;
   private static final int TABLE = 1;
   private static final int TABLE_FLAGS = 2;
@@ -100,6 +108,30 @@ public final class NftTable {
                     NetlinkAttributes.after(IPV4.length, socket.get(GET_GENERATION, IPV4))
                         .bytes(GENERATION))
                 .getInt());
+  }
+
+  /**
+   * Reads the packets of a named counter in a table of the family inet.
+   *
+   * @param netns null for the daemon's own
+   */
+  public static long packets(@Nullable Path netns, String table, String counter)
+      throws IOException {
+    return NetlinkSocket.call(
+        netns,
+        NetlinkSocket.NETFILTER,
+        "cannot read the nftables counter " + counter,
+        socket -> {
+          ByteBuffer object =
+              socket.get(
+                  GET_OBJECT,
+                  INET,
+                  attribute(TABLE, table),
+                  attribute(OBJECT_NAME, counter),
+                  number(OBJECT_TYPE, COUNTER));
+          NetlinkAttributes data = NetlinkAttributes.after(INET.length, object).in(OBJECT_DATA);
+          return ByteBuffer.wrap(data.bytes(COUNTER_PACKETS)).getLong();
+        });
   }
 
   /**

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class DualUdpSocketTest {
   @Test
   void socketOfKernelWithoutIpv6AnswersFromAskedAddress() throws Exception {
-    try (DualUdpSocket server = DualUdpSocket.bindIpv4(new byte[4], 0);
+    try (DualUdpSocket server = DualUdpSocket.bindIpv4(new byte[4], 0, false);
         DatagramSocket client = new DatagramSocket(0, InetAddress.ofLiteral("127.0.0.1"))) {
       SocketAddress bound = new SocketAddress();
       Errno.check(

@@ -15,7 +15,8 @@ public record NodePlumbing(
     NodeNamespace node,
     NodeBridges bridges,
     @Nullable Path hostNetns,
-    NodeBridges.Subnets subnets) {
+    NodeBridges.Subnets subnets,
+    AllowListFilter allowLists) {
 
   private static final Path DOCKER_CONFIG = Path.of("/etc/docker/daemon.json");
 
@@ -44,7 +45,9 @@ public record NodePlumbing(
             noDrop || IpForwarding.dockerDoesNotDrop(DOCKER_CONFIG));
     NodeBridges bridges =
         new NodeBridges(hostNetns, dataDir.resolve("bridges.json"), forwarding, Iptables.DEFAULT);
-    return new NodePlumbing(namespaces, node, bridges, hostNetns, bridges.ensure());
+    AllowListFilter allowLists =
+        new AllowListFilter(hostNetns, bridges.tables(), dataDir.resolve("allow-lists.json"));
+    return new NodePlumbing(namespaces, node, bridges, hostNetns, bridges.ensure(), allowLists);
   }
 
   /** Removes all parts; the tasks must have ended. */
@@ -52,6 +55,7 @@ public record NodePlumbing(
     ErrorList errors = new ErrorList();
     errors.attempt(node::remove);
     errors.attempt(bridges::remove);
+    errors.attempt(allowLists::remove);
     errors.throwIfAny();
   }
 }

@@ -56,14 +56,26 @@ final class FirewallCheck implements Check {
     }
   }
 
-  /** The ports that should answer on all addresses of a node, such as 8080/tcp. */
+  /**
+   * The ports that should answer on all addresses of a node, such as 8080/tcp. Those with an
+   * allow-list are left out: it need not include the nodes.
+   */
   static List<String> published(CheckContext context, NodeRecord node) {
+    Set<String> restricted = new HashSet<>();
+    context.state().services().values().stream()
+        .flatMap(service -> service.ports().stream())
+        .filter(port -> port.allow() != null)
+        .forEach(
+            port ->
+                restricted.add(
+                    ServiceSpecs.publishedPort(port) + "/" + ServiceSpecs.protocol(port)));
     return Stream.concat(
             context.ports().stream()
                 .filter(port -> port.bound() && !port.backends().isEmpty())
                 .map(PortStatus::port)
                 .filter(port -> port.indexOf(':') < 0),
             hostMode(context.state(), node).keySet().stream())
+        .filter(port -> !restricted.contains(port))
         .toList();
   }
 
