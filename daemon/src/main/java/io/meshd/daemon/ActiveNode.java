@@ -168,8 +168,9 @@ final class ActiveNode implements AutoCloseable {
     return member;
   }
 
-  /** Prepares an end that tasks and other nodes do not notice; takes a second. */
+  /** Prepares an end that tasks and other nodes do not notice; takes a second or a few. */
   void windDown(boolean succeeded) {
+    components.floating().stop(succeeded);
     member.announcePause(succeeded);
     components.windDown(succeeded);
   }
@@ -266,6 +267,7 @@ final class ActiveNode implements AutoCloseable {
 
   /** Leaves the cluster for good: ends the tasks and removes the devices. */
   void leave() {
+    components.floating().stop(false);
     member.announceLeave();
     try {
       components.leave();

@@ -8,6 +8,7 @@ import io.meshd.daemon.docker.containers.SwarmSocket;
 import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.docker.plugin.ManagedPlugin;
 import io.meshd.daemon.docker.plugin.NetworkPlugin;
+import io.meshd.daemon.floating.FloatingAddresses;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.HostFirewall;
 import io.meshd.daemon.host.linux.LinuxException;
@@ -87,6 +88,7 @@ final class NodeComponents implements AutoCloseable {
   private final NodeTasks tasks;
   private final PayloadFolders payloads;
   private final Peers peers;
+  private final FloatingAddresses floating;
   private final Reconciler reconciler;
   private final StateHolder states = new StateHolder();
   private final NetworkPlugin plugin;
@@ -200,6 +202,10 @@ final class NodeComponents implements AutoCloseable {
               ingress::apply,
               this::announce,
               peers::holdsKeysOf);
+      floating =
+          closeLater(
+              new FloatingAddresses(
+                  nodeId, peers, this::appliedPorts));
       reconciler.endpoints().detachThrough(config.socket());
       plugin =
           new NetworkPlugin(
@@ -245,6 +251,7 @@ final class NodeComponents implements AutoCloseable {
     names.onState(state);
     states.onState(state);
     reconciler.onState(state);
+    floating.onState(state);
   }
 
   private void announce(Map<String, Map<String, Presence>> here) {
@@ -255,6 +262,10 @@ final class NodeComponents implements AutoCloseable {
   /** The other nodes, by gossip. */
   Peers peers() {
     return peers;
+  }
+
+  FloatingAddresses floating() {
+    return floating;
   }
 
   /** Subnets of this node's own bridges. */
@@ -348,6 +359,7 @@ final class NodeComponents implements AutoCloseable {
         dataplane,
         ingress.ports(),
         ingress.bindErrors(),
+        floating.statuses(),
         counters,
         certificate,
         dataPort,
@@ -405,6 +417,11 @@ final class NodeComponents implements AutoCloseable {
     return ingress.ports();
   }
 
+  /** Null before the reconciler's first pass. */
+  private @Nullable List<PortStatus> appliedPorts() {
+    return reconciler.served().get() == null ? null : ports();
+  }
+
   PassStatus passes() {
     return reconciler.status();
   }
@@ -414,6 +431,7 @@ final class NodeComponents implements AutoCloseable {
     Map<String, Long> all = new TreeMap<>(dataplane.counters());
     all.putAll(ingress.counters());
     all.putAll(names.counters());
+    all.putAll(floating.counters());
     return all;
   }
 

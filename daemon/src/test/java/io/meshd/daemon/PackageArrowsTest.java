@@ -59,6 +59,7 @@ class PackageArrowsTest {
                   "command",
                   "control",
                   "control.certs",
+                  "floating",
                   "host.linux",
                   "http",
                   "ingress",
@@ -125,6 +126,7 @@ class PackageArrowsTest {
               "reconcile",
               Set.of(
                   "host.disk", "host.linux", "ingress", "peers", "state", "state.view", "tasks")),
+          Map.entry("floating", Set.of("host.linux", "ingress", "peers", "state")),
           Map.entry("peers", Set.of("state", "state.view")),
           Map.entry("state.view", Set.of("state")),
           Map.entry("state", Set.of("raft")),

@@ -1,5 +1,6 @@
 package io.meshd.daemon.config;
 
+import io.meshd.daemon.host.linux.HostAddress;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.ipam.Ipv6;
 import java.io.IOException;
@@ -327,6 +328,7 @@ public record AdvertiseAddress(String ip, int port) {
 
   private static List<Candidate> candidates(boolean withLoopback) {
     List<Candidate> found = new ArrayList<>();
+    List<String> floating = HostAddress.floatingNow();
     try {
       for (NetworkInterface device : NetworkInterface.networkInterfaces().toList()) {
         if (!device.isUp()
@@ -336,7 +338,7 @@ public record AdvertiseAddress(String ip, int port) {
         }
         for (InterfaceAddress address : device.getInterfaceAddresses()) {
           InetAddress ip = address.getAddress();
-          if (isUsable(ip)) {
+          if (isUsable(ip) && !floating.contains(Ipv6.textOf(ip))) {
             found.add(
                 new Candidate(device.getName(), Ipv6.textOf(ip), address.getNetworkPrefixLength()));
           }

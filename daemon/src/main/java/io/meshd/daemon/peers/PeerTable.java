@@ -29,6 +29,7 @@ final class PeerTable implements GossipListener {
   private final String self;
   private final Runnable changed;
   private final Runnable lifeChanged;
+  private final FloatingTopic floating = new FloatingTopic();
   private final SilentNodes silent = new SilentNodes(this::publish);
 
   // Guarded by this.
@@ -64,6 +65,10 @@ final class PeerTable implements GossipListener {
 
   PeerFacts facts() {
     return facts;
+  }
+
+  FloatingTopic floating() {
+    return floating;
   }
 
   /** Counts unreadable records, as a newer daemon may send, and members declared dead. */
@@ -148,7 +153,9 @@ final class PeerTable implements GossipListener {
   @Override
   public synchronized void record(String topic, String owner, String key, @Nullable Bytes value) {
     Announcer owned = new Announcer(owner, topic);
-    if (key.startsWith(PresenceCodec.ENDPOINT)) {
+    if (topic.equals(FloatingTopic.NAME)) {
+      floating.record(owner, key, value);
+    } else if (key.startsWith(PresenceCodec.ENDPOINT)) {
       Key endpoint = new Key(owned, key.substring(PresenceCodec.ENDPOINT.length()));
       put(places, endpoint, value == null ? null : PresenceCodec.place(value), value);
     } else if (key.startsWith(PresenceCodec.BACKEND)) {
@@ -194,7 +201,7 @@ final class PeerTable implements GossipListener {
   @Override
   public synchronized void complete(String topic, String owner) {
     Announcer owned = new Announcer(owner, topic);
-    if (!complete.containsKey(owned)) {
+    if (!complete.containsKey(owned) && !topic.equals(FloatingTopic.NAME)) {
       PMap<String, Presence> all = RecordMap.empty();
       for (Key key : places.keySet()) {
         Presence presence = key.announcer.equals(owned) ? presence(key) : null;

@@ -349,6 +349,16 @@ public final class Peers implements StateListener, AutoCloseable {
         });
   }
 
+  /** Announces a text for each floating address of the cluster, and withdraws all others. */
+  public void announceFloating(Map<String, String> byAddress) {
+    table.floating().publish(gossip, byAddress);
+  }
+
+  /** What the other nodes have announced for a floating address, by node ID. */
+  public Map<String, String> floating(String address) {
+    return table.floating().of(address);
+  }
+
   /** Gossip's verdict on a node; null if it was not heard of since this daemon started. */
   public @Nullable Life life(String nodeId) {
     return table.facts().nodes().get(nodeId);

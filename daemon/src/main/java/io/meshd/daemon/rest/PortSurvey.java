@@ -11,6 +11,7 @@ import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.FloatingIps;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.ServiceRecord;
@@ -25,6 +26,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -91,6 +93,15 @@ public final class PortSurvey {
       return new Port(ServiceSpecs.protocol(port), ServiceSpecs.publishedPort(port), port.hostIp());
     }
 
+    /** The port on each of its floating addresses, or else as it is. */
+    static Stream<Port> each(PortConfig config) {
+      Port port = of(config);
+      List<String> floating = FloatingIps.of(config);
+      return floating.isEmpty()
+          ? Stream.of(port)
+          : floating.stream().map(address -> new Port(port.protocol, port.port, address));
+    }
+
     static Port parse(String text) {
       String[] part = text.split("/", 3);
       return new Port(part[0], Integer.parseInt(part[1]), part.length == 3 ? part[2] : null);
@@ -132,11 +143,11 @@ public final class PortSurvey {
    */
   void refuseTaken(ServiceSpec spec, List<PortConfig> published, ClusterState state)
       throws InterruptedException {
-    List<Port> had = published.stream().map(Port::of).toList();
+    List<Port> had = published.stream().flatMap(Port::each).toList();
     List<Port> requested =
         ServiceSpecs.ports(spec).stream()
             .filter(port -> ServiceSpecs.ingress(port) && valid(port))
-            .map(Port::of)
+            .flatMap(Port::each)
             .filter(port -> !had.contains(port))
             .toList();
     if (requested.isEmpty()) {

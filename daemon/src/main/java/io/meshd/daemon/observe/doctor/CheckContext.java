@@ -1,6 +1,7 @@
 package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.Checkups;
+import io.meshd.daemon.floating.FloatingStatus;
 import io.meshd.daemon.host.linux.HostFirewall;
 import io.meshd.daemon.ingress.BindError;
 import io.meshd.daemon.ingress.PortStatus;
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param ports every published port of this node
  * @param bindErrors ports that the node cannot bind
+ * @param floating every floating address of the cluster
  * @param counters of the whole daemon
  * @param certificate this node's own
  * @param dataPort UDP port of VXLAN
@@ -43,6 +45,7 @@ public record CheckContext(
     Dataplane dataplane,
     List<PortStatus> ports,
     List<BindError> bindErrors,
+    List<FloatingStatus> floating,
     Supplier<Map<String, Long>> counters,
     X509Certificate certificate,
     int dataPort,

@@ -22,6 +22,7 @@ public final class NodeDoctor {
           new Named("certificate", new CertificateCheck()),
           new Named("subnets", new SubnetCheck()),
           new Named("ports", new PortCheck()),
+          new Named("floating", new FloatingCheck()),
           new Named("servers", new ServerCheck()),
           new Named("engine", new EngineCheck()),
           new Named("connections", new ConnectionCheck()),
@@ -47,7 +48,7 @@ public final class NodeDoctor {
 
   private NodeDoctor() {}
 
-  /** Returns at least one finding for each check. */
+  /** Returns the findings of all checks. */
   public static List<Finding> examine(CheckContext context) throws InterruptedException {
     List<Finding> findings = new ArrayList<>();
     for (var result : NodeRequests.ask(CHECKS, LIMIT, check -> run(check, context))) {

@@ -15,6 +15,7 @@ import io.meshd.api.Services;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
+import io.meshd.daemon.state.FloatingIps;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
@@ -217,7 +218,7 @@ final class ClusterSummary {
             .map(NetworkRecord::name)
             .toList(),
         service.updateStatus() == null ? null : service.updateStatus().state(),
-        service.ports().stream().map(this::port).toList(),
+        service.ports().stream().flatMap(this::rows).toList(),
         backends);
   }
 
@@ -263,10 +264,18 @@ final class ClusterSummary {
         .orElse("");
   }
 
-  private Port port(Services.PortConfig port) {
+  /** A port has a row for each of its floating addresses. */
+  private Stream<Port> rows(Services.PortConfig port) {
+    List<String> floating = FloatingIps.of(port);
+    if (!floating.isEmpty()) {
+      return floating.stream().map(address -> port(port, FloatingIps.portName(address, port)));
+    }
     int published = ServiceSpecs.publishedPort(port);
     String number = (published == 0 ? "*" : published) + "/" + ServiceSpecs.protocol(port);
-    String name = port.hostIp() == null ? number : port.hostIp() + ":" + number;
+    return Stream.of(port(port, port.hostIp() == null ? number : port.hostIp() + ":" + number));
+  }
+
+  private Port port(Services.PortConfig port, String name) {
     boolean host = ServiceSpecs.host(port);
     return new Port(
         name,

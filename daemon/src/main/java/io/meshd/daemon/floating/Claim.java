@@ -1,0 +1,49 @@
+package io.meshd.daemon.floating;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a node tells the others about a floating address. In gossip it is the text {@code ROLE COST
+ * MAC}; further words come from newer versions and are ignored.
+ *
+ * @param cost 0 for a good holder; higher if the node is drained or does not serve all ports
+ * @param mac of the node's link in the address's subnet; {@code -} without one
+ */
+record Claim(Role role, int cost, String mac) {
+
+  /** The names are sent to other nodes. */
+  enum Role {
+    /** Cannot hold the address. */
+    UNABLE,
+    STANDBY,
+    HOLDING,
+    /** Has the address, accepts no new connections, and waits for the open ones. */
+    FINISHING,
+    /** Has the address, and waits for a standby node to take it. */
+    LEAVING;
+
+    boolean hasAddress() {
+      return this != UNABLE && this != STANDBY;
+    }
+
+    boolean handsOver() {
+      return this == FINISHING || this == LEAVING;
+    }
+  }
+
+  String text() {
+    return role + " " + cost + " " + mac;
+  }
+
+  /** Null for a text that this version cannot read. */
+  static @Nullable Claim parse(String text) {
+    String[] words = text.split(" ", -1);
+    try {
+      return words.length < 3
+          ? null
+          : new Claim(Role.valueOf(words[0]), Integer.parseInt(words[1]), words[2]);
+    } catch (IllegalArgumentException e) {
+      return null;
+    }
+  }
+}

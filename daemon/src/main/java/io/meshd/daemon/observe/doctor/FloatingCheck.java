@@ -1,0 +1,18 @@
+package io.meshd.daemon.observe.doctor;
+
+import io.meshd.daemon.floating.FloatingStatus;
+
+/** Names the holder of each floating address, or why it has none. */
+final class FloatingCheck implements Check {
+  @Override
+  public void run(CheckContext context, Notes notes) {
+    for (FloatingStatus status : context.floating()) {
+      String fix = status.fix();
+      if (fix == null) {
+        notes.ok(status.text());
+      } else {
+        notes.error(status.text(), fix);
+      }
+    }
+  }
+}
