@@ -202,10 +202,7 @@ final class NodeComponents implements AutoCloseable {
               ingress::apply,
               this::announce,
               peers::holdsKeysOf);
-      floating =
-          closeLater(
-              new FloatingAddresses(
-                  nodeId, peers, this::appliedPorts));
+      floating = closeLater(new FloatingAddresses(nodeId, peers, this::appliedPorts));
       reconciler.endpoints().detachThrough(config.socket());
       plugin =
           new NetworkPlugin(

@@ -96,7 +96,10 @@ final class FloatingAddress {
 
   private void place(Node node, List<HostAddress> all, boolean useless) {
     present =
-        all.stream().filter(a -> a.floating() && a.address().equals(address)).findAny().orElse(null);
+        all.stream()
+            .filter(a -> a.floating() && a.address().equals(address))
+            .findAny()
+            .orElse(null);
     try {
       NodeRecord owner = FloatingIps.nodeAt(address, node.nodes.values());
       if (owner != null) {

@@ -137,11 +137,13 @@ public final class FloatingAddresses implements StateListener, AutoCloseable {
 
   private void tick() throws IOException {
     Map<String, Users> now = wanted;
-    for (String address : List.copyOf(addresses.keySet())) {
-      if (!now.containsKey(address)) {
-        addresses.remove(address).close("no service uses it");
-      }
-    }
+    addresses.forEach(
+        (ip, address) -> {
+          if (!now.containsKey(ip)) {
+            address.close("no service uses it");
+          }
+        });
+    addresses.keySet().retainAll(now.keySet());
     boolean refresh =
         System.nanoTime() - refreshed >= REFRESH.toNanos() || addresses.size() < now.size();
     if (refresh && portsRead.isDone()) {

@@ -72,7 +72,8 @@ final class NeighborFrames {
   byte[] announcement() {
     return ipv4()
         ? arp(address)
-        : discovery(ADVERTISEMENT, OVERRIDE, address, InetAddress.ofLiteral("ff02::1").getAddress());
+        : discovery(
+            ADVERTISEMENT, OVERRIDE, address, InetAddress.ofLiteral("ff02::1").getAddress());
   }
 
   /** The sender's MAC if the frame says that the sender has the address, else null. */

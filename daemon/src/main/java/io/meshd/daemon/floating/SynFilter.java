@@ -19,15 +19,6 @@ final class SynFilter {
   /** ESTABLISHED, SYN_RECV, FIN_WAIT1 and CLOSE_WAIT of net/tcp_states.h. */
   private static final Set<Integer> UNFINISHED = Set.of(1, 3, 4, 8);
 
-  private static final String RULES =
-      """
-        set moving%1$d { type %2$s; flags timeout; elements = { %4$s timeout 10s }; }
-        chain moving%1$d {
-          type filter hook prerouting priority raw; policy accept;
-          %3$s daddr @moving%1$d tcp flags & (syn | ack) == syn drop
-        }
-      """;
-
   private Set<String> filtered = Set.of();
 
   /** Filters exactly these addresses. */
@@ -39,9 +30,7 @@ final class SynFilter {
     StringBuilder body = new StringBuilder();
     int number = 0;
     for (String address : addresses) {
-      boolean ipv6 = address.contains(":");
-      body.append(
-          RULES.formatted(number++, ipv6 ? "ipv6_addr" : "ipv4_addr", ipv6 ? "ip6" : "ip", address));
+      body.append(rules(number++, address));
     }
     try {
       (addresses.isEmpty()
@@ -55,6 +44,18 @@ final class SynFilter {
           TABLE,
           e.getMessage());
     }
+  }
+
+  private static String rules(int number, String address) {
+    boolean ipv6 = address.contains(":");
+    return """
+        set moving%1$d { type %2$s; flags timeout; elements = { %4$s timeout 10s }; }
+        chain moving%1$d {
+          type filter hook prerouting priority raw; policy accept;
+          %3$s daddr @moving%1$d tcp flags & (syn | ack) == syn drop
+        }
+      """
+        .formatted(number, ipv6 ? "ipv6_addr" : "ipv4_addr", ipv6 ? "ip6" : "ip", address);
   }
 
   /** Whether a TCP connection to the address may still have data to exchange. */

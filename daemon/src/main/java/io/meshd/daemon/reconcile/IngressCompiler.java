@@ -7,6 +7,7 @@ import io.meshd.daemon.ingress.PreservationConfig;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
+import io.meshd.daemon.state.FloatingIps;
 import io.meshd.daemon.state.Ipv4Subnet;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeAddress;
@@ -142,7 +143,9 @@ final class IngressCompiler {
       List<ServiceBackend> own = backendsByService.getOrDefault(service.id(), List.of());
       for (PortConfig port : service.ports()) {
         if (ServiceSpecs.ingress(port) && ServiceSpecs.publishedPort(port) != 0) {
-          Failures.isolate("service " + service.name(), () -> ports.add(port(service, port, own)));
+          Failures.isolate(
+              "service " + service.name(),
+              () -> ports.addAll(onEachAddress(port, port(service, port, own))));
         }
       }
     }
@@ -151,6 +154,12 @@ final class IngressCompiler {
             .thenComparing(IngressPort::protocol)
             .thenComparing(port -> Objects.requireNonNullElse(port.hostIp(), "")));
     return List.copyOf(ports);
+  }
+
+  /** A port with floating addresses is bound on each of them, and on no other. */
+  private static List<IngressPort> onEachAddress(PortConfig config, IngressPort port) {
+    List<String> floating = FloatingIps.of(config);
+    return floating.isEmpty() ? List.of(port) : floating.stream().map(port::onFloating).toList();
   }
 
   private IngressPort port(ServiceRecord service, PortConfig port, List<ServiceBackend> own) {

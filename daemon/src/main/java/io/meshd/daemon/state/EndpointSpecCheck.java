@@ -152,9 +152,14 @@ final class EndpointSpecCheck {
             });
   }
 
-  /** Refuses weights for unknown nodes, except removed ones with a weight in {@code old}. */
+  /**
+   * Refuses invalid allow-lists and floating addresses, and weights for unknown nodes, except
+   * removed ones with a weight in {@code old}.
+   */
   static void checkNodes(
       Draft draft, Services.ServiceSpec spec, Services.@Nullable ServiceSpec old) {
+    AllowListCheck.check(spec);
+    FloatingIps.check(spec, draft.nodes.values());
     Set<String> known = old == null ? Set.of() : weights(old).keySet();
     for (String node : weights(spec).keySet()) {
       boolean exists =

@@ -283,7 +283,7 @@ public final class ServiceSpecs {
 
   /** Whether both ports are published on a common address. */
   public static boolean shareAddress(Services.PortConfig a, Services.PortConfig b) {
-    return a.hostIp() == null || b.hostIp() == null || a.hostIp().equals(b.hostIp());
+    return FloatingIps.shareAddress(a, b);
   }
 
   /** tcp or udp. */

@@ -174,7 +174,8 @@ class ElectionTest {
   @Test
   void stopAndDrainHandOverWithoutGap() {
     for (Consumer<Machine> cause :
-        List.<Consumer<Machine>>of(machine -> machine.stopping = true, machine -> machine.cost = 1)) {
+        List.<Consumer<Machine>>of(
+            machine -> machine.stopping = true, machine -> machine.cost = 1)) {
       settled(
           2,
           lan -> {

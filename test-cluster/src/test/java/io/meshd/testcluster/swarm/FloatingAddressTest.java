@@ -106,7 +106,8 @@ class FloatingAddressTest {
 
   /** Waits until the node stands by: it is ready, has its task, and knows the holder. */
   private void awaitStandby(String node) {
-    CommandWait.await("a task on " + node).until(() -> cluster.run(node, "pgrep", "-f", "^busybox httpd").ok());
+    CommandWait.await("a task on " + node)
+        .until(() -> cluster.run(node, "pgrep", "-f", "^busybox httpd").ok());
     services.awaitRunning("web", 3);
     awaitFinding(node, IPV4 + " of web is held by " + other(node));
   }
@@ -146,7 +147,11 @@ class FloatingAddressTest {
             "client",
             "sh",
             "-fc",
-            "while :; do for s in " + String.join(" ", SERVERS) + "; do " + ask + "; done; sleep 0.2; done");
+            "while :; do for s in "
+                + String.join(" ", SERVERS)
+                + "; do "
+                + ask
+                + "; done; sleep 0.2; done");
     try {
       awaitResponses(log, 0);
       cutPower(victim);
@@ -292,12 +297,15 @@ class FloatingAddressTest {
     services.start(
         "names",
         List.of(
-            "-p", "5353:53/udp", "--label", "io.meshd.port.5353/udp.floating-ip=" + second + "," + IPV6),
+            "-p",
+            "5353:53/udp",
+            "--label",
+            "io.meshd.port.5353/udp.floating-ip=" + second + "," + IPV6),
         ServiceCommands.nameServer("--address=/floating.test/192.0.2.7"));
-    services.startIdle(
-        "nowhere", "-p", "8080:80", "--label", LABEL + "=10.97.0.1,10.98.0.254");
+    services.startIdle("nowhere", "-p", "8080:80", "--label", LABEL + "=10.97.0.1,10.98.0.254");
     try {
-      CommandWait.await("the second service responds").until(() -> !page(second + ":8080").isEmpty());
+      CommandWait.await("the second service responds")
+          .until(() -> !page(second + ":8080").isEmpty());
       assertEquals("", page("10.98.0.2:8080"));
       for (String server : List.of(second, IPV6)) {
         // dig ignores a reply from another address.
@@ -305,7 +313,14 @@ class FloatingAddressTest {
             .until(
                 () ->
                     cluster
-                        .run("client", "dig", "+short", "+time=1", "-p5353", "@" + server, "floating.test")
+                        .run(
+                            "client",
+                            "dig",
+                            "+short",
+                            "+time=1",
+                            "-p5353",
+                            "@" + server,
+                            "floating.test")
                         .out()
                         .contains("192.0.2.7"));
       }
@@ -313,7 +328,8 @@ class FloatingAddressTest {
       awaitFinding("n2", "10.98.0.254 of nowhere is in use by another machine");
       assertEquals(List.of(), holders("10.98.0.254"));
       CommandResult own =
-          cluster.meshctl("n1", "service", "update", "-d", "--label-add", LABEL + "=10.99.0.2", "second");
+          cluster.meshctl(
+              "n1", "service", "update", "-d", "--label-add", LABEL + "=10.99.0.2", "second");
       assertTrue(own.err().contains("it is the address of node n2"), own.err());
     } finally {
       services.remove("second", "names", "nowhere");
