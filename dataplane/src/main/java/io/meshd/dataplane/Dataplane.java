@@ -55,15 +55,14 @@ public interface Dataplane extends AutoCloseable {
   /**
    * Counters by name: those of {@code DropReason}, of traffic and of the load balancer, and {@code
    * path.mtu.ADDRESS} for each of {@link #paths}. All grow monotonically from the start, except
-   * {@code flows.active}, {@code flows.room} and the path MTUs.
+   * {@code flows.active}, {@code flows.room} and the path MTUs. A protected group has {@code
+   * policy.denied.NETWORK.GROUP.PROTECTEDBY} and {@code policy.audited.NETWORK.GROUP.PROTECTEDBY}
+   * from the first such frame on, for as long as it is protected.
    */
   Map<String, Long> counters();
 
   /** The backends of all virtual IPs in the tables. */
   List<BackendFlows> backends();
-
-  /** The counters of all protected groups in the tables. */
-  List<PolicyCount> policyCounts();
 
   /** The MTU and quality of the path to each VTEP in the tables. */
   List<PathMtu> paths();

@@ -12,6 +12,7 @@ public enum FlowCarrier {
   DETACHED("by meshd, because its tc filter is missing on the interface with this node's address"),
   ENCRYPTED("by meshd, because the network is encrypted"),
   PUBLISHED("by meshd, because one end of the flow is the node itself"),
+  ROUTER("by meshd, because one end of the flow routes for other subnets"),
   OLD_INTERFACE(
       "by meshd, because an interface on the node was created before flow-cache was enabled"),
   OTHER_ROUTE(

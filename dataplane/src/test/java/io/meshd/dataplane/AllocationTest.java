@@ -4,9 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.management.ThreadMXBean;
 import io.meshd.dataplane.ForwardingSpec.Balancing;
+import io.meshd.dataplane.NetworkPolicy.Group;
+import io.meshd.dataplane.NetworkPolicy.Mode;
+import io.meshd.dataplane.NetworkPolicy.Rule;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -19,6 +23,13 @@ class AllocationTest {
 
   /** Rounds to warm up: interpreted code allocates, for a time that depends on the machine. */
   private static final Duration LIMIT = Duration.ofMinutes(5);
+
+  /** For the tests over IPv6: both tasks are protected, and only the first may open flows. */
+  private static final NetworkPolicy POLICY =
+      new NetworkPolicy(
+          List.of(new Group("a", Mode.ENFORCE, "", List.of(Ipv4Address.parse("10.0.1.3")))),
+          new Group("others", Mode.ENFORCE, "", List.of()),
+          List.of(new Rule("", "a", "others", Rule.ANY_PROTOCOL, 0, 0)));
 
   @Test
   void forwardingAllocatesNothingPerFrame() throws Exception {
@@ -61,6 +72,8 @@ class AllocationTest {
         if (isIpv6(dialed)) {
           a.dualStack();
           b.dualStack();
+          a.policy(POLICY);
+          b.policy(POLICY);
         }
         String taskA = a.task("cA", "10.0.1.3");
         String taskB = b.task("cB", "10.0.1.4");

@@ -40,6 +40,8 @@ final class TestNode implements AutoCloseable {
   private @Nullable List<DataKey> ring;
   private boolean ipv6;
   private boolean nodeFlowsOnly;
+  private NetworkPolicy policy = NetworkPolicy.NONE;
+  private RoutedSubnets routed = RoutedSubnets.NONE;
   private final Path flowTable;
   private final PathTiming timing;
   private Duration lease;
@@ -120,6 +122,16 @@ final class TestNode implements AutoCloseable {
   /** Lets endpoints talk only to nodes, as on the ingress network, from the next apply on. */
   void allowNodeFlowsOnly() {
     nodeFlowsOnly = true;
+  }
+
+  /** Sets the network's policy, from the next apply on. */
+  void policy(NetworkPolicy policy) {
+    this.policy = policy;
+  }
+
+  /** Sets the subnets behind endpoints, from the next apply on. */
+  void routed(RoutedSubnets routed) {
+    this.routed = routed;
   }
 
   /** The IPv6 address fd00:1::N for an IPv4 address 10.0.1.N. */
@@ -240,7 +252,9 @@ final class TestNode implements AutoCloseable {
         nodeFlowsOnly,
         List.copyOf(services),
         ForwardingSpec.Preserved.NONE,
-        ring != null);
+        ring != null,
+        policy,
+        routed);
   }
 
   void apply() {
@@ -265,6 +279,10 @@ final class TestNode implements AutoCloseable {
     try {
       Files.deleteIfExists(flowTable);
       Files.deleteIfExists(flowTable.resolveSibling(flowTable.getFileName() + ".replay"));
+      Path policies = flowTable.resolveSibling(flowTable.getFileName() + ".policy");
+      if (Files.exists(policies)) {
+        TestNamespaces.run("rm", "-r", policies.toString());
+      }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -32,7 +32,14 @@ final class DropLog {
    * @param frame null if a datagram without a readable frame was dropped
    */
   void add(
-      int reason, long count, @Nullable FrameView frame, int vni, int slot, int vtep, int toVtep) {
+      int reason,
+      long count,
+      @Nullable FrameView frame,
+      int vni,
+      int slot,
+      int vtep,
+      int toVtep,
+      int policyGroup) {
     FrameRecords target = records;
     if (target == null) {
       target = new FrameRecords(reasons * KEPT);
@@ -49,6 +56,7 @@ final class DropLog {
     VarHandle.storeStoreFence();
     target.from(record, now, vni, slot, vtep);
     target.to(record, reason, count - reported[reason], FrameRecord.NOWHERE, toVtep, 0);
+    target.policyGroup(record, policyGroup);
     reported[reason] = count;
     if (frame == null) {
       target.clearBefore(record);

@@ -20,6 +20,7 @@ public final class FrameLog {
   private int vni;
   private int slot;
   private int vtep;
+  private int policyGroup;
 
   /**
    * @param reasons number of drop reasons
@@ -70,22 +71,32 @@ public final class FrameLog {
    */
   public void dropped(int reason, long count) {
     FrameView dropped = frame;
-    drops.add(reason, count, dropped, vni, slot, vtep, 0);
+    drops.add(reason, count, dropped, vni, slot, vtep, 0, policyGroup);
     if (dropped != null && readable) {
       for (FrameWatch watch : watches) {
-        watch.dropped(dropped, reason, vni, slot, vtep);
+        watch.dropped(dropped, reason, vni, slot, vtep, policyGroup);
       }
     }
   }
 
+  /** Sets {@link FrameRecord#policyGroup} for the next records. */
+  public void policyGroup(int id) {
+    policyGroup = id;
+  }
+
+  /** Records the current frame among the drops, although it is forwarded. */
+  public void audited(int reason, long count) {
+    drops.add(reason, count, frame, vni, slot, vtep, 0, policyGroup);
+  }
+
   /** A datagram from a VTEP is dropped before its frame was read. */
   public void droppedFrom(int vtep, int vni, int reason, long count) {
-    drops.add(reason, count, null, vni, FrameRecord.NOWHERE, vtep, 0);
+    drops.add(reason, count, null, vni, FrameRecord.NOWHERE, vtep, 0, 0);
   }
 
   /** Datagrams to a VTEP are dropped instead of sent. */
   public void droppedTo(int vtep, int reason, long count) {
-    drops.add(reason, count, null, 0, FrameRecord.NOWHERE, 0, vtep);
+    drops.add(reason, count, null, 0, FrameRecord.NOWHERE, 0, vtep, 0);
   }
 
   /** Adds a watch; on the loop's thread. */

@@ -14,6 +14,7 @@ import java.lang.foreign.MemorySegment;
  * @param toSlot slot of the first TAP that it goes to, or {@link #NOWHERE}
  * @param toVtep key of the first VTEP that it goes to; 0 for none
  * @param newSource IPv4 address that replaces the source in {@code after}; 0 if it stays
+ * @param policyGroup number of the protected group, if a policy is the reason
  * @param length of the frame in bytes
  * @param before first bytes on arrival; empty if there was no readable frame
  * @param after first bytes on departure; empty if it was dropped
@@ -28,6 +29,7 @@ public record FrameRecord(
     int toSlot,
     int toVtep,
     int newSource,
+    int policyGroup,
     int length,
     MemorySegment before,
     MemorySegment after) {

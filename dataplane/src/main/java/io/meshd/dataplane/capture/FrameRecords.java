@@ -11,7 +11,7 @@ import java.lang.foreign.ValueLayout;
  * <pre>
  *   0 version      4 reason       8 count       16 time, ns     24 VNI         28 slot
  *  32 VTEP        36 to slot     40 to VTEP     44 length       48 before, bytes  52 after, bytes
- *  56 new source
+ *  56 new source  60 policy group
  *  64 headers on arrival        160 headers on departure
  * </pre>
  */
@@ -33,6 +33,7 @@ final class FrameRecords {
   private static final long BEFORE_LENGTH = 48;
   private static final long AFTER_LENGTH = 52;
   private static final long NEW_SOURCE = 56;
+  private static final long POLICY_GROUP = 60;
   private static final long BEFORE = 64;
   private static final long AFTER = 160;
 
@@ -75,6 +76,10 @@ final class FrameRecords {
     m.set(INT, at + NEW_SOURCE, newSource);
   }
 
+  void policyGroup(int record, int id) {
+    m.set(INT, at(record) + POLICY_GROUP, id);
+  }
+
   void before(int record, FrameView frame) {
     m.set(INT, at(record) + LENGTH, frame.length());
     m.set(INT, at(record) + BEFORE_LENGTH, copy(frame, at(record) + BEFORE));
@@ -111,6 +116,7 @@ final class FrameRecords {
         m.get(INT, at + TO_SLOT),
         m.get(INT, at + TO_VTEP),
         m.get(INT, at + NEW_SOURCE),
+        m.get(INT, at + POLICY_GROUP),
         m.get(INT, at + LENGTH),
         bytes(at + BEFORE, m.get(INT, at + BEFORE_LENGTH)),
         bytes(at + AFTER, m.get(INT, at + AFTER_LENGTH)));

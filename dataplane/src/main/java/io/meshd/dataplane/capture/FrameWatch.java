@@ -60,7 +60,7 @@ public final class FrameWatch {
   }
 
   /** The frame is dropped, possibly after {@link #forwarded}; on the loop's thread. */
-  void dropped(FrameView frame, int reason, int vni, int slot, int vtep) {
+  void dropped(FrameView frame, int reason, int vni, int slot, int vtep, int policyGroup) {
     if (!pending && matches(frame) && written - read < CAPACITY) {
       int record = written & CAPACITY - 1;
       records.from(record, System.nanoTime(), vni, slot, vtep);
@@ -69,6 +69,7 @@ public final class FrameWatch {
     }
     if (pending) {
       records.clearAfter(written & CAPACITY - 1);
+      records.policyGroup(written & CAPACITY - 1, policyGroup);
       finish(reason, FrameRecord.NOWHERE, 0, 0);
     }
   }

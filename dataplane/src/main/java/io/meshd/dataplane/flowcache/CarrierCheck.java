@@ -4,6 +4,7 @@ import io.meshd.dataplane.FlowCarrier;
 import io.meshd.dataplane.ForwardingSpec;
 import io.meshd.dataplane.Ipv4Address;
 import java.util.Map;
+import java.util.Set;
 
 /** Finds out who carries the frames between a port and another address, by what was compiled. */
 final class CarrierCheck {
@@ -30,6 +31,12 @@ final class CarrierCheck {
     }
     if (network.encrypted()) {
       return FlowCarrier.ENCRYPTED;
+    }
+    Set<Ipv4Address> routers = EndpointTable.routers(network);
+    if (routers.contains(other)
+        || network.ports().stream()
+            .anyMatch(each -> each.port().equals(port) && routers.contains(each.address().ip()))) {
+      return FlowCarrier.ROUTER;
     }
     if (!hasVeth) {
       return FlowCarrier.OLD_INTERFACE;

@@ -10,6 +10,8 @@ import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.Ipv6Address;
 import io.meshd.dataplane.MacAddress;
+import io.meshd.dataplane.NetworkPolicy;
+import io.meshd.dataplane.RoutedSubnets.Route;
 import io.meshd.dataplane.flowcache.Fields.Endpoint;
 import io.meshd.dataplane.flowcache.Fields.EndpointKey;
 import io.meshd.dataplane.flowcache.Fields.Ethernet;
@@ -23,6 +25,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,7 +35,8 @@ import org.slf4j.LoggerFactory;
  * of this node, or another node. Virtual IPs and the other nodes' own addresses are in the map too.
  *
  * <p>Frames of endpoints that are not in the map go by the switch. These are all endpoints of
- * encrypted networks, this node's own port, and endpoints that have a TAP in place of a veth.
+ * encrypted networks, this node's own port, endpoints that route for subnets, and those that have a
+ * TAP in place of a veth.
  */
 final class EndpointTable implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(EndpointTable.class);
@@ -47,10 +51,55 @@ final class EndpointTable implements AutoCloseable {
    * Where an endpoint is, and its addresses.
    *
    * @param vtep other node's address, first byte highest; 0 for this node
-   * @param flags {@link Endpoint#ON_LINK}, {@link Endpoint#ANSWERS_NODES}
+   * @param flags as in {@link Endpoint#FLAGS}
    * @param device index of the host end of its veth, on this node; 0 for a virtual IP
+   * @param group as in {@link Endpoint#GROUP}
    */
-  record Entry(int vtep, int flags, int device, int ip, long ipv6High, long ipv6Low) {}
+  record Entry(int vtep, int flags, int device, int ip, long ipv6High, long ipv6Low, int group) {}
+
+  /** What a network's policy adds to the entries. */
+  private static final class Groups {
+    private final Map<Ipv4Address, NetworkPolicy.Group> byMember = new HashMap<>();
+    private final ForwardingSpec.Network network;
+    private final GrantTable grants;
+
+    Groups(ForwardingSpec.Network network, GrantTable grants) {
+      this.network = network;
+      this.grants = grants;
+      for (NetworkPolicy.Group group : network.policy().groups()) {
+        group.members().forEach(member -> byMember.put(member, group));
+      }
+    }
+
+    NetworkPolicy.Group of(Ipv4Address ip) {
+      return byMember.getOrDefault(ip, network.policy().unlisted());
+    }
+
+    /** The programs check a request against the virtual IP's group, in place of the backend's. */
+    boolean isUniform(ForwardingSpec.VirtualService service) {
+      String name = of(service.vip().ip()).name();
+      return service.backends().stream().allMatch(backend -> of(backend.ip()).name().equals(name));
+    }
+
+    Entry entry(int vtep, int flags, int device, Address address) {
+      NetworkPolicy.Group group = of(address.ip());
+      int protection =
+          switch (group.mode()) {
+            case OPEN -> 0;
+            case AUDIT -> Endpoint.PROTECTED;
+            case ENFORCE -> Endpoint.PROTECTED | Endpoint.ENFORCED;
+          };
+      Ipv6Address ipv6 = address.ipv6();
+      return new Entry(
+          vtep,
+          flags | protection,
+          device,
+          address.ip().bits(),
+          ipv6 == null ? 0 : ipv6.high(),
+          ipv6 == null ? 0 : ipv6.low(),
+          grants.number(network.vni(), group.name()));
+    }
+  }
 
   private final int map;
   private Map<Key, Entry> entries = Map.of();
@@ -69,37 +118,51 @@ final class EndpointTable implements AutoCloseable {
    *
    * @param deviceOfPort index of the host end of a port's veth, or 0 if it has none
    * @param routes to the VTEPs
+   * @param grants has the groups of this spec
    */
   static Map<Key, Entry> compile(
-      ForwardingSpec spec, ToIntFunction<String> deviceOfPort, UnderlayRoutes routes) {
+      ForwardingSpec spec,
+      ToIntFunction<String> deviceOfPort,
+      UnderlayRoutes routes,
+      GrantTable grants) {
     Map<Key, Entry> entries = new HashMap<>();
     for (ForwardingSpec.Network network : spec.networks()) {
       if (!mayUseKernel(network)) {
         continue;
       }
+      Groups groups = new Groups(network, grants);
+      Set<Ipv4Address> routers = routers(network);
       int endpoint = network.nodeFlowsOnly() ? Endpoint.ANSWERS_NODES : 0;
       for (ForwardingSpec.VirtualService service : network.services()) {
-        entries.put(key(network, service.vip().mac()), entry(0, endpoint, 0, service.vip()));
+        if (groups.isUniform(service)) {
+          entries.put(
+              key(network, service.vip().mac()), groups.entry(0, endpoint, 0, service.vip()));
+        }
       }
       Set<IpAddress> vteps = new HashSet<>(network.vteps());
       for (ForwardingSpec.RemoteEndpoint remote : network.remotes()) {
         if (remote.vtep() instanceof Ipv4Address vtep
+            && !routers.contains(remote.address().ip())
             && vteps.contains(vtep)
             && routes.reachable().contains(vtep)) {
           int link = routes.onLink().contains(vtep) ? Endpoint.ON_LINK : 0;
           entries.put(
               key(network, remote.address().mac()),
-              entry(vtep.bits(), link | (remote.node() ? 0 : endpoint), 0, remote.address()));
+              groups.entry(
+                  vtep.bits(),
+                  link | (remote.node() ? Endpoint.NODE : endpoint),
+                  0,
+                  remote.address()));
         }
       }
       // An address that a spec in transition has twice is the local one's, as in the switch.
       for (ForwardingSpec.LocalPort port : network.ports()) {
         Key key = key(network, port.address().mac());
         int device = deviceOfPort.applyAsInt(port.port());
-        if (device == 0) {
+        if (device == 0 || routers.contains(port.address().ip())) {
           entries.remove(key);
         } else {
-          entries.put(key, entry(0, endpoint, device, port.address()));
+          entries.put(key, groups.entry(0, endpoint, device, port.address()));
         }
       }
     }
@@ -115,15 +178,9 @@ final class EndpointTable implements AutoCloseable {
     return new Key(network.vni(), mac.bits());
   }
 
-  private static Entry entry(int vtep, int flags, int device, Address address) {
-    Ipv6Address ipv6 = address.ipv6();
-    return new Entry(
-        vtep,
-        flags,
-        device,
-        address.ip().bits(),
-        ipv6 == null ? 0 : ipv6.high(),
-        ipv6 == null ? 0 : ipv6.low());
+  /** The endpoints that route for subnets. */
+  static Set<Ipv4Address> routers(ForwardingSpec.Network network) {
+    return network.routed().routes().stream().map(Route::endpoint).collect(Collectors.toSet());
   }
 
   /** Removes the entries that the next table does not have, or has otherwise. */
@@ -191,6 +248,7 @@ final class EndpointTable implements AutoCloseable {
     to.set(JAVA_INT, Endpoint.IP.offset(), Wire.order(entry.ip));
     to.set(JAVA_LONG, Endpoint.IPV6_HIGH.offset(), Wire.order(entry.ipv6High));
     to.set(JAVA_LONG, Endpoint.IPV6_LOW.offset(), Wire.order(entry.ipv6Low));
+    to.set(JAVA_INT, Endpoint.GROUP.offset(), entry.group);
   }
 
   @Override

@@ -134,11 +134,50 @@ final class Fields {
     /** The endpoint is on the ingress network: it answers nodes, and talks to nobody else. */
     static final int ANSWERS_NODES = 2;
 
+    /** A node's own address, to which no policy applies. */
+    static final int NODE = 4;
+
+    /** Its group is in audit mode or enforces rules. */
+    static final int PROTECTED = 8;
+
+    /** Its group enforces rules. */
+    static final int ENFORCED = 16;
+
     static final Field IPV6_HIGH = Field.longAt(16);
     static final Field IPV6_LOW = Field.longAt(24);
-    static final int BYTES = 32;
+
+    /** Number of its group in {@link GrantTable}, in the machine's byte order. */
+    static final Field GROUP = Field.wordAt(32);
+
+    static final int BYTES = 40;
 
     private Endpoint() {}
+  }
+
+  /**
+   * Key and value of the map of grants, in the machine's byte order. A service is in a range if its
+   * sum with {@link #minusFirst}, unsigned, is at most the {@link #span}.
+   */
+  static final class Grant {
+    static final Field SOURCE = Field.wordAt(0);
+    static final Field TARGET = Field.wordAt(4);
+    static final int KEY_BYTES = 8;
+
+    /** The source of rules for all groups. */
+    static final int EVERYBODY = 0;
+
+    static final int RANGES = 16;
+    static final int BYTES = 16 * RANGES;
+
+    private Grant() {}
+
+    static Field minusFirst(int range) {
+      return Field.longAt(16 * range);
+    }
+
+    static Field span(int range) {
+      return Field.longAt(16 * range + 8);
+    }
   }
 
   /**

@@ -361,7 +361,8 @@ public final class FlowCache implements AutoCloseable {
       return;
     }
     nextRoutes = findRoutes(vteps);
-    next = wanted ? EndpointTable.compile(spec, this::veth, nextRoutes) : Map.of();
+    loaded.grants.forgetOthers(wanted ? spec : ForwardingSpec.EMPTY);
+    next = wanted ? EndpointTable.compile(spec, this::veth, nextRoutes, loaded.grants) : Map.of();
     loaded.endpoints.forgetOthers(next);
     loaded.shared.nextGeneration();
   }
@@ -372,6 +373,7 @@ public final class FlowCache implements AutoCloseable {
     if (loaded == null) {
       return;
     }
+    loaded.grants.learn();
     loaded.endpoints.learn(next);
     loaded.shared.nextGeneration(); // a loop may have copied a flow by the old tables
     Map<String, Integer> vnis = new HashMap<>();
@@ -522,6 +524,14 @@ public final class FlowCache implements AutoCloseable {
     Programs loaded = programs;
     if (loaded != null) {
       loaded.use(table);
+    }
+  }
+
+  /** Tells the programs that a protected endpoint accepts connections on this TCP port. */
+  public void serverPort(int port) {
+    Programs loaded = programs;
+    if (loaded != null) {
+      loaded.shared.serverPort(port);
     }
   }
 

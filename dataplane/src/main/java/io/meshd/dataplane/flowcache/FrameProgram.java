@@ -76,10 +76,10 @@ abstract class FrameProgram {
   /** The address that replaces one of the frame's, or 0; {@link FlowProgram} finds it. */
   static final Field NEW_ADDRESS = Field.wordAt(-228);
 
-  private static final int PROTOCOL_ICMP = 1;
+  static final int PROTOCOL_ICMP = 1;
   static final int PROTOCOL_TCP = 6;
   private static final int PROTOCOL_UDP = 17;
-  private static final int PROTOCOL_ICMPV6 = 58;
+  static final int PROTOCOL_ICMPV6 = 58;
   private static final int LEAST_TRANSPORT = 8;
   private static final int TCP_FLAGS_OFFSET = 12;
   private static final int SYN = 0x02;

@@ -71,13 +71,17 @@ final class PortProgram extends FlowProgram {
    * @param ports map of {@link Port}, by device
    * @param paths map of {@link PathLimits}
    * @param flows map of {@link BalancedFlows}
+   * @param grants map of {@link GrantTable}
    */
-  static Assembler write(int ports, int endpoints, int paths, int flows, int shared) {
+  static Assembler write(int ports, int endpoints, int paths, int flows, int grants, int shared) {
     PortProgram program = new PortProgram(endpoints, paths, flows, shared);
     program.findPort(ports);
     program.checkLease();
     program.checkFrame(0);
     program.checkSender();
+    PolicyProgram policy = new PolicyProgram(program, grants);
+    policy.checkSent();
+    policy.checkReceived();
     program.findBackend();
     program.deliver();
     program.encapsulate();

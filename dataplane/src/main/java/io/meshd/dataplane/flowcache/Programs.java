@@ -28,6 +28,7 @@ final class Programs implements AutoCloseable {
   final EndpointTable endpoints;
   final PathLimits paths;
   final BalancedFlows flows;
+  final GrantTable grants;
 
   /** Sees what an endpoint sends, at the host end of its veth. */
   final int fromPort;
@@ -65,14 +66,18 @@ final class Programs implements AutoCloseable {
       throw e;
     }
     try {
+      grants = new GrantTable(opened(GrantTable.createMap()));
       ports = opened(Bpf.hashMap("meshd_ports", Integer.BYTES, Port.BYTES, MOST_DEVICES));
       fromPort =
           load(
               "meshd_port",
-              PortProgram.write(ports, endpoints.map(), paths.map(), flows.map(), shared.map()));
+              PortProgram.write(
+                  ports, endpoints.map(), paths.map(), flows.map(), grants.map(), shared.map()));
       fromTap = load("meshd_tap", TapProgram.write(ports));
       fromUnderlay =
-          load("meshd_underlay", UnderlayProgram.write(endpoints.map(), flows.map(), shared.map()));
+          load(
+              "meshd_underlay",
+              UnderlayProgram.write(endpoints.map(), flows.map(), grants.map(), shared.map()));
     } catch (IOException e) {
       close();
       throw e;

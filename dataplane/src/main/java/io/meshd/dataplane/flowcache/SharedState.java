@@ -1,5 +1,6 @@
 package io.meshd.dataplane.flowcache;
 
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static java.lang.foreign.ValueLayout.JAVA_SHORT;
@@ -20,6 +21,7 @@ import java.time.Duration;
  * 0 lease (8) | 8 underlay's device (4) | 12 own address (4) | 16 VXLAN port (2)
  * | 18 socket's port (2) | 20 largest frame (4) | 24 generation (4) | 32 attended (8)
  * 64 counters: 8 for each processor | then the number of flows with each hash (4)
+ * | then a mark for each TCP port (1)
  * </pre>
  */
 final class SharedState implements AutoCloseable {
@@ -81,7 +83,10 @@ final class SharedState implements AutoCloseable {
   /** An odd number with bits all over, for the flows' hash (Knuth's multiplicative hashing). */
   static final int HASH_FACTOR = 0x61c8_8647;
 
-  private static final int BYTES = FLOWS + (Integer.BYTES << HASH_BITS);
+  /** Offset of the ports' marks: not 0 if a protected endpoint of this node is a server there. */
+  static final int SERVER_PORTS = FLOWS + (Integer.BYTES << HASH_BITS);
+
+  private static final int BYTES = SERVER_PORTS + (1 << Short.SIZE);
   private static final VarHandle INTS = JAVA_INT.varHandle();
 
   private final int map;
@@ -146,6 +151,10 @@ final class SharedState implements AutoCloseable {
     hash = (hash * HASH_FACTOR + Wire.order(Integer.rotateLeft(ports, Short.SIZE))) * HASH_FACTOR;
     long at = FLOWS + (long) Integer.BYTES * (hash >>> HASH_SHIFT);
     int ignored = (int) INTS.getAndAdd(memory, at, change);
+  }
+
+  void serverPort(int port) {
+    memory.set(JAVA_BYTE, (long) SERVER_PORTS + port, (byte) 1);
   }
 
   int generation() {

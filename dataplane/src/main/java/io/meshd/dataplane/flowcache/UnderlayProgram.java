@@ -57,12 +57,13 @@ final class UnderlayProgram extends FlowProgram {
     super(endpoints, flows, shared);
   }
 
-  static Assembler write(int endpoints, int flows, int shared) {
+  static Assembler write(int endpoints, int flows, int grants, int shared) {
     UnderlayProgram program = new UnderlayProgram(endpoints, flows, shared);
     program.checkOuter();
     program.checkLease();
     program.checkFrame(INNER);
     program.checkSender();
+    new PolicyProgram(program, grants).checkReceived();
     program.checkMark();
     program.findVirtualSource();
     program.decapsulate();

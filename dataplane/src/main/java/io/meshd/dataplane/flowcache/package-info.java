@@ -22,7 +22,8 @@
  *   <li>ARP, neighbour discovery, multicast, fragments, packets with IP options, and every SYN
  *   <li>frames that are too big for their path
  *   <li>batches of datagrams (UDP_SEGMENT) that no network card has cut apart, as over a veth
- *   <li>all frames of encrypted networks
+ *   <li>all frames of encrypted networks, and of endpoints that route for subnets
+ *   <li>frames that a policy may refuse, and the UDP flows and pings of protected clients
  *   <li>all frames of the node's own port, so the kernel carries a published connection only on the
  *       node of its task
  *   <li>all frames between nodes that reach each other over IPv6. Their datagrams need a UDP

@@ -4,11 +4,13 @@ import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.Ipv6Address;
 import io.meshd.dataplane.MacAddress;
+import io.meshd.dataplane.PolicyVerdict;
 import io.meshd.dataplane.SeenFrame;
 import io.meshd.dataplane.SeenFrame.Packet;
 import io.meshd.dataplane.capture.FrameRecord;
 import io.meshd.dataplane.switching.DropReason;
 import io.meshd.dataplane.switching.LoopCounters;
+import io.meshd.dataplane.switching.PolicyState;
 import io.meshd.dataplane.wire.ArpPacket;
 import io.meshd.dataplane.wire.EthernetHeader;
 import io.meshd.dataplane.wire.Ipv4Header;
@@ -38,10 +40,22 @@ final class FrameDescription {
   static SeenFrame of(
       FrameRecord seen,
       IntFunction<@Nullable String> ports,
-      IntFunction<@Nullable IpAddress> vteps) {
+      IntFunction<@Nullable IpAddress> vteps,
+      PolicyState policies) {
     long nowMicros = ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now());
     boolean forwarded = seen.reason() == FrameRecord.FORWARDED;
-    DropReason reason = forwarded ? null : LoopCounters.reason(seen.reason());
+    boolean audited = seen.reason() == LoopCounters.AUDITED;
+    DropReason reason = forwarded || audited ? null : LoopCounters.reason(seen.reason());
+    String label = reason == null ? null : reason.label();
+    String meaning = reason == null ? null : reason.meaning();
+    PolicyVerdict verdict = null;
+    if (audited) {
+      label = PolicyVerdict.AUDIT_LABEL;
+      meaning = "no rule allows it, but it was delivered because the policy is in audit mode";
+      verdict = policies.verdict(PolicyVerdict.Outcome.AUDITED, seen.policyGroup());
+    } else if (reason == DropReason.POLICY_DENIED) {
+      verdict = policies.verdict(PolicyVerdict.Outcome.DENIED, seen.policyGroup());
+    }
     Packet after = packet(seen.after());
     return new SeenFrame(
         seen.nanos(),
@@ -53,9 +67,9 @@ final class FrameDescription {
         seen.length(),
         packet(seen.before()),
         after == null || seen.newSource() == 0 ? after : withSource(after, seen.newSource()),
-        reason == null ? null : reason.label(),
-        reason == null ? null : reason.meaning(),
-        null);
+        label,
+        meaning,
+        verdict);
   }
 
   private static @Nullable String port(int slot, IntFunction<@Nullable String> ports) {

@@ -81,6 +81,7 @@ final class FrameDryRun {
     }
     try (Arena arena = Arena.ofConfined();
         Run run = new Run(arena)) {
+      run.virtualSwitch.dryRun(probe.answer());
       long mac = macOf(network, port);
       int length = ProbeFrame.arp(probe, mac, run.memory, FRAME);
       run.decide(() -> run.virtualSwitch.fromPort(slot, run.memory, FRAME, length, false));
@@ -127,17 +128,18 @@ final class FrameDryRun {
       }
       if (refusal == null) {
         int frame = length;
+        run.virtualSwitch.dryRun(ProbeFrame.isAnswer(m, header));
         run.decide(
             () -> run.virtualSwitch.fromUnderlay(vtep.vtepKey(), vni, sealed, m, header, frame));
         refusal = run.dropped();
       }
       ForwardingSpec.Network network =
           spec.networks().stream().filter(one -> one.vni() == vni).findFirst().orElse(null);
-      if (network == null || refusal != null) {
+      if (network == null || (refusal != null && refusal != DropReason.POLICY_DENIED)) {
         return dropped(refusal == null ? DropReason.UNKNOWN_VNI : refusal, null);
       }
       run.at = header;
-      return run.step(network, null, null, null, null);
+      return run.step(network, null, null, null, refusal);
     }
   }
 
@@ -349,7 +351,7 @@ final class FrameDryRun {
           answer(),
           reason == null ? null : reason.label(),
           reason == null ? null : reason.meaning(),
-          null);
+          virtualSwitch.policyVerdict());
     }
 
     @Override

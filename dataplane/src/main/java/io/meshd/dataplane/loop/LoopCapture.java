@@ -6,6 +6,7 @@ import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.SeenFrame;
 import io.meshd.dataplane.capture.FrameRecord;
 import io.meshd.dataplane.capture.FrameWatch;
+import io.meshd.dataplane.switching.PolicyState;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -24,6 +25,7 @@ final class LoopCapture {
 
   private final List<DataLoop> loops;
   private final Supplier<Names> names;
+  private final PolicyState policies;
 
   /**
    * Finds the names of what the loops know by numbers.
@@ -36,7 +38,8 @@ final class LoopCapture {
   /**
    * @param names supplies the names as they are now
    */
-  LoopCapture(List<DataLoop> loops, Supplier<Names> names) {
+  LoopCapture(List<DataLoop> loops, Supplier<Names> names, PolicyState policies) {
+    this.policies = policies;
     this.loops = loops;
     this.names = names;
   }
@@ -80,7 +83,7 @@ final class LoopCapture {
   private List<SeenFrame> inWords(Stream<FrameRecord> frames) {
     Names now = names.get();
     return frames
-        .map(frame -> FrameDescription.of(frame, now.ports(), now.vteps()))
+        .map(frame -> FrameDescription.of(frame, now.ports(), now.vteps(), policies))
         .sorted(Comparator.comparingLong(SeenFrame::nanos))
         .toList();
   }

@@ -10,7 +10,6 @@ import io.meshd.dataplane.FrameFilter;
 import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.PathMtu;
-import io.meshd.dataplane.PolicyCount;
 import io.meshd.dataplane.Probe;
 import io.meshd.dataplane.ProbeStep;
 import io.meshd.dataplane.SeenFrame;
@@ -24,6 +23,7 @@ import io.meshd.dataplane.seal.ReplayWindowStore;
 import io.meshd.dataplane.seal.SealTable;
 import io.meshd.dataplane.switching.ForwardingTables;
 import io.meshd.dataplane.switching.LoopCounters;
+import io.meshd.dataplane.switching.PolicyState;
 import io.meshd.dataplane.sys.PeriodicCheck;
 import io.meshd.dataplane.tap.TapDevice;
 import io.meshd.dataplane.underlay.PathProber;
@@ -84,6 +84,7 @@ public final class LoopDataplane implements Dataplane {
   private final KeptTaps kept;
   private final LoopCapture capture;
   private final FlowCache flowCache;
+  private final PolicyState policies;
 
   // Guarded by this.
   private final Map<String, AttachedTap> taps = new HashMap<>();
@@ -126,7 +127,11 @@ public final class LoopDataplane implements Dataplane {
     this.loops = loops;
     this.prober = prober;
     timer = loops.getFirst().timer(balancer, prober);
-    capture = new LoopCapture(loops, this::names);
+    Path flows = config.flowTable();
+    policies =
+        new PolicyState(
+            flows == null ? null : flows.resolveSibling(flows.getFileName() + ".policy"));
+    capture = new LoopCapture(loops, this::names, policies);
     sealTables = new SealTable.Compiler(config.vtep());
     EarlyDatagrams early = new EarlyDatagrams(config.hold());
     receiving = loops.getFirst().underlay(underlay.receiver(), replayWindows, prober, early);
@@ -489,7 +494,8 @@ public final class LoopDataplane implements Dataplane {
               AttachedTap tap = taps.get(port);
               return tap == null ? ForwardingTables.NO_SLOT : tap.slot();
             },
-            balancer);
+            balancer,
+            policies);
     seals = sealTables.compile(spec);
     @Nullable TapDevice[] devices = new TapDevice[slots.length()];
     taps.values().forEach(tap -> devices[tap.slot()] = tap.device());
@@ -501,6 +507,7 @@ public final class LoopDataplane implements Dataplane {
     // Last, because it then delivers the held frames, and the other loops get their answers.
     DrainingHandle.await(loops.getFirst().use(tables, seals, devices));
     if (applied) {
+      policies.keepOnly(tables);
       moveFlowsToKernel();
     }
     Set<IpAddress> probed = vteps;
@@ -513,6 +520,7 @@ public final class LoopDataplane implements Dataplane {
     if (flows != null) {
       if (!reportsFlows) {
         reportsFlows = true;
+        policies.reportServerPorts(flowCache::serverPort);
         balancer.report(flows);
         loops.stream().map(DataLoop::finishFrame).toList().forEach(DrainingHandle::await);
         balancer.reportRemovals();
@@ -534,11 +542,6 @@ public final class LoopDataplane implements Dataplane {
   @Override
   public List<BackendFlows> backends() {
     return balancer.backends();
-  }
-
-  @Override
-  public List<PolicyCount> policyCounts() {
-    return List.of();
   }
 
   @Override
@@ -646,6 +649,7 @@ public final class LoopDataplane implements Dataplane {
     loops.forEach(loop -> loop.counters().addTo(totals));
     flowCache.addTo(totals);
     balancer.addTo(totals);
+    policies.addTo(totals);
     paths().forEach(path -> totals.put("path.mtu." + path.vtep(), (long) path.mtu()));
     return totals;
   }

@@ -16,7 +16,14 @@ final class ProbeFrame {
   private static final int TIME_TO_LIVE = 64;
   private static final int WINDOW = 64_240;
 
+  /** The IP identification of a {@link Probe#answer}, by which the next node knows it as one. */
+  private static final int ANSWER = 1;
+
   private ProbeFrame() {}
+
+  static boolean isAnswer(MemorySegment m, long at) {
+    return Ipv4Header.identification(m, at + EthernetHeader.LENGTH) == ANSWER;
+  }
 
   /** Writes the ARP request for the next hop. */
   static int arp(Probe probe, long mac, MemorySegment m, long at) {
@@ -45,7 +52,7 @@ final class ProbeFrame {
         };
     Ipv4Header.initialize(m, ip, Ipv4Header.MIN_LENGTH);
     Ipv4Header.totalLength(m, ip, Ipv4Header.MIN_LENGTH + length);
-    Ipv4Header.identification(m, ip, 0);
+    Ipv4Header.identification(m, ip, probe.answer() ? ANSWER : 0);
     Ipv4Header.fragment(m, ip, Ipv4Header.DONT_FRAGMENT);
     Ipv4Header.timeToLive(m, ip, TIME_TO_LIVE);
     Ipv4Header.protocol(m, ip, probe.protocol());

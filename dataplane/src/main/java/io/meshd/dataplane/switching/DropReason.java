@@ -30,6 +30,7 @@ public enum DropReason {
       "not_for_node",
       "sent to the node's MAC address, but not to the gateway's or the node's IP address"),
   POLICY_DENIED("policy_denied", "no rule allows the sender to reach this port of the destination"),
+  ROUTED_TO_NODE("routed_to_node", "sent from a routed subnet to a node, which has no route back"),
   PORT_NOT_ATTACHED("port_not_attached", "the destination endpoint has no interface (yet)"),
   PORT_DOWN("port_down", "the destination interface is down or was removed"),
   FRAME_TOO_BIG(

@@ -129,7 +129,7 @@ final class FlowBalancer {
     ServiceTable service = virtual.service();
     if (service == null
         || FrameAddresses.destination(network, frame) != virtual.ip()
-        || !FrameAddresses.isFromMainAddress(sender, frame)
+        || LinkLocal.isSource(frame)
         || frame.isSourceRouted()) {
       return drop(DropReason.NOT_FOR_VIRTUAL);
     }
@@ -142,24 +142,35 @@ final class FlowBalancer {
     if (!frame.hasPorts()) {
       return unreachable(frame, IcmpHeader.PROTOCOL);
     }
-    int ports = frame.ports();
+    int client = FrameAddresses.client(sender, frame);
     int protocol = FrameAddresses.protocol(frame);
     if (balancer
         .flows()
-        .findRequest(flow, network.vni, protocol, sender.ip(), virtual.ip(), ports)) {
+        .findRequest(flow, network.vni, protocol, client, virtual.ip(), frame.ports())) {
       return knownFlow(network, sender, virtual, service, frame, partial);
     }
-    int swappedPorts = Integer.rotateLeft(ports, 16);
-    if (balancer
-            .flows()
-            .findReply(flow, network.vni, protocol, sender.ip(), virtual.ip(), swappedPorts)
-        && flow.isHairpin()) {
+    if (isHairpinReply(network, sender, virtual, frame)) {
       return hairpinReply(network, sender, virtual, frame, partial);
     }
     if (frame.hasTcpHeader() && !frame.opensFlow()) {
       return refuse(frame);
     }
     return open(network, sender, virtual, service, frame, partial);
+  }
+
+  /** Whether a frame to a virtual IP is the reply of a client that is its own backend. */
+  boolean isHairpinReply(
+      NetworkTable network, SwitchEntry sender, SwitchEntry virtual, FrameView frame) {
+    if (!frame.hasPorts()) {
+      return false;
+    }
+    int client = FrameAddresses.client(sender, frame);
+    int protocol = FrameAddresses.protocol(frame);
+    int swappedPorts = Integer.rotateLeft(frame.ports(), 16);
+    return balancer
+            .flows()
+            .findReply(flow, network.vni, protocol, client, virtual.ip(), swappedPorts)
+        && flow.isHairpin();
   }
 
   private Outcome knownFlow(
@@ -194,7 +205,7 @@ final class FlowBalancer {
           : refuse(frame);
     }
     track(network, frame, true);
-    return toBackend(network, sender, virtual, backend, frame, partial);
+    return toBackend(network, virtual, backend, frame, partial);
   }
 
   private Outcome open(
@@ -208,7 +219,7 @@ final class FlowBalancer {
     flow.begin(
         network.vni,
         FrameAddresses.protocol(frame),
-        sender.ip(),
+        FrameAddresses.client(sender, frame),
         virtual.ip(),
         frame.ports(),
         tcp ? FlowState.SYN_SENT : FlowState.UNREPLIED);
@@ -236,18 +247,18 @@ final class FlowBalancer {
     if (backend == null || !FrameAddresses.supportsFamily(backend, frame)) {
       return refuse(frame); // only until the tables change
     }
-    return toBackend(network, sender, virtual, backend, frame, partial);
+    return toBackend(network, virtual, backend, frame, partial);
   }
 
   private Outcome toBackend(
       NetworkTable network,
-      SwitchEntry sender,
       SwitchEntry virtual,
       SwitchEntry backend,
       FrameView frame,
       boolean partial) {
     if (frame.isFragment()) {
-      rememberFragment(network, frame, flow.isHairpin() ? virtual.ip() : sender.ip(), backend.ip());
+      rememberFragment(
+          network, frame, flow.isHairpin() ? virtual.ip() : flow.client(), backend.ip());
     }
     FrameAddresses.destination(frame, partial, backend);
     if (flow.isHairpin()) {
@@ -284,7 +295,7 @@ final class FlowBalancer {
       NetworkTable network, SwitchEntry sender, SwitchEntry virtual, FrameView frame) {
     if (FrameAddresses.isEchoRequest(frame)) {
       if (frame.isFragment()) {
-        rememberFragment(network, frame, virtual.ip(), sender.ip());
+        rememberFragment(network, frame, virtual.ip(), FrameAddresses.client(sender, frame));
       }
       counters.count(TrafficCounter.VIRTUAL_ECHO_REPLIES, 1);
       answerLength = VirtualIpReplies.echoReply(frame);
@@ -296,34 +307,33 @@ final class FlowBalancer {
     if (frame.isFragment()
         || !quoted.parse(frame)
         || FrameAddresses.source(network, frame, quoted) != virtual.ip()
-        || FrameAddresses.destination(network, frame, quoted) != sender.ip()) {
+        || !SourceCheck.mayReportOn(network, sender, frame, quoted)) {
       return drop(DropReason.LYING_ICMP);
     }
-    return errorToBackend(network, sender, virtual, frame);
+    return errorToBackend(network, virtual, frame);
   }
 
   /** Forwards a client's ICMP error about a reply, or about either direction of a hairpin. */
-  private Outcome errorToBackend(
-      NetworkTable network, SwitchEntry sender, SwitchEntry virtual, FrameView frame) {
+  private Outcome errorToBackend(NetworkTable network, SwitchEntry virtual, FrameView frame) {
+    int client = FrameAddresses.destination(network, frame, quoted);
     int protocol = FrameAddresses.protocol(frame, quoted.protocol());
     int swappedPorts = Integer.rotateLeft(quoted.ports(), 16);
     boolean found =
         balancer
                 .flows()
-                .findRequest(flow, network.vni, protocol, sender.ip(), virtual.ip(), swappedPorts)
+                .findRequest(flow, network.vni, protocol, client, virtual.ip(), swappedPorts)
             || (balancer
                     .flows()
-                    .findReply(
-                        flow, network.vni, protocol, sender.ip(), virtual.ip(), quoted.ports())
+                    .findReply(flow, network.vni, protocol, client, virtual.ip(), quoted.ports())
                 && flow.isHairpin());
     SwitchEntry backend = found ? network.byIp(flow.backend()) : null;
     if (backend == null) {
       return drop(DropReason.LYING_ICMP);
     }
-    boolean hairpin = flow.isHairpin();
-    FrameAddresses.readdress(frame, quoted, backend, hairpin ? virtual : sender);
+    FrameAddresses.quotedSource(frame, quoted, backend);
     FrameAddresses.destination(frame, false, backend);
-    if (hairpin) {
+    if (flow.isHairpin()) {
+      FrameAddresses.quotedDestination(frame, quoted, virtual);
       FrameAddresses.source(frame, false, virtual);
     }
     target = backend;
@@ -341,11 +351,14 @@ final class FlowBalancer {
     }
     SwitchEntry backend = network.byIp(fragments.destination());
     SwitchEntry from = network.byIp(fragments.source());
-    if (backend == null || from == null) {
+    boolean keepsSource = fragments.source() == FrameAddresses.source(network, frame);
+    if (backend == null || (from == null && !keepsSource)) {
       return drop(DropReason.VIRTUAL_FRAGMENT);
     }
     FrameAddresses.destination(frame, false, backend);
-    FrameAddresses.source(frame, false, from);
+    if (from != null) {
+      FrameAddresses.source(frame, false, from);
+    }
     target = backend;
     return Outcome.FORWARD;
   }
@@ -364,7 +377,13 @@ final class FlowBalancer {
     int protocol = FrameAddresses.protocol(frame);
     if (!balancer
         .flows()
-        .findRequest(flow, network.vni, protocol, sender.ip(), vip, frame.ports())) {
+        .findRequest(
+            flow,
+            network.vni,
+            protocol,
+            FrameAddresses.client(sender, frame),
+            vip,
+            frame.ports())) {
       return Outcome.PASS;
     }
     balancer.remove(flow);
@@ -386,7 +405,13 @@ final class FlowBalancer {
     int protocol = FrameAddresses.protocol(frame);
     if (!balancer
         .flows()
-        .findReply(flow, network.vni, protocol, endpoint, sender.ip(), frame.ports())) {
+        .findReply(
+            flow,
+            network.vni,
+            protocol,
+            endpoint,
+            FrameAddresses.client(sender, frame),
+            frame.ports())) {
       return Outcome.PASS;
     }
     if (flow.state().isOpen()) {
@@ -467,12 +492,11 @@ final class FlowBalancer {
         return retried;
       }
     }
-    SwitchEntry client = network.byIp(destination);
     SwitchEntry virtual = network.byIp(flow.vip());
-    if (client == null || virtual == null) {
+    if (virtual == null) {
       return Outcome.PASS; // the service was removed
     }
-    FrameAddresses.readdress(frame, quoted, client, virtual);
+    FrameAddresses.quotedDestination(frame, quoted, virtual);
     return sender.ip() == backend ? fromVirtual(network, flow.vip()) : Outcome.PASS;
   }
 

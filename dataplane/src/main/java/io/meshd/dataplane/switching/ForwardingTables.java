@@ -18,12 +18,18 @@ public final class ForwardingTables {
 
   private final LongTable<NetworkTable> byVni;
   private final LongTable<NetworkTable.Source> bySlot;
+  private final List<PolicyTable> policies = new ArrayList<>();
 
   private ForwardingTables(List<NetworkTable> networks) {
     byVni = new LongTable<>(networks, network -> network.vni);
     List<NetworkTable.Source> sources = new ArrayList<>();
     networks.forEach(network -> sources.addAll(network.sources()));
     bySlot = new LongTable<>(sources, NetworkTable.Source::slot);
+    for (NetworkTable network : networks) {
+      if (network.policy != null) {
+        policies.add(network.policy);
+      }
+    }
   }
 
   /**
@@ -37,14 +43,24 @@ public final class ForwardingTables {
     return EMPTY.next(spec, slotOfPort, balancer);
   }
 
+  /** Compiles a new spec whose policies begin without flows and counters. */
+  public ForwardingTables next(
+      ForwardingSpec spec, ToIntFunction<String> slotOfPort, LoadBalancer balancer) {
+    return next(spec, slotOfPort, balancer, new PolicyState(null));
+  }
+
   /**
    * Compiles a new spec, and reuses the tables of networks that have not changed.
    *
    * @param slotOfPort as for {@link #compile}
    * @param balancer balancer of the current tables
+   * @param policies the state that the current tables use
    */
   public ForwardingTables next(
-      ForwardingSpec spec, ToIntFunction<String> slotOfPort, LoadBalancer balancer) {
+      ForwardingSpec spec,
+      ToIntFunction<String> slotOfPort,
+      LoadBalancer balancer,
+      PolicyState policies) {
     balancer.beginSpec();
     List<NetworkTable> networks = new ArrayList<>(spec.networks().size());
     for (ForwardingSpec.Network network : spec.networks()) {
@@ -53,7 +69,7 @@ public final class ForwardingTables {
         old.services().forEach(balancer::keep);
         networks.add(old);
       } else {
-        networks.add(new NetworkTable(network, slotOfPort, balancer));
+        networks.add(new NetworkTable(network, slotOfPort, balancer, policies));
       }
     }
     return new ForwardingTables(networks);
@@ -66,10 +82,14 @@ public final class ForwardingTables {
     return entry == null ? null : entry.service();
   }
 
-  /** Whether a network has an entry for an address. */
+  /** Whether a network has an entry for an address, or may have it behind a router. */
   public boolean has(int vni, int ip) {
     NetworkTable network = byVni.get(vni);
-    return network != null && network.byIp(ip) != null;
+    return network != null && network.reaches(ip);
+  }
+
+  List<PolicyTable> policies() {
+    return policies;
   }
 
   @Nullable NetworkTable network(int vni) {

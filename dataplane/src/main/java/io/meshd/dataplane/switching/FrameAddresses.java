@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class FrameAddresses {
   /** Result for an address that is not on the network. */
-  static final int UNKNOWN = 0;
+  private static final int UNKNOWN = 0;
 
   /** Added to the protocol number of a flow over IPv6; no protocol balanced here has this bit. */
   private static final int IPV6 = 0x80;
@@ -30,7 +30,7 @@ final class FrameAddresses {
     MemorySegment m = frame.memory();
     long ip = frame.network();
     return frame.isIpv6()
-        ? ipOf(network.byIpv6(Ipv6Header.sourceHigh(m, ip), Ipv6Header.sourceLow(m, ip)))
+        ? ipOf(network, Ipv6Header.sourceHigh(m, ip), Ipv6Header.sourceLow(m, ip))
         : Ipv4Header.source(m, ip);
   }
 
@@ -38,19 +38,19 @@ final class FrameAddresses {
     MemorySegment m = frame.memory();
     long ip = frame.network();
     return frame.isIpv6()
-        ? ipOf(network.byIpv6(Ipv6Header.destinationHigh(m, ip), Ipv6Header.destinationLow(m, ip)))
+        ? ipOf(network, Ipv6Header.destinationHigh(m, ip), Ipv6Header.destinationLow(m, ip))
         : Ipv4Header.destination(m, ip);
   }
 
   static int source(NetworkTable network, FrameView frame, QuotedPacket quoted) {
     return frame.isIpv6()
-        ? ipOf(network.byIpv6(quoted.sourceHigh(), quoted.sourceLow()))
+        ? ipOf(network, quoted.sourceHigh(), quoted.sourceLow())
         : quoted.source();
   }
 
   static int destination(NetworkTable network, FrameView frame, QuotedPacket quoted) {
     return frame.isIpv6()
-        ? ipOf(network.byIpv6(quoted.destinationHigh(), quoted.destinationLow()))
+        ? ipOf(network, quoted.destinationHigh(), quoted.destinationLow())
         : quoted.destination();
   }
 
@@ -85,8 +85,27 @@ final class FrameAddresses {
             && quoted.destination() == Ipv4Header.source(m, ip);
   }
 
-  private static int ipOf(@Nullable SwitchEntry entry) {
-    return entry == null ? UNKNOWN : entry.ip();
+  private static int ipOf(NetworkTable network, long high, long low) {
+    SwitchEntry entry = network.byIpv6(high, low);
+    return entry == null ? standIn(high, low) : entry.ip();
+  }
+
+  /** An IPv6 address behind a router has no IPv4 address; its hash in 240.0.0.0/4 stands in. */
+  private static int standIn(long high, long low) {
+    long hash = (high * 0x9e3779b97f4a7c15L + low) * 0x9e3779b97f4a7c15L;
+    return 0xf000_0000 | (int) (hash >>> 36);
+  }
+
+  /** The address by which flows know the frame's source: the sender, or a client behind it. */
+  static int client(SwitchEntry sender, FrameView frame) {
+    MemorySegment m = frame.memory();
+    long ip = frame.network();
+    if (!frame.isIpv6()) {
+      return Ipv4Header.source(m, ip);
+    }
+    return isFromMainAddress(sender, frame)
+        ? sender.ip()
+        : standIn(Ipv6Header.sourceHigh(m, ip), Ipv6Header.sourceLow(m, ip));
   }
 
   /**
@@ -101,13 +120,14 @@ final class FrameAddresses {
     return mac >>> 32 == VIRTUAL_MAC ? (int) mac : UNKNOWN;
   }
 
-  /** Whether the frame comes from the sender's main address, not from its link-local one. */
+  /** Whether the frame comes from the sender's main address, not a link-local or routed one. */
   static boolean isFromMainAddress(SwitchEntry sender, FrameView frame) {
     MemorySegment m = frame.memory();
     long ip = frame.network();
-    return !frame.isIpv6()
-        || (Ipv6Header.sourceHigh(m, ip) == sender.ipv6High()
-            && Ipv6Header.sourceLow(m, ip) == sender.ipv6Low());
+    return frame.isIpv6()
+        ? Ipv6Header.sourceHigh(m, ip) == sender.ipv6High()
+            && Ipv6Header.sourceLow(m, ip) == sender.ipv6Low()
+        : Ipv4Header.source(m, ip) == sender.ip();
   }
 
   /** The frame's protocol number as flows have it. */
@@ -129,6 +149,11 @@ final class FrameAddresses {
   static boolean isEchoRequest(FrameView frame) {
     return icmpType(frame)
         == (frame.isIpv6() ? Icmpv6Header.ECHO_REQUEST : IcmpHeader.ECHO_REQUEST);
+  }
+
+  /** Whether an ICMP frame is an echo reply. */
+  static boolean isEchoReply(FrameView frame) {
+    return icmpType(frame) == (frame.isIpv6() ? Icmpv6Header.ECHO_REPLY : IcmpHeader.ECHO_REPLY);
   }
 
   /** Whether an ICMP frame is an error. */
@@ -173,14 +198,21 @@ final class FrameAddresses {
     }
   }
 
-  /** Changes the quoted packet's addresses to those of two entries. */
-  static void readdress(
-      FrameView frame, QuotedPacket quoted, SwitchEntry source, SwitchEntry destination) {
+  /** Changes the quoted packet's source to the entry's address. */
+  static void quotedSource(FrameView frame, QuotedPacket quoted, SwitchEntry entry) {
     if (frame.isIpv6()) {
-      quoted.source(source.ipv6High(), source.ipv6Low());
-      quoted.destination(destination.ipv6High(), destination.ipv6Low());
+      quoted.source(entry.ipv6High(), entry.ipv6Low());
     } else {
-      quoted.readdress(source.ip(), destination.ip());
+      quoted.readdress(entry.ip(), quoted.destination());
+    }
+  }
+
+  /** Changes the quoted packet's destination to the entry's address. */
+  static void quotedDestination(FrameView frame, QuotedPacket quoted, SwitchEntry entry) {
+    if (frame.isIpv6()) {
+      quoted.destination(entry.ipv6High(), entry.ipv6Low());
+    } else {
+      quoted.readdress(quoted.source(), entry.ip());
     }
   }
 }

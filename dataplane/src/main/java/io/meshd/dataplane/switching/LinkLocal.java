@@ -13,6 +13,10 @@ final class LinkLocal {
 
   private LinkLocal() {}
 
+  static boolean isSource(FrameView frame) {
+    return frame.isIpv6() && Ipv6Header.sourceHigh(frame.memory(), frame.network()) == PREFIX;
+  }
+
   static boolean isDestination(FrameView frame) {
     return frame.isIpv6() && Ipv6Header.destinationHigh(frame.memory(), frame.network()) == PREFIX;
   }

@@ -9,14 +9,23 @@ public final class LoopCounters {
   private static final DropReason[] REASONS = DropReason.values();
   private static final TrafficCounter[] TRAFFIC = TrafficCounter.values();
 
+  /** The reason in {@link #frames} of a frame that passed only because of audit mode. */
+  public static final int AUDITED = REASONS.length;
+
   private final long[] drops = new long[REASONS.length];
   private final long[] traffic = new long[TRAFFIC.length];
-  private final FrameLog frames = new FrameLog(REASONS.length);
+  private final FrameLog frames = new FrameLog(AUDITED + 1);
+  private long audited;
 
   /** Counts and records the current frame as dropped. */
   public void drop(DropReason reason) {
     int index = reason.ordinal();
     frames.dropped(index, ++drops[index]);
+  }
+
+  /** Records the current frame as one that a policy would drop. */
+  void audit() {
+    frames.audited(AUDITED, ++audited);
   }
 
   /** Counts and records a datagram from a VTEP that was dropped before its frame was read. */

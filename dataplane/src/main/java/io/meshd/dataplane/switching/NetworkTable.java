@@ -52,8 +52,19 @@ final class NetworkTable {
   /** Targets that accept clients' addresses; null if there are none. */
   final @Nullable PreservedTargets preserved;
 
+  /** Null if no endpoint is protected. */
+  final @Nullable PolicyTable policy;
+
+  /** Null if no endpoint routes. */
+  private final @Nullable SubnetTable routes;
+
   NetworkTable(
-      ForwardingSpec.Network network, ToIntFunction<String> slotOfPort, LoadBalancer balancer) {
+      ForwardingSpec.Network network,
+      ToIntFunction<String> slotOfPort,
+      LoadBalancer balancer,
+      PolicyState policies) {
+    policy = network.policy().restricts() ? new PolicyTable(network, policies) : null;
+    routes = network.routed().routes().isEmpty() ? null : new SubnetTable(network);
     spec = network;
     slots = slots(network, slotOfPort);
     vni = network.vni();
@@ -172,6 +183,23 @@ final class NetworkTable {
 
   @Nullable SwitchEntry byIpv6(long high, long low) {
     return byIpv6.get(high, low);
+  }
+
+  /** Whether the endpoint routes for this address. Nobody does for one on the network. */
+  boolean routes(SwitchEntry endpoint, int ip) {
+    return routes != null
+        && routes.routes(endpoint, ip)
+        && byIp(ip) == null
+        && ip != spec.gateway().bits();
+  }
+
+  boolean routes(SwitchEntry endpoint, long high, long low) {
+    return routes != null && routes.routes(endpoint, high, low) && byIpv6(high, low) == null;
+  }
+
+  /** Whether an address is on the network, or may be behind one of its routers. */
+  boolean reaches(int ip) {
+    return byIp(ip) != null || (routes != null && !routes.isReserved(ip));
   }
 
   /** The ports that have a TAP. */

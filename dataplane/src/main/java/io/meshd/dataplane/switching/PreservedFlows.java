@@ -48,7 +48,7 @@ final class PreservedFlows {
     MemorySegment memory = frame.memory();
     if (node == null
         || network.preserved == null
-        || isLinkLocal(frame)
+        || LinkLocal.isSource(frame)
         || FrameAddresses.sender(network, frame) != null) {
       return node == null || node.isLocal() ? DropReason.SPOOFED_IP : DropReason.SPOOFED_INNER_IP;
     }
@@ -212,10 +212,5 @@ final class PreservedFlows {
   private static int hash(long high, long low) {
     long mixed = (high * 31 + low) * 0x9e3779b97f4a7c15L;
     return (int) (mixed >>> 32);
-  }
-
-  private static boolean isLinkLocal(FrameView frame) {
-    return frame.isIpv6()
-        && Ipv6Header.sourceHigh(frame.memory(), frame.network()) == LinkLocal.PREFIX;
   }
 }

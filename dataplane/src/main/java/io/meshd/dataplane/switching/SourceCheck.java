@@ -1,5 +1,6 @@
 package io.meshd.dataplane.switching;
 
+import io.meshd.dataplane.lb.QuotedPacket;
 import io.meshd.dataplane.wire.ArpPacket;
 import io.meshd.dataplane.wire.FrameView;
 import io.meshd.dataplane.wire.Ipv4Header;
@@ -80,15 +81,40 @@ final class SourceCheck {
     return entry != null && entry.vtep() == vtep ? entry : null;
   }
 
-  /** Why an IPv6 frame from VXLAN is refused; null if its source IP and MAC belong together. */
-  static @Nullable DropReason ipv6Refusal(SwitchEntry sender, FrameView frame) {
-    if (NeighborDiscovery.concerns(frame)) {
-      return DropReason.INNER_ND;
-    }
+  /** Whether an IP packet's source address is one of the sender's own. */
+  static boolean isOwn(SwitchEntry sender, FrameView frame) {
     MemorySegment memory = frame.memory();
     long ip = frame.network();
-    return sender.ownsIpv6(Ipv6Header.sourceHigh(memory, ip), Ipv6Header.sourceLow(memory, ip))
-        ? null
-        : DropReason.SPOOFED_INNER_IP;
+    return frame.isIpv6()
+        ? sender.ownsIpv6(Ipv6Header.sourceHigh(memory, ip), Ipv6Header.sourceLow(memory, ip))
+        : Ipv4Header.source(memory, ip) == sender.ip();
+  }
+
+  /**
+   * Whether the sender routes for the frame's source address. That includes its ARP requests, which
+   * have the address of another of its interfaces if it sends from there.
+   */
+  static boolean isRouted(NetworkTable network, SwitchEntry sender, FrameView frame) {
+    MemorySegment memory = frame.memory();
+    long at = frame.network();
+    if (frame.isArp()) {
+      return ArpPacket.senderMac(memory, at) == sender.mac()
+          && network.routes(sender, ArpPacket.senderIp(memory, at));
+    }
+    return frame.isIpv6()
+        ? network.routes(
+            sender, Ipv6Header.sourceHigh(memory, at), Ipv6Header.sourceLow(memory, at))
+        : network.routes(sender, Ipv4Header.source(memory, at));
+  }
+
+  /** Whether an ICMP error quotes a packet to its sender, or to a subnet behind it. */
+  static boolean mayReportOn(
+      NetworkTable network, SwitchEntry sender, FrameView frame, QuotedPacket quoted) {
+    if (!frame.isIpv6()) {
+      return quoted.destination() == sender.ip() || network.routes(sender, quoted.destination());
+    }
+    long high = quoted.destinationHigh();
+    long low = quoted.destinationLow();
+    return sender.ownsIpv6(high, low) || network.routes(sender, high, low);
   }
 }

@@ -1,5 +1,6 @@
 package io.meshd.dataplane.switching;
 
+import io.meshd.dataplane.PolicyVerdict;
 import io.meshd.dataplane.capture.FrameLog;
 import io.meshd.dataplane.capture.FrameRecord;
 import io.meshd.dataplane.lb.LoadBalancer;
@@ -17,11 +18,13 @@ import org.jspecify.annotations.Nullable;
  * order of both:
  *
  * <ol>
- *   <li>The source addresses must be those that the tables have for the port or VTEP.
+ *   <li>The source addresses must be those that the tables have for the port or VTEP, or in a
+ *       subnet for which the endpoint routes.
  *   <li>ARP and IPv6 neighbour discovery are answered here and never forwarded.
  *   <li>Multicast and broadcast go to the network's local endpoints and, from a port, to its VTEPs.
  *   <li>Other frames go to the entry with the destination MAC, if the network allows it. For a
  *       virtual IP, {@link FlowBalancer} chooses a backend.
+ *   <li>A protected endpoint gets only what its network's policy allows ({@link PolicyFilter}).
  * </ol>
  *
  * <p>The node port has one device for two addresses: the gateway's and the node's own. The device's
@@ -39,8 +42,12 @@ public final class VirtualSwitch {
   private final FlowBalancer balancer;
   private final PreservedFlows preserved;
   private final NeighborDiscovery discovery;
+  private final PolicyFilter policyFilter;
   private FrameView frame = ownFrame;
   private ForwardingTables tables;
+
+  /** Whether the frame's source address is in a subnet behind its sender. */
+  private boolean routed;
 
   /**
    * @param balancer load balancer, shared by the switches of all loops
@@ -52,6 +59,21 @@ public final class VirtualSwitch {
     this.balancer = new FlowBalancer(balancer, counters);
     this.preserved = new PreservedFlows(balancer::nowSeconds, decision, counters);
     this.discovery = new NeighborDiscovery(decision, counters);
+    this.policyFilter = new PolicyFilter(balancer::nowSeconds, counters);
+  }
+
+  /**
+   * Makes this the switch of a packet trace, which changes neither state nor counters of policies.
+   *
+   * @param reply whether the next frame is a reply, although its request was never sent
+   */
+  public void dryRun(boolean reply) {
+    policyFilter.dryRun(reply);
+  }
+
+  /** What the policy said in a {@link #dryRun}; null if it checked no new flow. */
+  public @Nullable PolicyVerdict policyVerdict() {
+    return policyFilter.verdict();
   }
 
   /** Replaces the tables, from the next frame on. */
@@ -122,10 +144,14 @@ public final class VirtualSwitch {
       return drop(DropReason.NO_IPV6);
     }
     SwitchEntry sender = SourceCheck.onPort(source, frame);
+    routed = sender == null;
     if (sender == null) {
-      return source.entry().isNodePort() && !frame.isArp()
-          ? dropIf(preserved.request(source.network(), source.network().ownNode, frame))
-          : drop(DropReason.SPOOFED_IP);
+      sender = source.entry();
+      if (!SourceCheck.isRouted(source.network(), sender, frame)) {
+        return sender.isNodePort() && !frame.isArp()
+            ? dropIf(preserved.request(source.network(), source.network().ownNode, frame))
+            : drop(DropReason.SPOOFED_IP);
+      }
     }
     if (frame.isArp()) {
       return answer(source, memory);
@@ -163,8 +189,11 @@ public final class VirtualSwitch {
     if (network.nodeFlowsOnly && !sender.isNodePort()) {
       return drop(DropReason.NODE_FLOWS_ONLY);
     }
+    if (network.policy != null) {
+      policyFilter.sent(network.policy, sender, null, frame);
+    }
     for (int slot : network.endpointSlots) {
-      if (slot != source.slot()) {
+      if (slot != source.slot() && admits(network, sender, slot)) {
         decision.addSlot(slot);
       }
     }
@@ -192,8 +221,14 @@ public final class VirtualSwitch {
           ? drop(DropReason.NODE_FLOWS_ONLY)
           : balance(source, sender, target, partial);
     }
+    if (routed && target.isNodePort()) {
+      return drop(DropReason.ROUTED_TO_NODE);
+    }
     if (target.kind() == SwitchEntry.Kind.GATEWAY && hasForeignDestination(network)) {
       return dropIf(preserved.reply(network, sender, frame));
+    }
+    if (!passesPolicy(network, sender, target)) {
+      return decision;
     }
     if (frame.opensFlow()
         && balancer.directConnection(network, sender, frame) == FlowBalancer.Outcome.ANSWER) {
@@ -217,12 +252,44 @@ public final class VirtualSwitch {
   private ForwardingDecision balance(
       NetworkTable.Source source, SwitchEntry sender, SwitchEntry virtual, boolean partial) {
     NetworkTable network = source.network();
+    PolicyTable policy = network.policy;
+    if (policy != null
+        && policyFilter.refusesVirtual(policy, sender, virtual, frame)
+        && !balancer.isHairpinReply(network, sender, virtual, frame)) {
+      policyFilter.deny(policy, virtual);
+      return decision;
+    }
     return switch (balancer.request(network, sender, virtual, frame, partial)) {
-      case FORWARD -> forward(network, sender, balancer.target());
+      case FORWARD -> {
+        SwitchEntry backend = balancer.target();
+        yield passesPolicy(network, sender, backend) ? forward(network, sender, backend) : decision;
+      }
       case ANSWER -> answer(source, sender);
       case INJECT -> inject(network);
       case PASS, FROM_VIRTUAL, DROP -> drop(balancer.reason());
     };
+  }
+
+  /** Applies the policy to those ends of a frame that are on this node, and counts a drop. */
+  private boolean passesPolicy(NetworkTable network, SwitchEntry sender, SwitchEntry target) {
+    PolicyTable policy = network.policy;
+    if (policy == null) {
+      return true;
+    }
+    if (sender.isLocal()) {
+      policyFilter.sent(policy, sender, target, frame);
+    }
+    return !target.isLocal() || policyFilter.admits(network, policy, sender, target, frame);
+  }
+
+  /** Whether the policy lets a local endpoint have a broadcast or multicast; counts a drop. */
+  private boolean admits(NetworkTable network, SwitchEntry sender, int slot) {
+    PolicyTable policy = network.policy;
+    if (policy == null) {
+      return true;
+    }
+    NetworkTable.Source port = tables.source(slot);
+    return port != null && policyFilter.admits(network, policy, sender, port.entry(), frame);
   }
 
   /** Sends the frame, which the balancer has turned into an answer, back to its port. */
@@ -241,6 +308,9 @@ public final class VirtualSwitch {
     decision.inject();
     SwitchEntry backend = balancer.target();
     SwitchEntry client = network.byIp(balancer.client());
+    if (client == null) { // it may be behind a router
+      client = network.byMac(EthernetHeader.source(frame.memory(), frame.at()));
+    }
     return client == null ? drop(DropReason.CONNECT_RETRIED) : forward(network, client, backend);
   }
 
@@ -353,14 +423,11 @@ public final class VirtualSwitch {
     if (frame.isArp()) {
       return drop(DropReason.INNER_ARP);
     }
-    if (frame.isIpv6()) {
-      DropReason ipv6Refusal = SourceCheck.ipv6Refusal(sender, frame);
-      if (ipv6Refusal != null) {
-        return ipv6Refusal == DropReason.SPOOFED_INNER_IP && sender.kind() == SwitchEntry.Kind.NODE
-            ? dropIf(preserved.request(network, sender, frame))
-            : drop(ipv6Refusal);
-      }
-    } else if (Ipv4Header.source(memory, frame.network()) != sender.ip()) {
+    if (frame.isIpv6() && NeighborDiscovery.concerns(frame)) {
+      return drop(DropReason.INNER_ND);
+    }
+    routed = !SourceCheck.isOwn(sender, frame);
+    if (routed && !SourceCheck.isRouted(network, sender, frame)) {
       return sender.kind() == SwitchEntry.Kind.NODE
           ? dropIf(preserved.request(network, sender, frame))
           : drop(DropReason.SPOOFED_INNER_IP);
@@ -376,8 +443,14 @@ public final class VirtualSwitch {
     if (target.kind() == SwitchEntry.Kind.VIRTUAL) {
       return drop(DropReason.VIRTUAL_FROM_WIRE);
     }
+    if (routed && target.isNodePort()) {
+      return drop(DropReason.ROUTED_TO_NODE);
+    }
     if (target.kind() == SwitchEntry.Kind.NODE && hasForeignDestination(network)) {
       return dropIf(preserved.reply(network, sender, frame));
+    }
+    if (!passesPolicy(network, sender, target)) {
+      return decision;
     }
     return switch (balancer.reply(network, sender, frame)) {
       case PASS, FORWARD, ANSWER -> deliver(network, sender, target);
@@ -408,7 +481,9 @@ public final class VirtualSwitch {
       return drop(DropReason.NODE_FLOWS_ONLY);
     }
     for (int slot : network.endpointSlots) {
-      decision.addSlot(slot);
+      if (admits(network, sender, slot)) {
+        decision.addSlot(slot);
+      }
     }
     return decision;
   }

@@ -6,6 +6,9 @@
  * tables. A broadcast goes to the local ports of its network and to the VTEPs of its other nodes.
  * The network {@code ingress} carries only flows between a node and a task.
  *
+ * <p>A policy is enforced where a frame is delivered (PolicyFilter). It adds the only state that
+ * comes from traffic: what each protected endpoint has sent (OutboundFlows).
+ *
  * <p>IPv6: an endpoint may send from its own address and from the link-local address of its MAC. A
  * neighbour solicitation is answered with the target's MAC, also if it is a duplicate address
  * detection for an address that is in use. Router discovery and MLD end here and are counted: an

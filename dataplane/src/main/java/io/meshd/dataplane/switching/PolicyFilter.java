@@ -1,0 +1,270 @@
+package io.meshd.dataplane.switching;
+
+import io.meshd.dataplane.NetworkPolicy.Mode;
+import io.meshd.dataplane.PolicyVerdict;
+import io.meshd.dataplane.PolicyVerdict.Outcome;
+import io.meshd.dataplane.lb.FragmentTable;
+import io.meshd.dataplane.lb.QuotedPacket;
+import io.meshd.dataplane.switching.PolicyTable.Group;
+import io.meshd.dataplane.switching.PolicyTable.Member;
+import io.meshd.dataplane.wire.FrameView;
+import io.meshd.dataplane.wire.IcmpHeader;
+import io.meshd.dataplane.wire.Ipv4Header;
+import io.meshd.dataplane.wire.NetworkOrder;
+import java.util.function.IntSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Enforces a network's policy, on the node of the receiver. Sender and receiver are the entries of
+ * the frame's MAC addresses, so it holds for every IP address that they may use. A frame from
+ * another endpoint to a protected one passes if it is one of these:
+ *
+ * <ol>
+ *   <li>A rule allows its sender to reach its protocol and destination port.
+ *   <li>It is a reply: the receiver may open the opposite flow, and its {@link OutboundFlows} show
+ *       that it did.
+ *   <li>It is an ICMP error about a packet to the sender, whose answer would pass.
+ *   <li>It is a later fragment, and the first one has passed.
+ * </ol>
+ *
+ * <p>No verdict is stored, so a change of the rules holds from the next frame on. Each method that
+ * refuses a frame has counted the drop. One per loop.
+ */
+final class PolicyFilter {
+  /** Idle time after which a flow other than TCP gets no more replies, as in Linux's conntrack. */
+  private static final int FLOW_SECONDS = 120;
+
+  /** Time in which a datagram counts as the answer to an audited one, and so opens no flow. */
+  private static final int ANSWER_SECONDS = 10;
+
+  /** Added to the protocol of a flow that passed only because of audit mode. */
+  private static final int AUDITED = 0x100;
+
+  /** The peer of a flow to a broadcast or multicast address. */
+  private static final int ANY_PEER = 0;
+
+  private static final int ECHO_IDENTIFIER = 4;
+
+  private final FragmentTable fragments = new FragmentTable();
+  private final QuotedPacket quoted = new QuotedPacket();
+  private final IntSupplier clock;
+  private final LoopCounters counters;
+  private boolean dryRun;
+  private boolean assumeReply;
+  private @Nullable PolicyVerdict verdict;
+
+  /**
+   * @param clock monotonic seconds that outlive the process
+   */
+  PolicyFilter(IntSupplier clock, LoopCounters counters) {
+    this.clock = clock;
+    this.counters = counters;
+  }
+
+  /** See {@link VirtualSwitch#dryRun}. */
+  void dryRun(boolean reply) {
+    dryRun = true;
+    assumeReply = reply;
+  }
+
+  /** The verdict of a dry run. */
+  @Nullable PolicyVerdict verdict() {
+    return verdict;
+  }
+
+  /**
+   * Notes what a port of this node sends, if the replies will need it.
+   *
+   * @param target null for broadcast and multicast
+   */
+  void sent(PolicyTable policy, SwitchEntry sender, @Nullable SwitchEntry target, FrameView frame) {
+    if (!frame.isFirstFragment() || (frame.hasTcpHeader() && !frame.isSyn()) || dryRun) {
+      return;
+    }
+    Member from = policy.member(sender);
+    OutboundFlows flows = from.flows();
+    if (flows == null) {
+      return;
+    }
+    int ports = Integer.rotateLeft(ports(frame), Short.SIZE); // as a reply has them
+    if (frame.hasTcpHeader()) {
+      if (frame.opensFlow()) {
+        flows.connected(ports & 0xffff);
+      } else {
+        policy.state.accepted(flows, ports & 0xffff);
+      }
+      return;
+    }
+    int protocol = protocol(frame);
+    if (FrameAddresses.isIcmp(frame) && !frame.opensFlow()) {
+      return;
+    }
+    int now = clock.getAsInt();
+    if (target == null) {
+      flows.remember(OutboundFlows.flow(ANY_PEER, protocol, ports), now);
+    } else if (!target.isNodePort()
+        && !policy.allows(policy.member(target).group(), from.group(), service(protocol, ports))
+        && !flows.has(
+            OutboundFlows.flow(target.ip(), protocol | AUDITED, ports), now, ANSWER_SECONDS)) {
+      flows.remember(OutboundFlows.flow(target.ip(), protocol, ports), now);
+    }
+  }
+
+  /** Whether a frame may be delivered to a port of this node. */
+  boolean admits(
+      NetworkTable network,
+      PolicyTable policy,
+      SwitchEntry sender,
+      SwitchEntry target,
+      FrameView frame) {
+    Member to = policy.member(target);
+    OutboundFlows flows = to.flows();
+    if (flows == null || sender.isNodePort() || sender.mac() == target.mac()) {
+      return true;
+    }
+    int now = clock.getAsInt();
+    int family = FrameAddresses.protocol(frame, 0);
+    if (!frame.isFirstFragment()) {
+      return fragments.find(
+              network.vni, family, frame.identification(), sender.ip(), target.ip(), now)
+          || tolerates(to.group());
+    }
+    Group from = policy.member(sender).group();
+    int protocol = protocol(frame);
+    int ports = ports(frame);
+    if (!allows(policy, from, to.group(), service(protocol, ports))
+        && !isReply(network, policy, sender, to, frame)) {
+      if (!tolerates(to.group())) {
+        return false;
+      }
+      if (!frame.hasTcpHeader() && !dryRun) {
+        flows.remember(OutboundFlows.flow(sender.ip(), protocol | AUDITED, ports), now);
+      }
+    }
+    if (frame.isFragment()) {
+      fragments.remember(
+          network.vni, family, frame.identification(), sender.ip(), target.ip(), 0, 0, now);
+    }
+    return true;
+  }
+
+  /**
+   * Whether the backends of a virtual IP would drop a request. Their silence would count as their
+   * failure, so the client's node asks before it chooses one. Counts nothing; see {@link #deny}.
+   */
+  boolean refusesVirtual(
+      PolicyTable policy, SwitchEntry sender, SwitchEntry virtual, FrameView frame) {
+    Group to = policy.member(virtual).group();
+    return to.mode() == Mode.ENFORCE
+        && !sender.isNodePort()
+        && frame.isFirstFragment()
+        && !(FrameAddresses.isIcmp(frame) && FrameAddresses.isError(frame))
+        && !allows(
+            policy, policy.member(sender).group(), to, service(protocol(frame), ports(frame)));
+  }
+
+  /** Drops a frame after {@link #refusesVirtual}. */
+  void deny(PolicyTable policy, SwitchEntry virtual) {
+    var _ = tolerates(policy.member(virtual).group());
+  }
+
+  private boolean allows(PolicyTable policy, Group from, Group to, int service) {
+    boolean allowed = policy.allows(from, to, service);
+    if (dryRun && allowed && !assumeReply) {
+      String rule = policy.ruleName(from, to, service);
+      verdict = new PolicyVerdict(Outcome.ALLOWED, to.spec().name(), rule);
+    }
+    return allowed;
+  }
+
+  private boolean isReply(
+      NetworkTable network, PolicyTable policy, SwitchEntry sender, Member to, FrameView frame) {
+    if (frame.opensFlow()) {
+      return false;
+    }
+    if (!FrameAddresses.isIcmp(frame) || FrameAddresses.isEchoReply(frame)) {
+      return answers(policy, sender, to, protocol(frame), ports(frame));
+    }
+    if (!FrameAddresses.isError(frame)
+        || frame.isFragment()
+        || !quoted.parse(frame)
+        || !SourceCheck.mayReportOn(network, sender, frame, quoted)) {
+      return false;
+    }
+    int ports = Integer.rotateLeft(quoted.ports(), Short.SIZE);
+    return policy.allows(
+            policy.member(sender).group(), to.group(), service(quoted.protocol(), ports))
+        || answers(policy, sender, to, quoted.protocol(), ports);
+  }
+
+  /** Whether a packet with these ports belongs to a flow that its receiver has opened. */
+  private boolean answers(
+      PolicyTable policy, SwitchEntry sender, Member to, int protocol, int ports) {
+    Group server = policy.member(sender).group();
+    int serverPort = ports >>> Short.SIZE;
+    OutboundFlows flows = to.flows();
+    if (flows == null
+        || (server.mode() == Mode.ENFORCE
+            && !policy.allows(to.group(), server, Grants.service(protocol, serverPort)))) {
+      return false;
+    }
+    if (assumeReply) {
+      return true;
+    }
+    if (protocol == Ipv4Header.PROTOCOL_TCP) {
+      return flows.isClient(ports & 0xffff, serverPort);
+    }
+    int now = clock.getAsInt();
+    long flow = OutboundFlows.flow(sender.ip(), protocol, ports);
+    if (!flows.has(flow, now, FLOW_SECONDS)) {
+      return flows.has(OutboundFlows.flow(ANY_PEER, protocol, ports), now, ANSWER_SECONDS);
+    }
+    if (!dryRun) {
+      flows.remember(flow, now);
+    }
+    return true;
+  }
+
+  /**
+   * Counts and records a frame that nothing allows.
+   *
+   * @return whether it passes all the same, in audit mode
+   */
+  private boolean tolerates(Group group) {
+    boolean audit = group.mode() == Mode.AUDIT;
+    if (dryRun) {
+      Outcome outcome = audit ? Outcome.AUDITED : Outcome.DENIED;
+      verdict = new PolicyVerdict(outcome, group.spec().name(), group.spec().protectedBy());
+    } else {
+      (audit ? group.counters().audited() : group.counters().denied()).incrementAndGet();
+    }
+    counters.frames().policyGroup(group.counters().id());
+    if (audit) {
+      counters.audit();
+    } else {
+      counters.drop(DropReason.POLICY_DENIED);
+    }
+    return audit;
+  }
+
+  private static int service(int protocol, int ports) {
+    return Grants.service(protocol, ports & 0xffff);
+  }
+
+  private static int protocol(FrameView frame) {
+    return FrameAddresses.isIcmp(frame) ? Ipv4Header.PROTOCOL_ICMP : frame.protocol();
+  }
+
+  /** As {@link FrameView#ports}. An echo's identifier stands for both; other packets have 0. */
+  private static int ports(FrameView frame) {
+    if (frame.hasPorts()) {
+      return frame.ports();
+    }
+    if (!FrameAddresses.isIcmp(frame)
+        || frame.ipLength() - frame.ipHeaderLength() < IcmpHeader.LENGTH) {
+      return 0;
+    }
+    int identifier = NetworkOrder.u16(frame.memory(), frame.transport() + ECHO_IDENTIFIER);
+    return identifier << Short.SIZE | identifier;
+  }
+}

@@ -1,0 +1,167 @@
+package io.meshd.dataplane.switching;
+
+import io.meshd.dataplane.NetworkPolicy.Mode;
+import io.meshd.dataplane.PolicyVerdict;
+import io.meshd.dataplane.PreallocatedFile;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The part of policy enforcement that outlives a change of the tables: the counters of groups, and
+ * the {@link OutboundFlows} of protected endpoints. Each of those is a mapped file, so that replies
+ * still pass after a restart of the daemon. Changed by one thread at a time.
+ */
+public final class PolicyState {
+  private static final Logger LOG = LoggerFactory.getLogger(PolicyState.class);
+
+  /** Changes with every change of the files' layout. */
+  private static final String SUFFIX = ".1";
+
+  /**
+   * @param id names the group in drop records; never used again
+   */
+  record Counters(int id, AtomicLong denied, AtomicLong audited) {}
+
+  private final @Nullable Path directory;
+  private final Map<String, Counters> counters = new HashMap<>();
+  private final Map<String, OutboundFlows> flowsByFile = new HashMap<>();
+  private volatile Map<Integer, PolicyTable.Group> protectedGroups = Map.of();
+  private volatile IntConsumer serverPorts = _ -> {};
+  private int lastId;
+  private boolean swept;
+  private boolean warned;
+
+  /**
+   * @param directory created with the first protected endpoint; null to keep all in memory
+   */
+  public PolicyState(@Nullable Path directory) {
+    this.directory = directory;
+  }
+
+  Counters counters(int vni, String group) {
+    return counters.computeIfAbsent(
+        vni + "/" + group, _ -> new Counters(++lastId, new AtomicLong(), new AtomicLong()));
+  }
+
+  OutboundFlows flows(String port) {
+    return flowsByFile.computeIfAbsent(
+        URLEncoder.encode(port, StandardCharsets.UTF_8) + SUFFIX,
+        file -> {
+          OutboundFlows flows = new OutboundFlows(map(file));
+          flows.forEachAccepted(serverPorts);
+          return flows;
+        });
+  }
+
+  private MemorySegment map(String name) {
+    if (directory != null) {
+      try (PreallocatedFile file = PreallocatedFile.open(directory.resolve(name))) {
+        if (file.allocate(0, OutboundFlows.BYTES)) {
+          return file.map(OutboundFlows.BYTES, Arena.ofAuto());
+        }
+        warn("no space left");
+      } catch (IOException e) {
+        warn(e.toString());
+      }
+    }
+    return Arena.ofAuto().allocate(OutboundFlows.BYTES, Long.BYTES);
+  }
+
+  private void warn(String reason) {
+    if (!warned) {
+      warned = true;
+      LOG.warn(
+          "cannot write to {}, so UDP replies to protected tasks may be dropped after a restart: {}",
+          directory,
+          reason);
+    }
+  }
+
+  /** Reports each TCP port on which a protected endpoint has accepted or accepts a connection. */
+  public void reportServerPorts(IntConsumer to) {
+    serverPorts = to;
+    flowsByFile.values().forEach(flows -> flows.forEachAccepted(to));
+  }
+
+  /** Called by the loops. */
+  void accepted(OutboundFlows flows, int port) {
+    flows.accepted(port);
+    serverPorts.accept(port);
+  }
+
+  /** Frees what these tables do not need; to be called when no loop uses older ones. */
+  public void keepOnly(ForwardingTables tables) {
+    Set<Counters> usedCounters = new HashSet<>();
+    Set<OutboundFlows> usedFlows = new HashSet<>();
+    Map<Integer, PolicyTable.Group> groups = new HashMap<>();
+    for (PolicyTable table : tables.policies()) {
+      usedFlows.addAll(table.flows);
+      for (PolicyTable.Group group : table.groups) {
+        usedCounters.add(group.counters());
+        if (group.mode() != Mode.OPEN) {
+          groups.put(group.counters().id, group);
+        }
+      }
+    }
+    protectedGroups = groups;
+    counters.values().retainAll(usedCounters);
+    if (flowsByFile.values().retainAll(usedFlows) || !swept) {
+      swept = true;
+      deleteUnusedFiles();
+    }
+  }
+
+  private void deleteUnusedFiles() {
+    if (directory == null || !Files.isDirectory(directory)) {
+      return;
+    }
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
+      for (Path file : files) {
+        if (!flowsByFile.containsKey(file.getFileName().toString())) {
+          Files.write(file, new byte[0]); // frees the pages now; the mapping waits for the GC
+          Files.delete(file);
+        }
+      }
+    } catch (IOException e) {
+      LOG.warn("cannot delete unused files in {}: {}", directory, e.toString());
+    }
+  }
+
+  /** Adds the counters of protected groups that are above zero; on any thread. */
+  public void addTo(Map<String, Long> totals) {
+    for (PolicyTable.Group group : protectedGroups.values()) {
+      String name = group.network() + "." + group.spec().name() + "." + group.spec().protectedBy();
+      add(totals, "policy.denied." + name, group.counters().denied.get());
+      add(totals, "policy.audited." + name, group.counters().audited.get());
+    }
+  }
+
+  private static void add(Map<String, Long> totals, String name, long count) {
+    if (count > 0) {
+      totals.put(name, count);
+    }
+  }
+
+  /** Names the group of a drop record; null if it is no longer protected. On any thread. */
+  public @Nullable PolicyVerdict verdict(PolicyVerdict.Outcome outcome, int id) {
+    PolicyTable.Group group = protectedGroups.get(id);
+    return group == null
+        ? null
+        : new PolicyVerdict(outcome, group.spec().name(), group.spec().protectedBy());
+  }
+}
