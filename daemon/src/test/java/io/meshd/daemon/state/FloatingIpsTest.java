@@ -30,20 +30,8 @@ class FloatingIpsTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "",
-        "web",
-        "192.0.2",
-        "192.0.2.50/24",
-        "0.0.0.0",
-        "127.0.0.2",
-        "169.254.1.1",
-        "224.0.0.18",
-        "255.255.255.255",
-        "::",
-        "fe80::1",
-        "ff02::1",
-        "::ffff:192.0.2.50",
-        "2001:db8::1%eth0"
+        "", "web", "192.0.2", "192.0.2.50/24", "0.0.0.0", "127.0.0.2", "169.254.1.1", "224.0.0.18",
+        "255.255.255.255", "::", "fe80::1", "ff02::1", "::ffff:192.0.2.50", "2001:db8::1%eth0"
       })
   void refusesAllButUnicastAddresses(String text) {
     assertRefused("use a unicast", port("ingress", null, text));
@@ -53,6 +41,19 @@ class FloatingIpsTest {
   void refusesHostModeAndHostIp() {
     assertRefused("the port is published in host mode", port("host", null, "192.0.2.50"));
     assertRefused("the port is already limited", port("ingress", "192.0.2.1", "192.0.2.50"));
+  }
+
+  @Test
+  void servicesShareAPortNumberOnDifferentFloatingAddresses() {
+    TestCluster cluster = TestCluster.of(3);
+    cluster.done(service("a", "192.0.2.50"));
+    cluster.done(service("b", "192.0.2.51"));
+    assertTrue(cluster.refusal(service("c", "192.0.2.51")).contains("in use by service 'b'"));
+    assertTrue(cluster.refusal(service("c", "nowhere")).startsWith("invalid floating address"));
+  }
+
+  private static Command service(String name, String address) {
+    return TestCluster.createService(name, with(spec(name, 1), null, port("ingress", null, address)));
   }
 
   @Test
