@@ -30,8 +30,20 @@ class FloatingIpsTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "", "web", "192.0.2", "192.0.2.50/24", "0.0.0.0", "127.0.0.2", "169.254.1.1", "224.0.0.18",
-        "255.255.255.255", "::", "fe80::1", "ff02::1", "::ffff:192.0.2.50", "2001:db8::1%eth0"
+        "",
+        "web",
+        "192.0.2",
+        "192.0.2.50/24",
+        "0.0.0.0",
+        "127.0.0.2",
+        "169.254.1.1",
+        "224.0.0.18",
+        "255.255.255.255",
+        "::",
+        "fe80::1",
+        "ff02::1",
+        "::ffff:192.0.2.50",
+        "2001:db8::1%eth0"
       })
   void refusesAllButUnicastAddresses(String text) {
     assertRefused("use a unicast", port("ingress", null, text));
@@ -53,7 +65,8 @@ class FloatingIpsTest {
   }
 
   private static Command service(String name, String address) {
-    return TestCluster.createService(name, with(spec(name, 1), null, port("ingress", null, address)));
+    return TestCluster.createService(
+        name, with(spec(name, 1), null, port("ingress", null, address)));
   }
 
   @Test
