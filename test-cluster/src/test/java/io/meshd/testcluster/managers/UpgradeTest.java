@@ -26,9 +26,9 @@ import org.junit.jupiter.api.io.TempDir;
  * Upgrades clusters of released commits to the current meshd. Everything that users made stays as
  * it was, no task is replaced, and the released meshctl still works.
  *
- * <p>With {@code -Dmeshd.long=true} there are containers and forty more services, and each mix of
- * old and new daemons runs for a minute. The tests are skipped, with a message, where the project's
- * git history is missing.
+ * <p>With {@code -Dmeshd.long=true} there are containers, forty more services and a worker that is
+ * upgraded first, and each mix of old and new daemons runs for a minute. The tests are skipped,
+ * with a message, where the project's git history is missing.
  */
 @Timeout(value = 60, unit = TimeUnit.MINUTES)
 class UpgradeTest {
@@ -57,10 +57,10 @@ class UpgradeTest {
     }
   }
 
-  /** Three managers and the workers n4 and n5 are upgraded while clients send requests. */
+  /** Three managers, then the worker n4, are upgraded while clients send requests. */
   @Test
   void rollingUpgradeFromPreviousReleaseReplacesNoTask() throws Exception {
-    try (ReleasedCluster nodes = new ReleasedCluster(PREVIOUS_RELEASE, 3, 2, LONG)) {
+    try (ReleasedCluster nodes = new ReleasedCluster(PREVIOUS_RELEASE, 3, LONG ? 2 : 1, LONG)) {
       UpgradeWorkload workload = new UpgradeWorkload(nodes);
       addPayloadsAndFinishedTasks(nodes, workload);
       workload.record();
@@ -69,8 +69,10 @@ class UpgradeTest {
       Path output = folder.resolve("requests");
       Process requests = nodes.cluster().background(output, "client", requests(nodes, stopFile));
       try {
-        nodes.upgrade("n4");
-        assertMixWorks(nodes, workload, "new-worker");
+        if (LONG) {
+          nodes.upgrade("n5");
+          assertMixWorks(nodes, workload, "new-worker");
+        }
 
         String leader = await().until(() -> nodes.leader("n1"), name -> !name.isEmpty());
         for (String follower : nodes.managers()) {
@@ -90,9 +92,9 @@ class UpgradeTest {
 
         nodes.upgrade(leader);
         assertMixWorks(nodes, workload, "new-managers");
-        awaitRuleRefused(nodes, "n1", "n5");
+        awaitRuleRefused(nodes, "n1", "n4");
 
-        nodes.upgrade("n5");
+        nodes.upgrade("n4");
         assertMixWorks(nodes, workload, "all-new");
       } finally {
         Files.createFile(stopFile);
