@@ -25,6 +25,7 @@ import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
 import java.io.IOException;
+import java.math.BigInteger;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -217,7 +218,10 @@ class FixedAddressesTest {
     sim.crashing = _ -> false;
     update(db(1, "", TWO));
     assertEquals("{1=10.9.0.21}", addresses());
-    assertTrue(AddressUsage.of(cluster.network("net"), cluster.state()).toString().contains("=23"));
+    // Both slots, the virtual IP, and the subnet's own, gateway, auxiliary and broadcast address.
+    assertEquals(
+        new Networks.SubnetStatus(BigInteger.valueOf(7), BigInteger.valueOf(25)),
+        AddressUsage.of(cluster.network("net"), cluster.state()).ipam().subnets().get("10.9.0.0/27"));
     create(spec("greedy", 30, "net"));
     assertFalse(sim.tasks(task -> task.nodeId().isEmpty()).isEmpty(), "the network is full");
     update(db(2, "", TWO));
