@@ -221,7 +221,10 @@ class FixedAddressesTest {
     // Both slots, the virtual IP, and the subnet's own, gateway, auxiliary and broadcast address.
     assertEquals(
         new Networks.SubnetStatus(BigInteger.valueOf(7), BigInteger.valueOf(25)),
-        AddressUsage.of(cluster.network("net"), cluster.state()).ipam().subnets().get("10.9.0.0/27"));
+        AddressUsage.of(cluster.network("net"), cluster.state())
+            .ipam()
+            .subnets()
+            .get("10.9.0.0/27"));
     create(spec("greedy", 30, "net"));
     assertFalse(sim.tasks(task -> task.nodeId().isEmpty()).isEmpty(), "the network is full");
     update(db(2, "", TWO));

@@ -49,7 +49,14 @@ class ContainerTasksTest {
           + " printf '#!/bin/sh\\necho; echo $REMOTE_ADDR\\n' >/w/cgi-bin/who;"
           + " chmod +x /w/cgi-bin/who; exec busybox httpd -f -p 80 -h /w";
 
-  private final Cluster cluster = Cluster.up(ContainerTasksTest.class, "--nodes", "2", "--docker");
+  private final Cluster cluster =
+      Cluster.up(
+          ContainerTasksTest.class,
+          "--nodes",
+          "2",
+          "--docker",
+          "--flags",
+          "--allow-devices /dev/zero");
   private final ServiceCommands services = new ServiceCommands(cluster);
   private final StockCli stock = StockCli.all(cluster).getFirst();
 
@@ -510,6 +517,7 @@ class ContainerTasksTest {
                 + " --mount type=tmpfs,target=/scratch --mount type=volume,source=kept,target=/kept"
                 + " --read-only --init --host elsewhere:192.0.2.77"
                 + " --sysctl net.ipv4.ip_default_ttl=77 --ulimit nofile=1000:1000"
+                + " --label io.meshd.shm-size=96m --label io.meshd.devices=/dev/zero:/dev/chosen:r"
                 + " --cap-drop CHOWN --stop-signal KILL --network mynet busybox sleep 1000000")
             .split(" ", -1));
     services.awaitConverged("spec");
@@ -527,6 +535,10 @@ class ContainerTasksTest {
     String engines =
         inspect(task, "{{.HostConfig.Init}} {{.Config.StopSignal}} {{.HostConfig.CapDrop}}");
     assertTrue(engines.matches("true KILL \\[(CAP_)?CHOWN]"), engines);
+    assertEquals(
+        "98304 1:5",
+        sh(task, "echo $(df -k /dev/shm | awk 'END {print $2}') $(stat -c %t:%T /dev/chosen)")
+            .strip());
     assertSpecChangesApply();
     removeServices("spec");
   }

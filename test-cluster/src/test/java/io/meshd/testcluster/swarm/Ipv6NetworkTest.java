@@ -3,6 +3,7 @@ package io.meshd.testcluster.swarm;
 import static io.meshd.testcluster.harness.SharedCluster.NODES;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -133,6 +134,41 @@ class Ipv6NetworkTest {
                         .distinct()
                         .count()
                     == 2);
+  }
+
+  /** n3 has the eBPF fast path. Each client has reached the addresses on n2 before. */
+  @Test
+  void replacementAnswersAtFixedAddressesOnAnotherNode() {
+    services.startPageServer(
+        "fixed",
+        ("--network net --constraint node.hostname==n2 --stop-grace-period 1s"
+                + " --label io.meshd.vip=10.9.0.200 --label io.meshd.slot-addresses=fd00:9::c9")
+            .split(" ", -1));
+    String first = pageAtFixedAddresses(services.awaitTask("fixed"), "n2");
+    List<Task> moved =
+        services.update(
+            "fixed",
+            "--constraint-rm",
+            "node.hostname==n2",
+            "--constraint-add",
+            "node.hostname==n3");
+    assertNotEquals(first, pageAtFixedAddresses(moved.getFirst(), "n3"));
+    services.remove("fixed");
+  }
+
+  private String pageAtFixedAddresses(Task task, String node) {
+    assertEquals(node, task.node());
+    String page = "task " + services.sh(task, "hostname").strip() + " at 10.9.0.201";
+    String curl = "curl -gs -m 10 10.9.0.201 [fd00:9::c9] 10.9.0.200 [fd00:9::c8]";
+    for (Task client : List.of(one, two)) {
+      await()
+          .untilAsserted(
+              () ->
+                  assertEquals(
+                      List.of(page, page, page, page),
+                      services.exec(client, curl.split(" ", -1)).out().lines().toList()));
+    }
+    return page;
   }
 
   @Test
