@@ -56,6 +56,15 @@ final class BackendPool {
     version.incrementAndGet();
   }
 
+  /**
+   * The view of a backend that the previous daemon chose; a new one if it is not in the list, such
+   * as a draining task. Not during {@link #replace}.
+   */
+  BackendHealth healthOf(Backend backend) {
+    BackendHealth health = known.get(BackendHealth.Key.of(backend));
+    return health == null ? new BackendHealth(backend, System.nanoTime()) : health;
+  }
+
   int size() {
     return all.size();
   }

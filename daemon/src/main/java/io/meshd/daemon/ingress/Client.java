@@ -15,6 +15,11 @@ import java.nio.ByteBuffer;
  */
 record Client(int fd, boolean ipv4, long high, long low, int port) {
 
+  /** The same client on another descriptor. */
+  Client on(int descriptor) {
+    return new Client(descriptor, ipv4, high, low, port);
+  }
+
   InetAddress address() {
     byte[] bytes = new byte[ipv4 ? 4 : 16];
     ByteBuffer buffer = ByteBuffer.wrap(bytes);

@@ -47,6 +47,9 @@ public final class Ingress implements AutoCloseable {
 
   private static final long POLL_MILLIS = 5;
 
+  /** How long connections of the last process wait for the first {@link #apply}. */
+  private static final long RESUME_NANOS = TimeUnit.SECONDS.toNanos(30);
+
   /** Name of a gauge among {@link #counters}: connections and sessions open now. */
   public static final String CARRIED_NOW = "ingress.carried.now";
 
@@ -55,6 +58,7 @@ public final class Ingress implements AutoCloseable {
 
   private final SocketKeeper keeper;
   private final InetAddress main;
+  private final long openedNanos = System.nanoTime();
   private final ConnectionShares limiter;
   private final ProxyLoops loops;
   private final ScheduledExecutorService host;
@@ -190,9 +194,13 @@ public final class Ingress implements AutoCloseable {
       keeper.settle(); // frees the closed ports first: a new port may need the same number
     }
     reportPorts(wanted);
-    byKey.forEach((key, port) -> ports.computeIfAbsent(key, k -> open(port)).apply(port));
-    applied = true;
-    keeper.settle();
+    try (HandoverReader handover = new HandoverReader(keeper)) { // empty after the first time
+      byKey.forEach(
+          (key, port) -> ports.computeIfAbsent(key, _ -> open(port, handover)).apply(port));
+      applied = true;
+      keeper.settle();
+      handover.resumeConnections(ports.values(), loops, limiter);
+    }
     reportPorts(List.of());
     planRetry();
   }
@@ -211,6 +219,8 @@ public final class Ingress implements AutoCloseable {
         if (!handedOver) {
           reportPorts(List.of());
         }
+      } else if (System.nanoTime() - openedNanos > RESUME_NANOS) {
+        new HandoverReader(keeper).close();
       }
     } catch (RuntimeException | Error e) {
       Failures.record("published ports", e);
@@ -219,10 +229,10 @@ public final class Ingress implements AutoCloseable {
     }
   }
 
-  private PublishedPort open(IngressPort port) {
+  private PublishedPort open(IngressPort port, HandoverReader handover) {
     return switch (port.protocol()) {
       case TCP -> new TcpPort(port, loops, limiter, keeper, main);
-      case UDP -> new UdpPort(port, loops, limiter, keeper, main);
+      case UDP -> new UdpPort(port, loops, limiter, keeper, main, handover);
     };
   }
 
@@ -329,7 +339,7 @@ public final class Ingress implements AutoCloseable {
   /**
    * Prepares for the next process: accepts no more, so new connections and datagrams wait in the
    * kept sockets. Returns when no connection is open and no UDP answer is due, or after {@code
-   * atMost}.
+   * atMost}. What is still open at {@link #close} is left to the next process ({@link Handover}).
    */
   public void handOver(Duration atMost) throws InterruptedException {
     runOnHost(
@@ -349,8 +359,8 @@ public final class Ingress implements AutoCloseable {
   }
 
   /**
-   * Resets all connections and closes all ports that were not handed over. If {@link #apply} was
-   * never called, the sockets of the last process stay for the next one.
+   * Resets all connections and closes all ports, except after {@link #handOver}. If {@link #apply}
+   * was never called, the sockets of the last process stay for the next one.
    */
   @Override
   public void close() {
@@ -365,6 +375,10 @@ public final class Ingress implements AutoCloseable {
     }
     if (handedOver) {
       keeper.settle();
+      HandoverWriter handover = new HandoverWriter();
+      ports.values().forEach(port -> port.handOver(handover));
+      loops.onEach(loop -> loop.forEach(connection -> connection.handOver(handover)));
+      handover.leaveTo(keeper);
       ports.values().forEach(PublishedPort::release);
     } else {
       applyOnHostThread(List.of());

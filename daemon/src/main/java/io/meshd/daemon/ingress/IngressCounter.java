@@ -52,7 +52,7 @@ public enum IngressCounter {
   FAILED_LIMIT("ingress.failed.limit"),
   /** Client reset: free connections are scarce, and this client has used up its share. */
   FAILED_SHARE("ingress.failed.share"),
-  /** Both reset: no buffer was left for the PROXY header, and the backend did not take it whole. */
+  /** Both reset: no buffer was left for the PROXY header, or no pipe for a handover. */
   FAILED_MEMORY("ingress.failed.memory"),
   /** Client reset because its backend's node is down. */
   FAILED_NODE_DOWN("ingress.failed.node_down"),
@@ -88,7 +88,11 @@ public enum IngressCounter {
   /** Client reset: it is not on the port's allow-list, or was removed from it. */
   FAILED_NOT_ALLOWED("ingress.failed.not_allowed"),
   /** Client datagrams dropped because the client is not on the port's allow-list. */
-  UDP_DROPPED_NOT_ALLOWED("ingress.udp.dropped.not_allowed");
+  UDP_DROPPED_NOT_ALLOWED("ingress.udp.dropped.not_allowed"),
+  /** Connections taken over from the previous daemon. */
+  RESUMED("ingress.resumed"),
+  /** UDP sessions taken over from the previous daemon. */
+  UDP_SESSION_RESUMED("ingress.udp.session.resumed");
 
   private final String label;
 

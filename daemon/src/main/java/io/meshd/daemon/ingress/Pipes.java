@@ -28,14 +28,23 @@ final class Pipes {
   /** An empty pipe, or null at the limit or on an error. */
   @Nullable Pipe take() {
     Pipe pipe = idle.poll();
-    if (pipe != null || pipes == MAX_PIPES) {
+    if (pipe != null || pipes >= MAX_PIPES) {
       return pipe;
     }
-    if (Libc.pipe2(ends.address(), Libc.O_NONBLOCK | Libc.O_CLOEXEC) < 0) {
-      return null;
-    }
+    pipe = create();
+    return pipe == null ? null : adopt(pipe);
+  }
+
+  /** A new pipe of the default 64 KiB, beyond the limit; null on an error. */
+  @Nullable Pipe create() {
+    return Libc.pipe2(ends.address(), Libc.O_NONBLOCK | Libc.O_CLOEXEC) < 0
+        ? null
+        : new Pipe(ends.get(JAVA_INT, 0), ends.get(JAVA_INT, 4));
+  }
+
+  /** Counts a pipe as taken from here. */
+  Pipe adopt(Pipe pipe) {
     pipes++;
-    pipe = new Pipe(ends.get(JAVA_INT, 0), ends.get(JAVA_INT, 4));
     Libc.fcntl(pipe.in(), Libc.F_SETPIPE_SZ, SIZE);
     return pipe;
   }

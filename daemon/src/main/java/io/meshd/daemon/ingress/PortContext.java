@@ -46,6 +46,16 @@ final class PortContext {
     backendSeenNanos = System.nanoTime() - limits.successorNanos();
   }
 
+  /** For a resumed connection whose port is no longer published for its service. */
+  static PortContext unpublished(
+      ConnectionShares limiter, BackendLimits limits, String name, String service) {
+    PortContext port =
+        new PortContext(limiter, new BackendPool(), new AllowList(), new Preservation(), limits);
+    port.name = name;
+    port.service = service;
+    return port;
+  }
+
   BackendLimits limits() {
     return limits;
   }
@@ -95,9 +105,20 @@ final class PortContext {
     return pool;
   }
 
+  boolean admits(Client client) {
+    return allowList.admits(client);
+  }
+
+  /** Counts in a connection of the previous daemon, even beyond the limit. */
+  void resume(Client client) {
+    limiter.replace(client.limitKey());
+    open.incrementAndGet();
+    total.increment();
+  }
+
   /** Counts a connection in, or returns why it is refused. */
   @Nullable IngressCounter enter(Client client) {
-    if (!allowList.admits(client)) {
+    if (!admits(client)) {
       return IngressCounter.FAILED_NOT_ALLOWED;
     }
     IngressCounter refusal = limiter.enter(client.limitKey());

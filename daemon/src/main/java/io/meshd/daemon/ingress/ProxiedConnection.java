@@ -137,6 +137,88 @@ final class ProxiedConnection implements Poller.Ready {
     tryNext();
   }
 
+  /** Continues a connection of the previous daemon; on the loop. */
+  static void resume(
+      ProxyLoop loop, PortContext port, Handover.Connection handed, HandoverReader from) {
+    Client client = handed.client().on(from.takeTcp(handed.client().fd()));
+    port.resume(client);
+    ProxiedConnection connection = new ProxiedConnection(loop, port, client);
+    loop.add(connection);
+    Poller.guard(connection, () -> connection.resume(handed, from));
+  }
+
+  private void resume(Handover.Connection handed, HandoverReader from) {
+    begunNanos = handed.begunNanos();
+    preserved = handed.preserved() && port.preservation().isEnabled();
+    proxyHeaderDue = handed.proxyHeaderDue();
+    attempts = handed.phase() == Handover.Phase.NEW ? 0 : 1;
+    Handover.Upstream upstream = handed.upstream();
+    Side side = upstream == null ? null : new Side(from.takeTcp(upstream.fd()), 1);
+    backendSide = side;
+    toBackend.resume(handed.toBackend(), side, from);
+    toClient.resume(handed.toClient(), clientSide, from);
+    loop.counters().count(IngressCounter.RESUMED);
+    if (upstream == null || side == null) {
+      port.seeBackend(); // so it waits for one, if none is ready
+      tryNext();
+      return;
+    }
+    backendHealth = port.pool().healthOf(upstream.backend());
+    backendHealth.opened();
+    side.readable = side.writable = side.nagle = side.written = true;
+    state = State.OPEN;
+    watch(side, READ_EVENTS);
+    if (state == State.OPEN) {
+      watch(clientSide, READ_EVENTS);
+    }
+    if (state == State.OPEN && handed.phase() != Handover.Phase.OPEN) {
+      wasReset(handed.phase() == Handover.Phase.DRAINING_TO_CLIENT ? side : clientSide);
+    }
+    pump();
+  }
+
+  /** Stops for good, and gives the sockets to {@code to}; on the loop. */
+  void handOver(HandoverWriter to) {
+    Side side = backendSide;
+    Handover.Relay up = toBackend.handOver(side);
+    Handover.Relay down = toClient.handOver(clientSide);
+    if (up == null || down == null) {
+      failed(IngressCounter.FAILED_MEMORY);
+      return;
+    }
+    Handover.Phase phase =
+        switch (state) {
+          case CONNECTING, WAITING ->
+              attempts == 0 ? Handover.Phase.NEW : Handover.Phase.CONNECTING;
+          case OPEN -> Handover.Phase.OPEN;
+          case DRAINING, OVER ->
+              isDrainTarget(CLIENT_TAG)
+                  ? Handover.Phase.DRAINING_TO_CLIENT
+                  : Handover.Phase.DRAINING_TO_BACKEND;
+        };
+    Handover.Upstream upstream = null;
+    if (side != null && backendHealth != null && state != State.CONNECTING) {
+      upstream = new Handover.Upstream(side.fd, backendHealth.backend());
+    } else if (side != null) {
+      SocketTuning.reset(side.fd);
+    }
+    state = State.OVER;
+    loop.remove(this);
+    loop.poller().release(slot);
+    to.add(
+        new Handover.Connection(
+            port.name(),
+            port.service(),
+            client,
+            begunNanos,
+            phase,
+            preserved,
+            proxyHeaderDue,
+            upstream,
+            up,
+            down));
+  }
+
   /** Nothing is relayed any more. */
   boolean isOver() {
     return state == State.DRAINING || state == State.OVER;

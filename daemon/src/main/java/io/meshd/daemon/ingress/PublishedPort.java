@@ -157,6 +157,9 @@ abstract sealed class PublishedPort permits TcpPort, UdpPort {
   /** Accepts no more, for good; new connections and datagrams wait for the next process. */
   abstract void pause();
 
+  /** Gives up UDP sessions after {@link #pause}; TCP connections belong to their loops. */
+  void handOver(HandoverWriter to) {}
+
   /** Whether a UDP client asked before {@link #pause} and its answer is due. */
   boolean awaitsAnswers() {
     return false;

@@ -40,6 +40,8 @@ final class SocketTuning {
   /** struct linger: on, for 0 seconds. */
   private static final MemorySegment NO_LINGER = Arena.global().allocateFrom(JAVA_INT, 1, 0);
 
+  private static final MemorySegment LINGER_OFF = Arena.global().allocateFrom(JAVA_INT, 0, 0);
+
   private SocketTuning() {}
 
   /** Sets what accepted sockets inherit, which saves system calls for each connection. */
@@ -70,8 +72,13 @@ final class SocketTuning {
 
   /** Closes with RST, so that the peer does not take this for an orderly end. */
   static void reset(int fd) {
-    Libc.setsockopt(fd, SOL_SOCKET, SO_LINGER, NO_LINGER.address(), 8);
+    resetOnClose(fd, true);
     Libc.close(fd);
+  }
+
+  /** Sets whether the last close, by whichever process, sends RST. */
+  static void resetOnClose(int fd, boolean reset) {
+    Libc.setsockopt(fd, SOL_SOCKET, SO_LINGER, (reset ? NO_LINGER : LINGER_OFF).address(), 8);
   }
 
   /** Time since the last byte in either direction. */

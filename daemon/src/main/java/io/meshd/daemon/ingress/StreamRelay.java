@@ -135,7 +135,7 @@ final class StreamRelay {
 
   /** Writes held bytes. Returns 0 when some were taken, else {@code -errno}. */
   int sendPending(Side to) {
-    long n = send(to, buffer + heldFrom, heldTo - heldFrom, 0);
+    long n = writePending(to);
     if (n < 0) {
       return (int) n;
     }
@@ -159,10 +159,7 @@ final class StreamRelay {
       if (to.writeFailed || !to.writable) {
         return false;
       }
-      long n =
-          piped > 0 && pipe != null
-              ? Libc.splice(pipe.out(), to.fd, piped, SPLICE)
-              : send(to, buffer + heldFrom, heldTo - heldFrom, 0);
+      long n = writePending(to);
       if (n > 0) {
         sent((int) n);
       } else if (!isWritableAfter(to, n)) {
@@ -170,6 +167,12 @@ final class StreamRelay {
       }
     }
     return !to.writeFailed;
+  }
+
+  private long writePending(Side to) {
+    return piped > 0 && pipe != null
+        ? Libc.splice(pipe.out(), to.fd, piped, SPLICE)
+        : send(to, buffer + heldFrom, heldTo - heldFrom, 0);
   }
 
   private void sent(int n) {
@@ -300,6 +303,46 @@ final class StreamRelay {
       connection.writeFailed(to);
     }
     return !to.writeFailed;
+  }
+
+  /**
+   * Describes this relay for the next daemon, with held bytes moved into a pipe.
+   *
+   * @return null if they could not be moved
+   */
+  Handover.@Nullable Relay handOver(@Nullable Side to) {
+    int held = heldTo - heldFrom;
+    if (held > 0) {
+      pipe = loop.pipes().create();
+      piped = held;
+      if (pipe == null || Libc.write(pipe.in(), buffer + heldFrom, held) != held) {
+        return null;
+      }
+    } else if (piped == 0) {
+      release();
+    }
+    return new Handover.Relay(
+        piped,
+        pipe == null ? Handover.NONE : pipe.out(),
+        pipe == null ? Handover.NONE : pipe.in(),
+        endRead,
+        endPassed,
+        to != null && to.writeFailed);
+  }
+
+  /** Continues a relay of the previous daemon. */
+  void resume(Handover.Relay relay, @Nullable Side to, HandoverReader from) {
+    if (relay.unsent() > 0) {
+      pipe =
+          loop.pipes().adopt(new Pipes.Pipe(from.take(relay.pipeOut()), from.take(relay.pipeIn())));
+      piped = relay.unsent();
+      streak = SMALL_PORTIONS; // gives the pipe back as soon as it is empty
+    }
+    endRead = relay.endRead();
+    endPassed = relay.endPassed();
+    if (to != null) {
+      to.writeFailed = relay.writeFailed();
+    }
   }
 
   void release() {

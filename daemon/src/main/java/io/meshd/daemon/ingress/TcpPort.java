@@ -97,6 +97,10 @@ final class TcpPort extends PublishedPort {
     }
   }
 
+  PortContext context() {
+    return context;
+  }
+
   @Override
   PortAddresses<?> addresses() {
     return addresses;

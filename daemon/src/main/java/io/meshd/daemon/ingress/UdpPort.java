@@ -17,6 +17,7 @@ final class UdpPort extends PublishedPort {
   private static final String PREFIX = "port\t";
 
   private final ConnectionShares limiter;
+  private final HandoverReader handover;
   private final PortAddresses<Held> addresses = new PortAddresses<>(Held::new, this::bind);
 
   UdpPort(
@@ -24,9 +25,11 @@ final class UdpPort extends PublishedPort {
       ProxyLoops loops,
       ConnectionShares limiter,
       SocketKeeper keeper,
-      InetAddress main) {
+      InetAddress main,
+      HandoverReader handover) {
     super(desired, loops, keeper, main);
     this.limiter = limiter;
+    this.handover = handover;
   }
 
   /** The port on one address of this node, or on all. */
@@ -43,15 +46,18 @@ final class UdpPort extends PublishedPort {
 
     private UdpServer serve() {
       try {
-        return UdpServer.open(
-            loops.nextForHandles(),
-            socket,
-            pool,
-            allowList,
-            loops.counters(),
-            preservation,
-            limiter,
-            loops.sourcePorts());
+        UdpServer made =
+            UdpServer.open(
+                loops.nextForHandles(),
+                socket,
+                pool,
+                allowList,
+                loops.counters(),
+                preservation,
+                limiter,
+                loops.sourcePorts());
+        made.start(handover, name);
+        return made;
       } catch (RuntimeException | Error e) {
         keeper.drop(name); // else nobody would close the socket, and the port stay taken
         socket.close();
@@ -86,12 +92,12 @@ final class UdpPort extends PublishedPort {
     boolean preserved = preservation.isEnabled();
     preservation.apply(desired);
     pool.replace(desired.backends(), desired.balancing());
+    if (preserved != preservation.isEnabled()) {
+      addresses.sockets().forEach(held -> held.server.restart());
+    }
     addresses.hold(desired, main);
     for (Held held : addresses.sockets()) {
       held.server.keepOnly(desired.backends());
-      if (preserved != preservation.isEnabled()) {
-        held.server.restart();
-      }
       held.socket.deaf(pool.size() == 0);
     }
   }
@@ -134,6 +140,11 @@ final class UdpPort extends PublishedPort {
   @Override
   boolean awaitsAnswers() {
     return addresses.sockets().stream().anyMatch(held -> held.server.awaitsAnswers());
+  }
+
+  @Override
+  void handOver(HandoverWriter to) {
+    addresses.sockets().forEach(held -> held.server.handOver(to, held.name));
   }
 
   @Override

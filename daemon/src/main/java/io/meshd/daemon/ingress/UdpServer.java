@@ -123,7 +123,7 @@ final class UdpServer implements EpollIoHandle {
   }
 
   /**
-   * Takes the socket over, unless it throws. Call it from another thread than the loop's.
+   * Makes a server that reads nothing until {@link #start}.
    *
    * @param loop in the node namespace
    * @param limiter shared by all published ports
@@ -139,16 +139,8 @@ final class UdpServer implements EpollIoHandle {
       ConnectionShares limiter,
       SourcePorts sourcePorts) {
     socket.receiveBuffer(RECEIVE_BUFFER_BYTES);
-    UdpServer server =
-        new UdpServer(loop, socket, pool, allowList, counters, preservation, limiter, sourcePorts);
-    server.runOnLoop(server::start);
-    return server;
-  }
-
-  private void start() {
-    IoRegistration made = loop.register(this).syncUninterruptibly().getNow();
-    registration = made;
-    made.submit(EpollIoOps.EPOLLIN);
+    return new UdpServer(
+        loop, socket, pool, allowList, counters, preservation, limiter, sourcePorts);
   }
 
   // 0. Calls from other threads than the loop's. Each waits until the loop has run its task.
@@ -159,6 +151,49 @@ final class UdpServer implements EpollIoHandle {
 
   private void runOnLoop(Runnable task) {
     loop.submit(task).syncUninterruptibly();
+  }
+
+  /** Takes the socket over, unless it throws; first the sessions of the previous daemon. */
+  void start(HandoverReader from, String name) {
+    runOnLoop(
+        () -> {
+          from.sessionsOf(name).forEach(handed -> resume(handed, from));
+          IoRegistration made = loop.register(this).syncUninterruptibly().getNow();
+          registration = made;
+          made.submit(EpollIoOps.EPOLLIN);
+        });
+  }
+
+  private void resume(Handover.Session handed, HandoverReader from) {
+    if (!allowList.admits(DatagramPeer.of(handed.peer()))) {
+      return;
+    }
+    Handover.Upstream upstream = handed.upstream();
+    UdpSession session =
+        new UdpSession(this, handed, pool.healthOf(upstream.backend()), from.take(upstream.fd()));
+    session.open(loop);
+    long client = Client.limitKey(session.peer().remoteAddress());
+    limiter.replace(client);
+    if (session.retired() || handed.preserving() != preservation.isEnabled()) {
+      session.retire(System.nanoTime());
+      retired.add(session);
+      sourcePorts.take();
+      planSweep();
+    } else {
+      add(client, session);
+    }
+    counters.count(IngressCounter.UDP_SESSION_RESUMED);
+  }
+
+  /** Gives the sessions to {@code to}, after {@link #pause}. */
+  void handOver(HandoverWriter to, String name) {
+    runOnLoop(
+        () -> {
+          for (Collection<UdpSession> all : List.of(retired, sessions.values())) {
+            all.forEach(session -> to.add(session.handOver(name, preservation.isEnabled())));
+            all.clear();
+          }
+        });
   }
 
   /** Ends the sessions of all other backends. */
@@ -276,13 +311,17 @@ final class UdpServer implements EpollIoHandle {
       counters.count(IngressCounter.UDP_DROPPED_NO_SOCKET);
       return null;
     }
+    add(client, session);
+    counters.count(IngressCounter.UDP_SESSION_OPENED);
+    return session;
+  }
+
+  private void add(long client, UdpSession session) {
     sourcePorts.take();
-    sessions.put(peer, session);
+    sessions.put(session.peer(), session);
     shares.entered(client, session);
     begun++;
     planSweep();
-    counters.count(IngressCounter.UDP_SESSION_OPENED);
-    return session;
   }
 
   private UdpSession open(DatagramPeer peer, BackendHealth backend) throws IOException {

@@ -31,7 +31,7 @@ final class UdpSession implements EpollIoHandle {
   private final UdpSocket socket;
   private final FileDescriptor descriptor;
   private @Nullable IoRegistration registration;
-  private final long begun = System.nanoTime();
+  private long begun = System.nanoTime();
   private long lastSeen;
   private boolean answerDue;
   private boolean answered;
@@ -44,6 +44,39 @@ final class UdpSession implements EpollIoHandle {
     this.backend = backend;
     this.socket = socket;
     this.descriptor = new FileDescriptor(socket.fd());
+  }
+
+  /** A session of the previous daemon, with its socket {@code fd}. */
+  UdpSession(UdpServer server, Handover.Session handed, BackendHealth backend, int fd) {
+    this(
+        server,
+        DatagramPeer.of(handed.peer()),
+        backend,
+        UdpSocket.of(fd, InetAddress.ofLiteral(handed.ipv6() ? "::" : "0.0.0.0")));
+    begun = handed.begunNanos();
+    lastSeen = handed.lastSeenNanos();
+    answered = handed.answered();
+    conversation = handed.conversation();
+    retired = handed.retired();
+  }
+
+  /** Stops for good, and describes the session for the next daemon; the socket stays open. */
+  Handover.Session handOver(String listener, boolean preserving) {
+    if (registration != null) {
+      registration.cancel();
+      registration = null;
+    }
+    return new Handover.Session(
+        listener,
+        peer.toList(),
+        new Handover.Upstream(socket.fd(), backend.backend()),
+        overIpv6(),
+        preserving,
+        begun,
+        lastSeen,
+        answered,
+        conversation,
+        retired);
   }
 
   void open(IoEventLoop loop) {

@@ -27,6 +27,8 @@
  * routes go some seconds after the port, so that resets still arrive. Where the address cannot be
  * preserved the node's is used, counted for each port and reason (Preservation).
  *
+ * <p>Open connections and UDP sessions pass to the next daemon too: see Handover.
+ *
  * <p>A port's AllowList is checked before a backend is chosen, so an unlisted client costs no
  * connection to a task. No kernel rule is involved: while meshd is down, nobody gets through.
  *

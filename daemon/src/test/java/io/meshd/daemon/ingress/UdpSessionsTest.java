@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.daemon.host.linux.SocketKeeper;
 import io.meshd.daemon.ingress.IngressPort.Backend;
 import io.meshd.daemon.ingress.IngressPort.Balancing;
 import io.meshd.dataplane.sys.DualUdpSocket;
@@ -129,6 +130,7 @@ class UdpSessionsTest extends PublishedUdpPort {
             new Preservation(),
             new ConnectionShares(100),
             sourcePorts);
+    server.start(new HandoverReader(SocketKeeper.none()), "dns");
     opened.add(server::shutDown);
     socket.deaf(false);
     return server;

@@ -204,7 +204,8 @@ class UdpSocketsTest extends PublishedUdpPort {
             ended,
             new ConnectionShares(1),
             SocketKeeper.none(),
-            InetAddress.getLoopbackAddress());
+            InetAddress.getLoopbackAddress(),
+            new HandoverReader(SocketKeeper.none()));
     assertThrows(
         RejectedExecutionException.class,
         () ->

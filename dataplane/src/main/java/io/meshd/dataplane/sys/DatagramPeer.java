@@ -1,6 +1,7 @@
 package io.meshd.dataplane.sys;
 
 import java.nio.ByteBuffer;
+import java.util.List;
 
 /**
  * Addresses of a datagram on a {@link DualUdpSocket}: the client's, and the local one it was sent
@@ -28,6 +29,31 @@ public final class DatagramPeer {
     copy.localLow = localLow;
     copy.ipv4Socket = ipv4Socket;
     return copy;
+  }
+
+  /** All fields, for another process; the order never changes. */
+  public List<Long> toList() {
+    return List.of(
+        remoteHigh,
+        remoteLow,
+        (long) remotePort,
+        (long) scope,
+        localHigh,
+        localLow,
+        ipv4Socket ? 1L : 0L);
+  }
+
+  /** The reverse of {@link #toList}. */
+  public static DatagramPeer of(List<Long> fields) {
+    DatagramPeer peer = new DatagramPeer();
+    peer.remoteHigh = fields.get(0);
+    peer.remoteLow = fields.get(1);
+    peer.remotePort = fields.get(2).intValue();
+    peer.scope = fields.get(3).intValue();
+    peer.localHigh = fields.get(4);
+    peer.localLow = fields.get(5);
+    peer.ipv4Socket = fields.get(6) != 0;
+    return peer;
   }
 
   public int port() {

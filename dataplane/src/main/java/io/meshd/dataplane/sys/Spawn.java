@@ -50,7 +50,7 @@ public final class Spawn {
    * Starts a child in a session of its own. Its standard input, output and error are /dev/null, the
    * given descriptors are numbered from 3 on, and it has no others.
    *
-   * @param descriptors each above {@code 3 + } their count
+   * @param descriptors moved in this order; none may have the new number of an earlier one
    * @param environment NAME=VALUE
    * @param arguments the path of the program, then its arguments
    * @return the child's process ID, or {@code -errno}; {@code -EINVAL} also for a text with a zero

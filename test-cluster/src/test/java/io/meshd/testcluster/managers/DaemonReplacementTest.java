@@ -26,11 +26,13 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Daemons are replaced, as by an upgrade, and killed, while clients have connections open on the
- * overlay, both to a task's address and to a virtual IP. No connection breaks.
+ * overlay, both to a task's address and to a virtual IP. No connection breaks. Connections through
+ * published ports outlast replacements too, with both flow-cache settings.
  *
  * <p>By default the daemons of the manager and of one worker are replaced under twenty connections,
  * and the manager's is killed once. With {@code -Dmeshd.long=true} there are a hundred replacements
@@ -60,6 +62,9 @@ class DaemonReplacementTest {
   /** Port of a service with one task: none stands in while the daemon of its node is away. */
   private static final int SINGLE_TASK_PORT = 8081;
 
+  private static final int ECHO_PORT = 8082;
+  private static final int PRESERVING_PORT = 8083;
+
   private static final List<String> NODES = List.of("n1", "n2", "n3");
 
   /** The order of the replacements. The connections run between the first two nodes. */
@@ -83,6 +88,8 @@ class DaemonReplacementTest {
   private final Cluster cluster = Cluster.shared(DaemonReplacementTest.class);
   private final ServiceCommands services = new ServiceCommands(cluster);
 
+  private final List<Process> talkers = new ArrayList<>();
+
   @BeforeAll
   void service() {
     // A network card cuts a batch of datagrams apart, but a veth passes it on whole, and the kernel
@@ -93,8 +100,13 @@ class DaemonReplacementTest {
         "web", List.of("--network", "net", "--replicas", "3", "-p", PORT + ":80"), Cluster.nginx());
     services.start(
         "single", List.of("--network", "net", "-p", SINGLE_TASK_PORT + ":80"), Cluster.nginx());
-    services.create(
-        "answers", stayingOn("n3"), ServiceCommands.program(EchoPeer.class, "answer", "9000"));
+    List<String> options = new ArrayList<>(stayingOn("n3"));
+    for (String protocol : List.of("tcp", "udp")) {
+      String port = "target=9000,protocol=" + protocol + ",published=";
+      options.addAll(List.of("-p", port + ECHO_PORT));
+      options.addAll(List.of("-p", port + PRESERVING_PORT + ",client-address=preserve"));
+    }
+    services.create("answers", options, ServiceCommands.program(EchoPeer.class, "answer", "9000"));
     services.awaitConverged("web", "single");
     for (String node : NODES) {
       awaitPage(node);
@@ -108,6 +120,10 @@ class DaemonReplacementTest {
   @AfterAll
   void down() {
     try (cluster) {
+      for (Process talker : talkers) {
+        talker.descendants().forEach(ProcessHandle::destroy);
+        talker.destroy();
+      }
       cluster.sh("n1", UDP_BATCHES + " on");
     }
   }
@@ -136,6 +152,8 @@ class DaemonReplacementTest {
   void replacedDaemonsFailNoRequestAndBreakNoConnection() throws Exception {
     long downBefore = nodesDeclaredDown();
     List<Path> reports = startEchoClients("upgrades");
+    List<Path> published =
+        List.of(talkThrough("n1", PRESERVING_PORT, 10), talkThrough("n3", ECHO_PORT, 10));
     Path stopFile = folder.resolve("done");
     Path output = folder.resolve("requests");
     long begin = System.nanoTime();
@@ -155,7 +173,62 @@ class DaemonReplacementTest {
     System.out.println(result + " in " + (System.nanoTime() - begin) / 1_000_000_000 + " s");
     assertTrue(result.endsWith(" requests, 0 failed"), result);
     assertEquals(downBefore, nodesDeclaredDown(), "nodes declared down in the log of n1");
+    stop(published);
     assertNoneBroke(reports);
+    assertAllResumed(published);
+  }
+
+  /** The clients compare every byte that comes back. */
+  @Test
+  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  @Timeout(value = 30, unit = TimeUnit.MINUTES)
+  void thousandPublishedConnectionsOutlastTwentyReplacements() throws Exception {
+    List<String> nodes = List.of("n1", "n3");
+    List<Path> reports = new ArrayList<>();
+    for (String node : nodes) {
+      reports.add(talkThrough(node, ECHO_PORT, 250));
+      reports.add(talkThrough(node, PRESERVING_PORT, 250));
+    }
+    for (int i = 0; i < 20; i++) {
+      for (String node : nodes) {
+        cluster.script("stop", "--replaced", node).orFail();
+        cluster.start(node);
+        awaitPage(node);
+      }
+    }
+    stop(reports);
+    assertAllResumed(reports);
+  }
+
+  /** Opens connections from outside the cluster; returns the file that will hold the report. */
+  private Path talkThrough(String node, int port, int connections) throws IOException {
+    String address = Cluster.address(node);
+    String listening = "ss -Hltn 'sport = :%d'".formatted(port);
+    await().until(() -> !cluster.sh(node, listening).isBlank());
+    Path file = folder.resolve(node + "-" + port);
+    talkers.add(
+        cluster.background(
+            folder.resolve(file.getFileName() + ".log"),
+            "client",
+            ServiceCommands.program(
+                EchoPeer.class, "talk", address, "" + port, "" + connections, "500", "" + file)));
+    await().atMost(Duration.ofSeconds(90)).until(() -> Files.exists(file));
+    return file;
+  }
+
+  private static void assertAllResumed(List<Path> reports) throws IOException {
+    for (Path file : reports) {
+      await().atMost(Duration.ofMinutes(4)).until(() -> Files.size(file) > 0);
+      List<String> report = Files.readAllLines(file);
+      System.out.println(file.getFileName() + ": " + report);
+      assertTrue(report.get(1).contains(" 0 broken, "), report.toString());
+    }
+  }
+
+  private static void stop(List<Path> reports) throws IOException {
+    for (Path file : reports) {
+      Files.createFile(file.resolveSibling(file.getFileName() + ".until"));
+    }
   }
 
   @Test
@@ -266,9 +339,7 @@ class DaemonReplacementTest {
 
   /** Ends the clients, and returns their reports. */
   private static List<Path> assertNoneBroke(List<Path> reports) throws IOException {
-    for (Path file : reports) {
-      Files.createFile(file.resolveSibling(file.getFileName() + ".until"));
-    }
+    stop(reports);
     for (Path file : reports) {
       await().atMost(Duration.ofMinutes(4)).until(() -> Files.size(file) > 0);
       List<String> report = Files.readAllLines(file);

@@ -16,7 +16,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -31,8 +30,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps sockets and TAPs open while meshd restarts: listening sockets with waiting connections, the
- * VXLAN socket and TAPs with waiting frames. The next meshd takes them over, so that meanwhile no
- * client is refused and no device loses its carrier.
+ * VXLAN socket and TAPs with waiting frames, and at the end the open connections ({@link #leave}).
+ * The next meshd takes them over, so that meanwhile no client is refused and no device loses its
+ * carrier.
  *
  * <p>Theory of operation. A process without work, the <i>holder</i>, inherits the descriptors. It
  * is a shell that reads from a pipe, which closes when meshd ends; then it waits {@link
@@ -90,6 +90,9 @@ public final class SocketKeeper implements DescriptorKeeper {
   private int holderPipe = -1;
 
   private boolean changed;
+
+  /** Set by {@link #leave}: the present holder is the last one. */
+  private boolean left;
 
   /** Time since the earlier meshd ended; zero if it announced this one. */
   private Duration downtime = Duration.ZERO;
@@ -299,7 +302,7 @@ public final class SocketKeeper implements DescriptorKeeper {
    * taken or kept its own.
    */
   public synchronized void settle() {
-    if (file == null || (!changed && (holder == null || holder.runs()))) {
+    if (file == null || left || (!changed && (holder == null || holder.runs()))) {
       return;
     }
     changed = true;
@@ -329,6 +332,22 @@ public final class SocketKeeper implements DescriptorKeeper {
     lastError = "";
   }
 
+  /**
+   * Starts this daemon's last holder, which also has these descriptors. The caller closes its own.
+   *
+   * @throws IOException if they are not kept; the other sockets are, as before
+   */
+  public synchronized void leave(Map<String, Integer> descriptors) throws IOException {
+    kept.putAll(descriptors);
+    changed = true;
+    settle();
+    kept.keySet().removeAll(descriptors.keySet());
+    if (changed) {
+      throw new IOException(file == null ? "no process keeps sockets" : lastError);
+    }
+    left = true;
+  }
+
   private void warnOnce(String now) {
     if (!now.equals(lastError)) {
       lastError = now;
@@ -352,18 +371,22 @@ public final class SocketKeeper implements DescriptorKeeper {
   private Holder start(Path file, Path shell) throws IOException {
     Files.deleteIfExists(shell);
     Files.createSymbolicLink(shell, Path.of("/bin/sh"));
-    // Copies get numbers above the holder's own, so that none is overwritten while they are moved.
-    int least = FIRST_SOCKET + kept.size();
-    List<Integer> copies = new ArrayList<>();
-    try {
-      copies.add(pipe(least));
-      for (int socket : kept.values()) {
-        copies.add(copy(socket, least));
+    // In ascending order none is overwritten while they are moved, so none has to be copied.
+    List<Map.Entry<String, Integer>> sorted =
+        kept.entrySet().stream().sorted(Map.Entry.comparingByValue()).toList();
+    int[] descriptors = new int[1 + sorted.size()];
+    for (int i = 0; i < sorted.size(); i++) {
+      descriptors[1 + i] = sorted.get(i).getValue();
+      if (descriptors[1 + i] < FIRST_SOCKET + i) {
+        throw new IOException("cannot keep descriptor " + sorted.get(i));
       }
+    }
+    descriptors[0] = pipe();
+    try {
       int pid =
           Errno.check(
               Spawn.child(
-                  copies.stream().mapToInt(Integer::intValue).toArray(),
+                  descriptors,
                   shell.toString(),
                   "-c",
                   script,
@@ -372,28 +395,19 @@ public final class SocketKeeper implements DescriptorKeeper {
                   file.resolveSibling(FOLLOWED).toString(),
                   file.toString()),
               "cannot start the socket holder process");
-      return new Holder(pid, startOf(stat(pid)), List.copyOf(kept.keySet()));
+      return new Holder(pid, startOf(stat(pid)), sorted.stream().map(Map.Entry::getKey).toList());
     } finally {
-      copies.forEach(Libc::close);
+      Libc.close(descriptors[0]);
     }
   }
 
-  private static int copy(int descriptor, int least) throws IOException {
-    return Errno.check(Libc.fcntl(descriptor, Libc.F_DUPFD_CLOEXEC, least), "dup");
-  }
-
   /** Makes the holder's pipe: stores the write end, returns the read end. */
-  private int pipe(int least) throws IOException {
+  private int pipe() throws IOException {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment ends = arena.allocate(ValueLayout.JAVA_INT, 2);
       Errno.check(Libc.pipe2(ends.address(), Libc.O_CLOEXEC), "pipe");
       holderPipe = ends.getAtIndex(ValueLayout.JAVA_INT, 1);
-      int end = ends.getAtIndex(ValueLayout.JAVA_INT, 0);
-      try {
-        return copy(end, least);
-      } finally {
-        Libc.close(end);
-      }
+      return ends.getAtIndex(ValueLayout.JAVA_INT, 0);
     }
   }
 
