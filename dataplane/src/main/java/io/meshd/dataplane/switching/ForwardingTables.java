@@ -69,7 +69,9 @@ public final class ForwardingTables {
         old.services().forEach(balancer::keep);
         networks.add(old);
       } else {
-        networks.add(new NetworkTable(network, slotOfPort, balancer, policies));
+        PolicyTable before = old == null ? null : old.policy;
+        PolicyTable policy = network.policy().restricts() ? new PolicyTable(network, policies, before, balancer.nowSeconds()) : null;
+        networks.add(new NetworkTable(network, slotOfPort, balancer, policy));
       }
     }
     return new ForwardingTables(networks);

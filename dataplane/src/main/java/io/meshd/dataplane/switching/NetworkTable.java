@@ -62,8 +62,8 @@ final class NetworkTable {
       ForwardingSpec.Network network,
       ToIntFunction<String> slotOfPort,
       LoadBalancer balancer,
-      PolicyState policies) {
-    policy = network.policy().restricts() ? new PolicyTable(network, policies) : null;
+      @Nullable PolicyTable policy) {
+    this.policy = policy;
     routes = network.routed().routes().isEmpty() ? null : new SubnetTable(network);
     spec = network;
     slots = slots(network, slotOfPort);

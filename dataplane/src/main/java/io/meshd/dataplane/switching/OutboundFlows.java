@@ -60,6 +60,11 @@ final class OutboundFlows {
     return has(CONNECTED, port) || (!has(ACCEPTED, port) && (port >= EPHEMERAL || port > peerPort));
   }
 
+  /** Whether the port numbers are those of a server and its client. */
+  static boolean looksLikeServer(int port, int peerPort) {
+    return port < EPHEMERAL && peerPort >= EPHEMERAL;
+  }
+
   void forEachAccepted(IntConsumer visitor) {
     for (int port = 0; port < PORTS; port += Long.SIZE) {
       for (long bits = read(word(ACCEPTED, port)); bits != 0; bits &= bits - 1) {

@@ -34,11 +34,11 @@ final class PolicyFilter {
   /** Idle time after which a flow other than TCP gets no more replies, as in Linux's conntrack. */
   private static final int FLOW_SECONDS = 120;
 
-  /** Time in which a datagram counts as the answer to an audited one, and so opens no flow. */
+  /** Time in which a datagram answers a multicast or an {@link #INBOUND} flow. */
   private static final int ANSWER_SECONDS = 10;
 
-  /** Added to the protocol of a flow that passed only because of audit mode. */
-  private static final int AUDITED = 0x100;
+  /** Added to the protocol of a flow that the peer opened, in audit mode or by a removed rule. */
+  private static final int INBOUND = 0x100;
 
   /** The peer of a flow to a broadcast or multicast address. */
   private static final int ANY_PEER = 0;
@@ -103,10 +103,16 @@ final class PolicyFilter {
     if (target == null) {
       flows.remember(OutboundFlows.flow(ANY_PEER, protocol, ports), now);
     } else if (!target.isNodePort()
-        && !policy.allows(policy.member(target).group(), from.group(), service(protocol, ports))
-        && !flows.has(
-            OutboundFlows.flow(target.ip(), protocol | AUDITED, ports), now, ANSWER_SECONDS)) {
-      flows.remember(OutboundFlows.flow(target.ip(), protocol, ports), now);
+        && !policy.allows(policy.member(target).group(), from.group(), service(protocol, ports))) {
+      // A server that goes on sending to a client that no rule allows must not let it in again.
+      long inbound = OutboundFlows.flow(target.ip(), protocol | INBOUND, ports);
+      boolean answer = flows.has(inbound, now, ANSWER_SECONDS);
+      if (OutboundFlows.looksLikeServer(ports & 0xffff, ports >>> Short.SIZE)
+          && (answer || policy.allowedSince(now - ANSWER_SECONDS, target, sender, service(protocol, ports)))) {
+        flows.remember(inbound, now);
+      } else if (!answer) {
+        flows.remember(OutboundFlows.flow(target.ip(), protocol, ports), now);
+      }
     }
   }
 
@@ -138,7 +144,7 @@ final class PolicyFilter {
         return false;
       }
       if (!frame.hasTcpHeader() && !dryRun) {
-        flows.remember(OutboundFlows.flow(sender.ip(), protocol | AUDITED, ports), now);
+        flows.remember(OutboundFlows.flow(sender.ip(), protocol | INBOUND, ports), now);
       }
     }
     if (frame.isFragment()) {

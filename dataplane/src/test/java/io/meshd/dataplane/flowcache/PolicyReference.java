@@ -1,5 +1,6 @@
 package io.meshd.dataplane.flowcache;
 
+import org.jspecify.annotations.Nullable;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.NetworkPolicy;
 import io.meshd.dataplane.NetworkPolicy.Group;
@@ -36,8 +37,9 @@ final class PolicyReference {
 
   private final int node;
   private final List<Packet> opened = new ArrayList<>();
-  private final List<Packet> audited = new ArrayList<>();
+  private final List<Packet> inbound = new ArrayList<>();
   private NetworkPolicy policy = NetworkPolicy.NONE;
+  private @Nullable PolicyReference former;
 
   /**
    * @param node the address that is a node's own
@@ -48,9 +50,15 @@ final class PolicyReference {
 
   /** Only protected endpoints have a history. */
   void use(NetworkPolicy next) {
+    if (!policy.restricts() || !next.restricts()) {
+      former = null;
+    } else if (!next.rules().equals(policy.rules())) {
+      former = new PolicyReference(node);
+      former.policy = policy;
+    }
     policy = next;
     opened.removeIf(packet -> group(packet.from).mode() == Mode.OPEN);
-    audited.removeIf(packet -> group(packet.to).mode() == Mode.OPEN);
+    inbound.removeIf(packet -> group(packet.to).mode() == Mode.OPEN);
   }
 
   Outcome send(Packet packet, boolean throughVirtualIp) {
@@ -67,8 +75,11 @@ final class PolicyReference {
         && !(throughVirtualIp && outcome == Outcome.DENIED)) {
       opened.add(packet);
     }
+    if (isProtected(packet.from) && servesFormerClient(packet) && !(throughVirtualIp && outcome == Outcome.DENIED)) {
+      inbound.add(packet.reply(packet.kind));
+    }
     if (outcome == Outcome.AUDITED) {
-      audited.add(packet);
+      inbound.add(packet);
     }
     return outcome;
   }
@@ -81,9 +92,20 @@ final class PolicyReference {
       case ACK, PONG -> false;
       case UDP, GRE, PING ->
           !hasRule(opposite)
-              && !audited.contains(opposite)
-              && !(packet.kind == Kind.PING && audited.contains(packet.reply(Kind.PONG)));
+              && !inbound.contains(opposite)
+              && !servesFormerClient(packet)
+              && !(packet.kind == Kind.PING && inbound.contains(packet.reply(Kind.PONG)));
     };
+  }
+
+  private boolean servesFormerClient(Packet packet) {
+    Packet opposite = packet.reply(packet.kind);
+    return packet.kind == Kind.UDP
+        && packet.fromPort < 32_768
+        && packet.toPort >= 32_768
+        && !hasRule(opposite)
+        && former != null
+        && former.hasRule(opposite);
   }
 
   private boolean isReply(Packet packet) {

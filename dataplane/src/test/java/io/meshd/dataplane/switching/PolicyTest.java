@@ -97,6 +97,15 @@ class PolicyTest {
   }
 
   @Test
+  void removedRuleCutsUdpFlowWhoseServerKeepsSending() {
+    assertEquals("port 3", probe.port(APP, udp(APP, 40_000, DB, 53)));
+    NetworkPolicy before = network().policy();
+    probe.apply(network().with(new NetworkPolicy(before.groups(), before.unlisted(), List.of()), RoutedSubnets.NONE));
+    assertEquals("port 5", probe.port(DB, udp(DB, 53, APP, 40_000)));
+    assertEquals(DENIED, probe.port(APP, udp(APP, 40_000, DB, 53)));
+  }
+
+  @Test
   void greedyEndpointDisplacesOnlyItsOwnFlows() {
     probe.port(DB, udp(DB, 40_000, OTHER, 53));
     for (int port = 0; port < 12_000; port++) {

@@ -18,23 +18,28 @@ import java.util.TreeMap;
 final class SwitchProbe {
   private final LoopCounters counters = new LoopCounters();
   private final VirtualSwitch virtualSwitch;
+  private final LoadBalancer balancer;
+  private final Map<String, Integer> slots;
+  private final PolicyState policies = new PolicyState(null);
+  private ForwardingTables tables = ForwardingTables.EMPTY;
 
   /**
    * @param slots slots of the ports that have a TAP
    */
   SwitchProbe(ForwardingSpec.Network network, Map<String, Integer> slots) {
-    LoadBalancer balancer;
+    this.slots = slots;
     try {
       balancer = LoadBalancer.open(null, 1024, System::nanoTime);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    ForwardingTables tables =
-        ForwardingTables.compile(
-            new ForwardingSpec(List.of(network)),
-            port -> slots.getOrDefault(port, ForwardingTables.NO_SLOT),
-            balancer);
     virtualSwitch = new VirtualSwitch(tables, balancer, counters);
+    apply(network);
+  }
+
+  void apply(ForwardingSpec.Network network) {
+    tables = tables.next(new ForwardingSpec(List.of(network)), port -> slots.getOrDefault(port, ForwardingTables.NO_SLOT), balancer, policies);
+    virtualSwitch.use(tables);
   }
 
   /** Sends a frame from a TAP; the switch may change the array. */
