@@ -70,7 +70,10 @@ public final class ForwardingTables {
         networks.add(old);
       } else {
         PolicyTable before = old == null ? null : old.policy;
-        PolicyTable policy = network.policy().restricts() ? new PolicyTable(network, policies, before, balancer.nowSeconds()) : null;
+        PolicyTable policy =
+            network.policy().restricts()
+                ? new PolicyTable(network, policies, before, balancer.nowSeconds())
+                : null;
         networks.add(new NetworkTable(network, slotOfPort, balancer, policy));
       }
     }

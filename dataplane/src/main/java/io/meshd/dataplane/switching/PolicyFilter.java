@@ -108,7 +108,9 @@ final class PolicyFilter {
       long inbound = OutboundFlows.flow(target.ip(), protocol | INBOUND, ports);
       boolean answer = flows.has(inbound, now, ANSWER_SECONDS);
       if (OutboundFlows.looksLikeServer(ports & 0xffff, ports >>> Short.SIZE)
-          && (answer || policy.allowedSince(now - ANSWER_SECONDS, target, sender, service(protocol, ports)))) {
+          && (answer
+              || policy.allowedSince(
+                  now - ANSWER_SECONDS, target, sender, service(protocol, ports)))) {
         flows.remember(inbound, now);
       } else if (!answer) {
         flows.remember(OutboundFlows.flow(target.ip(), protocol, ports), now);

@@ -1,6 +1,5 @@
 package io.meshd.dataplane.switching;
 
-import java.util.Objects;
 import io.meshd.dataplane.ForwardingSpec;
 import io.meshd.dataplane.NetworkPolicy;
 import io.meshd.dataplane.NetworkPolicy.Mode;
@@ -10,6 +9,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -35,7 +35,8 @@ final class PolicyTable {
   record Member(Group group, @Nullable OutboundFlows flows) {}
 
   /** The lookups of an earlier table, and when its rules were replaced. */
-  private record Former(Member unlisted, LongTable<Member> members, LongTable<int[]> grants, int endSeconds) {}
+  private record Former(
+      Member unlisted, LongTable<Member> members, LongTable<int[]> grants, int endSeconds) {}
 
   final PolicyState state;
   final List<Group> groups = new ArrayList<>();
@@ -53,7 +54,11 @@ final class PolicyTable {
   /**
    * @param before the table that this one replaces
    */
-  PolicyTable(ForwardingSpec.Network network, PolicyState state, @Nullable PolicyTable before, int nowSeconds) {
+  PolicyTable(
+      ForwardingSpec.Network network,
+      PolicyState state,
+      @Nullable PolicyTable before,
+      int nowSeconds) {
     this.state = state;
     NetworkPolicy policy = network.policy();
     rules = policy.rules();

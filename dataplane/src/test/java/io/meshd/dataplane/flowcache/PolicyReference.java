@@ -1,6 +1,5 @@
 package io.meshd.dataplane.flowcache;
 
-import org.jspecify.annotations.Nullable;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.NetworkPolicy;
 import io.meshd.dataplane.NetworkPolicy.Group;
@@ -9,6 +8,7 @@ import io.meshd.dataplane.NetworkPolicy.Rule;
 import io.meshd.dataplane.PolicyVerdict.Outcome;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** What a policy means, by searching its lists and all that was sent. Slow and plain. */
 final class PolicyReference {
@@ -75,7 +75,9 @@ final class PolicyReference {
         && !(throughVirtualIp && outcome == Outcome.DENIED)) {
       opened.add(packet);
     }
-    if (isProtected(packet.from) && servesFormerClient(packet) && !(throughVirtualIp && outcome == Outcome.DENIED)) {
+    if (isProtected(packet.from)
+        && servesFormerClient(packet)
+        && !(throughVirtualIp && outcome == Outcome.DENIED)) {
       inbound.add(packet.reply(packet.kind));
     }
     if (outcome == Outcome.AUDITED) {

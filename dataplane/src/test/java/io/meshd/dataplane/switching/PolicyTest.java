@@ -100,7 +100,11 @@ class PolicyTest {
   void removedRuleCutsUdpFlowWhoseServerKeepsSending() {
     assertEquals("port 3", probe.port(APP, udp(APP, 40_000, DB, 53)));
     NetworkPolicy before = network().policy();
-    probe.apply(network().with(new NetworkPolicy(before.groups(), before.unlisted(), List.of()), RoutedSubnets.NONE));
+    probe.apply(
+        network()
+            .with(
+                new NetworkPolicy(before.groups(), before.unlisted(), List.of()),
+                RoutedSubnets.NONE));
     assertEquals("port 5", probe.port(DB, udp(DB, 53, APP, 40_000)));
     assertEquals(DENIED, probe.port(APP, udp(APP, 40_000, DB, 53)));
   }

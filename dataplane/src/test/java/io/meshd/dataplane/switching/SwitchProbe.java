@@ -38,7 +38,12 @@ final class SwitchProbe {
   }
 
   void apply(ForwardingSpec.Network network) {
-    tables = tables.next(new ForwardingSpec(List.of(network)), port -> slots.getOrDefault(port, ForwardingTables.NO_SLOT), balancer, policies);
+    tables =
+        tables.next(
+            new ForwardingSpec(List.of(network)),
+            port -> slots.getOrDefault(port, ForwardingTables.NO_SLOT),
+            balancer,
+            policies);
     virtualSwitch.use(tables);
   }
 
