@@ -57,6 +57,7 @@ public final class HostFirewall implements AutoCloseable {
   private volatile boolean denying = true;
 
   private volatile @Nullable String failure;
+  private volatile boolean needsBridgeFilter;
 
   /** Read before the last update that succeeded; null after one that failed. */
   private volatile @Nullable Revision checked;
@@ -255,6 +256,21 @@ public final class HostFirewall implements AutoCloseable {
     return all;
   }
 
+  /** Sets whether meshd's rules must see the frames between containers on docker_gwbridge. */
+  void expectBridgeFilter(boolean needed) {
+    needsBridgeFilter = needed;
+  }
+
+  private boolean lacksBridgeFilter() throws IOException {
+    Path settings = Sysctls.NET.resolve("bridge");
+    return Link.list(netns).stream().anyMatch(one -> one.name().equals(NodeBridges.DOCKER_GATEWAY))
+        && NetworkNamespaces.call(
+            netns,
+            () ->
+                Sysctls.number(settings.resolve("bridge-nf-call-iptables"), 0) == 0
+                    || Sysctls.number(settings.resolve("bridge-nf-call-ip6tables"), 0) == 0);
+  }
+
   /** Examines the host's rules as they are now. */
   public synchronized List<FirewallFinding> review() throws IOException {
     List<FilterTable> all = read(program, netns);
@@ -262,6 +278,15 @@ public final class HostFirewall implements AutoCloseable {
     Set<ListeningPort> listening = ports;
     if (listening != null) {
       findings.addAll(DockerUserReview.examine(all, netns, listening));
+    }
+    if (needsBridgeFilter && lacksBridgeFilter()) {
+      findings.add(
+          new FirewallFinding(
+              true,
+              "containers on this node can bypass allow-from over docker_gwbridge, because the"
+                  + " kernel does not filter bridged packets",
+              "run `modprobe br_netfilter`, and set net.bridge.bridge-nf-call-iptables and"
+                  + " bridge-nf-call-ip6tables to 1"));
     }
     if (failure != null) {
       findings.add(

@@ -38,6 +38,7 @@ import org.slf4j.LoggerFactory;
 public final class NodeBridges {
   public static final String LOCAL = "mesh_bridge";
   public static final String GATEWAY = "mesh_gwbridge";
+  static final String DOCKER_GATEWAY = "docker_gwbridge";
   public static final int MTU = 1500;
   private static final Logger LOG = LoggerFactory.getLogger(NodeBridges.class);
   private static final String TABLE = "meshd";
@@ -48,6 +49,11 @@ public final class NodeBridges {
   private final HostTables tables;
   private final HostFirewall firewall;
   private volatile @Nullable Subnets ensured;
+
+  /** Exists while containers are isolated, so that the next daemon's first rules keep them so. */
+  private final Path isolationFile;
+
+  private volatile boolean isolated;
 
   /** The bridges' subnets, such as 172.17.0.0/16. */
   @JsonIgnoreProperties(ignoreUnknown = true)
@@ -71,6 +77,7 @@ public final class NodeBridges {
   NodeBridges(@Nullable Path hostNetns, Path file, IpForwarding forwarding, String iptables) {
     this.hostNetns = hostNetns;
     this.file = file;
+    this.isolationFile = file.resolveSibling("isolate-containers");
     this.tables = new HostTables(hostNetns);
     this.firewall = new HostFirewall(hostNetns, tables, forwarding, iptables);
   }
@@ -88,11 +95,33 @@ public final class NodeBridges {
   public Subnets ensure() throws IOException {
     Subnets subnets = subnets();
     ensured = subnets;
-    tables.replace("inet", TABLE, rules(subnets));
+    isolated = Files.exists(isolationFile);
+    tables.replace("inet", TABLE, rules(subnets, isolated));
+    firewall.expectBridgeFilter(isolated);
     firewall.install();
     makeBridge(LOCAL, subnets.local());
     makeBridge(GATEWAY, subnets.gateway());
     return subnets;
+  }
+
+  /**
+   * Sets whether containers' egress addresses on docker_gwbridge take only replies and connections
+   * to published ports, as those on {@value #GATEWAY} always do. A policy must not depend on the
+   * Engine's own rules, which an administrator can turn off and which may leave out IPv6.
+   */
+  public void isolateContainers(boolean wanted) throws IOException {
+    if (wanted == isolated) {
+      return;
+    }
+    Subnets subnets = Objects.requireNonNull(ensured, "the bridges were never made");
+    tables.replace("inet", TABLE, rules(subnets, wanted));
+    firewall.expectBridgeFilter(wanted);
+    if (wanted) {
+      DurableFiles.write(isolationFile, new byte[0]);
+    } else {
+      Files.deleteIfExists(isolationFile);
+    }
+    isolated = wanted;
   }
 
   /**
@@ -206,6 +235,7 @@ public final class NodeBridges {
     errors.attempt(() -> tables.remove("inet", TABLE));
     errors.attempt(firewall::remove);
     errors.attempt(() -> Files.deleteIfExists(file));
+    errors.attempt(() -> Files.deleteIfExists(isolationFile));
     errors.throwIfAny();
   }
 
@@ -261,7 +291,7 @@ public final class NodeBridges {
     }
   }
 
-  private static String rules(Subnets subnets) {
+  private static String rules(Subnets subnets, boolean isolated) {
     return """
       chain postrouting {
         type nat hook postrouting priority srcnat; policy accept;
@@ -273,7 +303,7 @@ public final class NodeBridges {
         ct status dnat accept
         iifname "%4$s" oifname { "%3$s", "%4$s" } drop
         iifname "%3$s" oifname "%4$s" drop
-        iifname != { "%3$s", "%4$s" } oifname { "%3$s", "%4$s" } jump inbound
+        iifname != { "%3$s", "%4$s" } oifname { "%3$s", "%4$s" } jump inbound%5$s
       }
       chain inbound {
         ct state established,related accept
@@ -285,6 +315,11 @@ public final class NodeBridges {
         iifname { "%3$s", "%4$s" } ip saddr 127.0.0.0/8 drop
       }
     """
-        .formatted(subnets.local(), subnets.gateway(), LOCAL, GATEWAY);
+        .formatted(
+            subnets.local(),
+            subnets.gateway(),
+            LOCAL,
+            GATEWAY,
+            isolated ? "; oifname \"" + DOCKER_GATEWAY + "\" jump inbound" : "");
   }
 }
