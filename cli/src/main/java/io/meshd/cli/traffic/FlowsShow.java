@@ -163,7 +163,9 @@ public final class FlowsShow extends CliCommand {
         packet == null
             ? Objects.requireNonNullElse(drop.toNode(), "")
             : TrafficText.named(packet.destination(), noTrunc));
-    fields.put("Packet", packet == null ? "" : (packet.protocol() + " " + packet.detail()).strip());
+    String kind = packet == null ? "" : (packet.protocol() + " " + packet.detail()).strip();
+    fields.put("Packet", drop.rule() == null ? kind : kind + " (" + drop.rule() + ")");
+    fields.put("Rule", Objects.requireNonNullElse(drop.rule(), ""));
     fields.put("Frames", String.valueOf(drop.count()));
     return new Row("*flows.dropContext", fields);
   }

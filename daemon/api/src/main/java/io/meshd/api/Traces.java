@@ -78,7 +78,7 @@ public final class Traces {
    * A step of the path.
    *
    * @param node hostname of the node that decides the step
-   * @param step name, neighbour, virtual-ip, switch, vxlan, deliver, server, way-out, listener,
+   * @param step name, neighbour, virtual-ip, switch, vxlan, policy, deliver, server, way-out, listener,
    *     backend, host-port or answer
    * @param backends candidates, the chosen one included; null when nothing was chosen
    */
@@ -219,6 +219,7 @@ public final class Traces {
    * @param answered counter's name, when the switch itself answered the packet
    * @param dropped counter's name, when the packet was dropped
    * @param carrier who carries later frames, in words; null where meshd carries all
+   * @param policy why a policy lets the packet pass, in words; null if none applies or it is dropped
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Frame(
@@ -240,7 +241,8 @@ public final class Traces {
       @JsonProperty("Answered") @Nullable String answered,
       @JsonProperty("Dropped") @Nullable String dropped,
       @JsonProperty("Meaning") @Nullable String meaning,
-      @JsonProperty("Carrier") @Nullable String carrier) {}
+      @JsonProperty("Carrier") @Nullable String carrier,
+      @JsonProperty("Policy") @Nullable String policy) {}
 
   /**
    * Answer to {@link Connect}; absent when the node does not publish the port.

@@ -97,12 +97,14 @@ public final class Traffic {
   /**
    * A dropped frame.
    *
-   * @param reason as in the {@code dropped.} counters
+   * @param reason as in the {@code dropped.} counters, or {@code policy_audit} for a frame that
+   *     passed in audit mode
    * @param count frames dropped for this reason since the last one shown, this one included
    * @param network null when unknown
    * @param from sender, derived from the port or node that the frame came from; null when unknown
    * @param toNode node that the frame was already queued for; null otherwise
    * @param packet null when the frame was not built yet or no longer kept
+   * @param rule the setting and the service whose policy refuses the frame; null for other reasons
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Drop(
@@ -114,7 +116,8 @@ public final class Traffic {
       @JsonProperty("Network") @Nullable String network,
       @JsonProperty("From") @Nullable String from,
       @JsonProperty("ToNode") @Nullable String toNode,
-      @JsonProperty("Packet") @Nullable Headers packet) {}
+      @JsonProperty("Packet") @Nullable Headers packet,
+      @JsonProperty("Rule") @Nullable String rule) {}
 
   /**
    * Headers of a packet.

@@ -10,8 +10,8 @@ import java.util.regex.Pattern;
 
 /**
  * Maps the counters of {@code meshctl counters} to metrics. The counters' names come from closed
- * sets ({@code DropReason}, {@code IngressCounter} and similar) and from the numbers of published
- * ports, so the labels are bounded too. A counter without a family of its own appears in the family
+ * sets ({@code DropReason}, {@code IngressCounter} and similar) and from published ports and protected
+ * services, so the labels are bounded too. A counter without a family of its own appears in the family
  * {@code events} under its name, so a new counter is visible immediately.
  */
 final class CounterFamilies {
@@ -23,6 +23,11 @@ final class CounterFamilies {
               "dropped.{reason}",
               "dropped_frames",
               "Overlay frames dropped by this node, by reason."),
+          counter(
+              "policy.{verdict=denied|audited}.{network=[^.]+}.{target}.{rule=[^.]+}",
+              "policy_frames",
+              "Frames to a protected service that no rule allows: dropped (denied), or passed in"
+                  + " audit mode (audited), by the setting that protects it (rule)."),
           counter(
               "tap.{direction}_frames",
               "tap_frames",
@@ -154,6 +159,14 @@ final class CounterFamilies {
               "ingress_connections",
               "Connections to published TCP ports that were accepted, connected to a"
                   + " backend, or completed normally."),
+          gauge(
+              "floating.held.{address}",
+              "floating_address_held",
+              "1 if this node holds the floating address, else 0."),
+          counter(
+              "floating.taken.{address}",
+              "floating_address_takeovers",
+              "Times this node took the floating address."),
           counter(
               "dns.queries.{transport}",
               "dns_queries",

@@ -29,7 +29,7 @@ public final class NodeReading {
 
   private static final Pattern DROPS =
       Pattern.compile(
-          "dropped\\..*|ingress\\.(failed|udp\\.dropped)\\..*|dns\\.dropped\\..*|.*\\.refused\\..*");
+          "(dropped|policy)\\..*|ingress\\.(failed|udp\\.dropped)\\..*|dns\\.dropped\\..*|.*\\.refused\\..*");
 
   private NodeReading() {}
 

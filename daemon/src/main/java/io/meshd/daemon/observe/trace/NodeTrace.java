@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.trace;
 
+import io.meshd.dataplane.PolicyVerdict;
 import io.meshd.api.Traces;
 import io.meshd.daemon.dns.NameTrial;
 import io.meshd.daemon.dns.NodeNames;
@@ -129,7 +130,10 @@ public final class NodeTrace {
       ProbeStep step, @Nullable String port, Ipv4Address other, boolean viaVirtualIp)
       throws IOException, InterruptedException {
     String dropped = step.dropped() == null ? null : "dropped." + step.dropped();
-    String meaning = step.meaning();
+    PolicyVerdict verdict = step.policy();
+    boolean denied = verdict != null && verdict.outcome() == PolicyVerdict.Outcome.DENIED;
+    String policy = verdict == null ? null : PolicyText.sentence(verdict);
+    String meaning = denied ? policy : step.meaning();
     boolean detached = false;
     for (FastPathStatus.Fault fault : dataplane.fastPath().faults()) {
       if (fault.port() == null) {
@@ -167,7 +171,8 @@ public final class NodeTrace {
             step.answer(),
             dropped,
             meaning,
-            carrier);
+            carrier,
+            denied ? null : policy);
     return new Traces.Found(null, frame, null, null);
   }
 

@@ -15,8 +15,11 @@ final class OverlayTrace {
   /** Loss above this share is shown: two probes of a minute. A single lost probe means nothing. */
   private static final double SHOWN_LOSS = 0.03;
 
+  private static final String POLICY_DENIED = "dropped.policy_denied";
+
   private final TraceRun run;
   private final int protocol;
+  private @Nullable String lastPolicy;
 
   /** {@code protocol}: as in the IPv4 header. */
   OverlayTrace(TraceRun run, int protocol) {
@@ -60,7 +63,7 @@ final class OverlayTrace {
                   sent.destination(),
                   TraceRun.how(sent.byClient(), "flows")),
           run.named(sent.backends()));
-    } else if (sent.service() != null) {
+    } else if (sent.service() != null && !POLICY_DENIED.equals(sent.dropped())) {
       run.hop(
           nodeId,
           "virtual-ip",
@@ -207,6 +210,12 @@ final class OverlayTrace {
   }
 
   private void requirePassed(String nodeId, String step, Frame frame) throws TraceRun.Stop {
+    String policy = frame.policy();
+    // The nodes of the client and of the server may both report the same verdict.
+    if (policy != null && !policy.equals(lastPolicy)) {
+      lastPolicy = policy;
+      run.hop(nodeId, "policy", policy);
+    }
     String reason = frame.dropped();
     if (reason != null) {
       String meaning = Objects.requireNonNullElse(frame.meaning(), "");

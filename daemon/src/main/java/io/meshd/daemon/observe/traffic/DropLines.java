@@ -1,5 +1,7 @@
 package io.meshd.daemon.observe.traffic;
 
+import io.meshd.daemon.observe.trace.PolicyText;
+import io.meshd.dataplane.PolicyVerdict;
 import io.meshd.api.Traffic.Drop;
 import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.SeenFrame;
@@ -41,15 +43,17 @@ final class DropLines {
   }
 
   private Drop drop(SeenFrame frame) {
+    PolicyVerdict verdict = frame.policy();
     return new Drop(
         names.ownHostname(),
         frame.unixMicros(),
         Objects.requireNonNullElse(frame.dropped(), ""),
-        Objects.requireNonNullElse(frame.meaning(), ""),
+        Objects.requireNonNullElse(PolicyText.meaning(frame), ""),
         frame.count(),
         names.network(frame.vni()),
         FrameText.sender(names, frame),
         names.node(frame.to().vtep()),
-        FrameText.headers(names, frame, frame.packet()));
+        FrameText.headers(names, frame, frame.packet()),
+ verdict == null ? null : PolicyText.rule(verdict));
   }
 }

@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.traffic;
 
+import io.meshd.daemon.observe.trace.PolicyText;
 import io.meshd.api.Traffic;
 import io.meshd.api.Traffic.Headers;
 import io.meshd.api.Traffic.Packet;
@@ -68,6 +69,6 @@ final class PacketLines {
         names.owner(frame.to().port()),
         names.node(frame.to().vtep()),
         frame.dropped(),
-        frame.meaning());
+        PolicyText.meaning(frame));
   }
 }

@@ -6,9 +6,19 @@ import { ago, bytesPerSecond, count, ofEvent, ofNode, perSecond } from './words.
 
 const isDrop = (name) => !/^(tap|ingress\.bytes)\./.test(name);
 
+/** Counts by protected service. Its denied frames are also in `dropped.policy_denied`. */
+const POLICY = /^policy\.(denied|audited)\.([^.]+)\.(.+)\.([^.]+)$/;
+
+function reasonText(name) {
+  const [, verdict, network, target, rule] = POLICY.exec(name) ?? [];
+  return verdict
+    ? `${verdict} by ${rule} of ${target} on ${network}`
+    : name.replace(/^dropped\./, '').replaceAll('_', ' ');
+}
+
 export function nodes(section, overview, rates) {
   rows(section.querySelector('tbody'), overview.Nodes, (node) => node.ID, (node) => {
-    const drops = Object.keys(node.Counters).filter(isDrop);
+    const drops = Object.keys(node.Counters).filter((name) => isDrop(name) && !POLICY.test(name));
     const availability = node.Availability === 'active' ? '' : `, ${node.Availability}`;
     return [
       { text: node.Hostname, title: `${node.ID}, ${node.Address}` },
@@ -53,7 +63,7 @@ export function drops(section, overview, rates) {
   section.querySelector('.empty').hidden = worst.length > 0;
   section.querySelector('.scroll').hidden = worst.length === 0;
   rows(section.querySelector('tbody'), worst, (reason) => reason.name, (reason) => [
-    reason.name.replace(/^dropped\./, '').replaceAll('_', ' '),
+    reasonText(reason.name),
     number(count(reason.total)),
     number(perSecond(reason.rate), reason.rate ? 'warned' : ''),
     reason.on,

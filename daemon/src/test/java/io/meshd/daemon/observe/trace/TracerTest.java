@@ -234,6 +234,7 @@ class TracerTest {
         null,
         null,
         null,
+        null,
         null);
   }
 }

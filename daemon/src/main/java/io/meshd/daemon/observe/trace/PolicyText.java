@@ -1,0 +1,32 @@
+package io.meshd.daemon.observe.trace;
+
+import org.jspecify.annotations.Nullable;
+import io.meshd.dataplane.SeenFrame;
+import io.meshd.dataplane.PolicyVerdict;
+
+/** A policy's verdict in words, for traces and the list of dropped frames. */
+public final class PolicyText {
+  private PolicyText() {}
+
+  /** The protected service and its rule or setting: {@code allow-from of shop_db}. */
+  public static String rule(PolicyVerdict verdict) {
+    return verdict.rule() + " of " + verdict.group();
+  }
+
+  /** Why a frame was dropped or reported; null if it was neither. */
+  public static @Nullable String meaning(SeenFrame frame) {
+    PolicyVerdict verdict = frame.policy();
+    return verdict == null || frame.dropped() == null ? frame.meaning() : sentence(verdict);
+  }
+
+  static String sentence(PolicyVerdict verdict) {
+    String refusal =
+        "no rule allows this connection to %s, which is protected by io.meshd.%s"
+            .formatted(verdict.group(), verdict.rule());
+    return switch (verdict.outcome()) {
+      case ALLOWED -> "allowed by rule " + rule(verdict);
+      case AUDITED -> "passes only in audit mode: " + refusal;
+      case DENIED -> refusal;
+    };
+  }
+}
