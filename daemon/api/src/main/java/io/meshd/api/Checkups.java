@@ -34,7 +34,7 @@ public final class Checkups {
    * @param node hostname of the node that is healthy or needs the action
    * @param check one word: vxlan, gossip, control, bulk, address, certificate, subnets, ports,
    *     firewall, egress, dns, fastpath, drops, disk, limits, kernel; for all nodes together, by
-   *     the leader: nodes, clock, images, scheduler
+   *     the leader: nodes, clock, images, policy, scheduler
    * @param mend what to do about it; null when there is nothing to do
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)

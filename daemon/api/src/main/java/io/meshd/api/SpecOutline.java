@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * passwords, and are left out. Only an outline is written to a disk in plaintext.
  */
 public final class SpecOutline {
+  /** The label in which {@code docker stack deploy} names a service's stack. */
+  public static final String STACK_LABEL = "com.docker.stack.namespace";
+
   private SpecOutline() {}
 
   /** Keeps hostname, TTY, restart policy, networks and runtime. */
@@ -69,14 +72,24 @@ public final class SpecOutline {
         : networks.stream().filter(one -> !one.onNodeLocalNetwork()).toList();
   }
 
-  /** Keeps name, mode, networks, ports, and the labels that the hostname's template names. */
+  /**
+   * Keeps name, mode, networks, ports, the labels that the hostname's template names, and the stack
+   * of a service with a policy, whose rules depend on it.
+   */
   public static ServiceSpec of(ServiceSpec spec) {
     String hostname = spec.taskTemplate().containerSpec().hostname();
-    if (hostname == null || !hostname.contains(".Labels") || spec.labels() == null) {
+    String template = hostname != null && hostname.contains(".Labels") ? hostname : null;
+    boolean policy = spec.endpointSpec() != null && spec.endpointSpec().policy() != null;
+    if (spec.labels() == null || (template == null && !policy)) {
       return withLabels(spec, null);
     }
     Map<String, String> named = new TreeMap<>(spec.labels());
-    named.keySet().removeIf(key -> !hostname.contains(key));
+    named
+        .keySet()
+        .removeIf(
+            key ->
+                !(template != null && template.contains(key))
+                    && !(policy && key.equals(STACK_LABEL)));
     return withLabels(spec, named);
   }
 

@@ -135,7 +135,7 @@ public final class ForwardingCompiler {
     return wanted
         .filter(n -> own.containsKey(n.id()) || !parts(n.id()).ports.isEmpty())
         .sorted(Comparator.comparing(NetworkRecord::id))
-        .map(n -> network(n, own))
+        .map(n -> PolicyCompiler.complete(network(n, own), state, n))
         .toList();
   }
 

@@ -67,6 +67,7 @@ final class LocalRestart {
         NO_PLACE,
         null,
         task.jobIteration(),
+        null,
         null);
   }
 }

@@ -220,6 +220,7 @@ final class ServiceTransitions {
   /** The spec as it is stored: networks as IDs, all in the task template. */
   private static Services.ServiceSpec resolved(Draft draft, Services.ServiceSpec spec) {
     List<Services.NetworkAttachmentConfig> networks = ServiceAddresses.resolve(draft, spec);
+    PolicyCheck.check(draft, spec, networks);
     Services.TaskSpec task = spec.taskTemplate();
     return new Services.ServiceSpec(
         spec.name(),
@@ -314,6 +315,7 @@ final class ServiceTransitions {
   static String remove(Draft draft, Command.RemoveService command) {
     ServiceRecord service = draft.service(command.service());
     draft.services = draft.services.minus(service.id());
+    ServiceAccess.leaveToTasks(draft, service);
     for (TaskRecord task : draft.groups.tasksOfService(draft, service.id())) {
       TaskTransitions.end(draft, task, TaskState.REMOVE);
     }

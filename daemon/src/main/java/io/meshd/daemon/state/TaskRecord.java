@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param jobIteration run of the job that the task belongs to; null if the service is no job
  * @param genericResources what the task got of its node, by kind, see {@link GenericResources};
  *     null for nothing
+ * @param lastAccess policy and routes of the task's removed service, which hold until the task
+ *     ends; null while the service exists
  */
 public record TaskRecord(
     String id,
@@ -36,7 +38,8 @@ public record TaskRecord(
     List<Attachment> attachments,
     @Nullable RegistryAuth registryAuth,
     @Nullable Long jobIteration,
-    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Map<String, String> genericResources) {
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Map<String, String> genericResources,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable ServiceAccess lastAccess) {
 
   /**
    * The task's status as its node last reported it.
@@ -194,6 +197,7 @@ public record TaskRecord(
     List<Attachment> attachments = TaskRecord.this.attachments;
     @Nullable RegistryAuth registryAuth = TaskRecord.this.registryAuth;
     @Nullable Map<String, String> genericResources = TaskRecord.this.genericResources;
+    @Nullable ServiceAccess lastAccess = TaskRecord.this.lastAccess;
 
     /** Builds the record with the draft's version and time. */
     TaskRecord build(Draft draft) {
@@ -219,7 +223,8 @@ public record TaskRecord(
           attachments,
           registryAuth,
           jobIteration,
-          genericResources);
+          genericResources,
+          lastAccess);
     }
   }
 }

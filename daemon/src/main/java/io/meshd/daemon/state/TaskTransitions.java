@@ -54,7 +54,8 @@ final class TaskTransitions {
                   placement.attachments,
                   service.registryAuth(),
                   command.jobIteration(),
-                  GenericResources.assign(draft, placement.nodeId, service.spec().taskTemplate())));
+                  GenericResources.assign(draft, placement.nodeId, service.spec().taskTemplate()),
+ null));
       fixed.handOver(draft, task.id());
     }
     return "";

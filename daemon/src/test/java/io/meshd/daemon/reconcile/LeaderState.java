@@ -342,6 +342,7 @@ final class LeaderState {
             attachments,
             null,
             null,
+            null,
             null);
     change(s -> withTask(s, task));
     return id;

@@ -97,6 +97,7 @@ class LocalRestartTest {
         task.attachments(),
         null,
         null,
+        null,
         null);
   }
 

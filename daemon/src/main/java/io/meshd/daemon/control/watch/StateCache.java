@@ -1,5 +1,9 @@
 package io.meshd.daemon.control.watch;
 
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.ServiceAccess;
+import io.meshd.daemon.state.RecordMap;
+import java.util.Objects;
 import io.meshd.daemon.host.disk.DataKeys;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
@@ -15,7 +19,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps the last state on disk, so that a node can restart without a manager. Writes it whole and
  * atomically, at most once per second and with pauses that grow with the time that a write takes:
- * after a crash the state on disk may be a little older.
+ * after a crash the state on disk may be a little older. A change of a service's policy or routes
+ * ends the pause, so that a restart does not bring the earlier rules back.
  */
 public final class StateCache implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StateCache.class);
@@ -29,6 +34,8 @@ public final class StateCache implements AutoCloseable {
   private final @Nullable DataKeys keys;
   private final String nodeId;
   private @Nullable ClusterState unwritten;
+  private ClusterState last = ClusterState.empty();
+  private boolean urgent;
 
   /** The record whose key rings were written last, as they rarely change. */
   private @Nullable ClusterRecord ringsOf;
@@ -64,14 +71,23 @@ public final class StateCache implements AutoCloseable {
   public synchronized void keep(ClusterState state) {
     boolean lastIsWritten = unwritten == null;
     unwritten = state;
+    RecordMap.changes(
+        last.services(),
+        state.services(),
+        (_, before, now) -> urgent |= !Objects.equals(access(before), access(now)));
+    last = state;
     if (writer == null && !closed) {
       // A virtual thread would keep one of the few carriers from the API's calls while it encodes.
       writer =
           Thread.ofPlatform().daemon().name("state-cache").start(Supervisor.restarting(this::run));
     }
-    if (lastIsWritten) {
+    if (lastIsWritten || urgent) {
       notifyAll(); // otherwise the writer pauses after a write, and goes on by itself
     }
+  }
+
+  private static @Nullable ServiceAccess access(@Nullable ServiceRecord service) {
+    return service == null ? null : ServiceAccess.of(service.spec());
   }
 
   private void run() {
@@ -87,6 +103,7 @@ public final class StateCache implements AutoCloseable {
           }
           state = unwritten;
           unwritten = null;
+          urgent = false;
         }
         long began = System.nanoTime();
         write(state);
@@ -103,7 +120,7 @@ public final class StateCache implements AutoCloseable {
 
   private synchronized void pause(long nanos) throws InterruptedException {
     long end = System.nanoTime() + nanos;
-    for (long left = nanos / 1_000_000; left > 0 && !closed; ) {
+    for (long left = nanos / 1_000_000; left > 0 && !closed && !urgent; ) {
       wait(left);
       left = (end - System.nanoTime()) / 1_000_000;
     }

@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
+import io.meshd.daemon.reconcile.PolicyCompiler;
 import io.meshd.api.Checkups;
 import io.meshd.api.Checkups.Checkup;
 import io.meshd.api.Checkups.Finding;
@@ -101,6 +102,7 @@ final class ClusterCheckup {
     }
     addLate();
     all.stream().filter(node -> node.id().equals(self)).forEach(this::compareImages);
+    all.stream().filter(node -> node.id().equals(self)).forEach(this::checkRules);
     findings.addAll(reported);
     findings.sort(Comparator.comparing(Finding::node)); // each node's in the order of its checks
     return new Checkup(answered, List.copyOf(findings));
@@ -262,6 +264,20 @@ final class ClusterCheckup {
         ("run `meshctl service update --image %1$s@sha256:DIGEST %2$s`, or run `docker"
                 + " pull %1$s` on these nodes and then `meshctl service update --force %2$s`")
             .formatted(image.name, image.service));
+  }
+
+  /** A note only: the client may be deployed later, or be a container that runs now and then. */
+  private void checkRules(NodeRecord leader) {
+    PolicyCompiler.unmatched(state)
+        .forEach(
+            (service, rules) ->
+                add(
+                    leader,
+                    "policy",
+                    Result.NOTE,
+                    "allow-from of service %s has rules that match nothing on its networks: %s"
+                        .formatted(service, String.join(", ", rules)),
+                    "correct the name, or attach the client to a network of " + service));
   }
 
   private void add(
