@@ -1,5 +1,6 @@
 package io.meshd.daemon.reconcile;
 
+import io.meshd.daemon.state.view.NetworkParts;
 import static io.meshd.daemon.state.TestCluster.AT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -90,10 +91,11 @@ class PolicyCompilerTest {
 
   /** The table of a running daemon, which must be that of a daemon that starts from its disk. */
   private ForwardingSpec.Network table(String network) {
-    ClusterState state = part.of(NodeSecrets.of(cluster.state(), "n2"));
+    ClusterState whole = cluster.state().withKeys(List.of(), List.of());
+    ClusterState state = part.of(NodeSecrets.of(whole, "n2"));
     ForwardingSpec running = compiled.compile(state, HERE, PreservedPorts.of(state));
     ClusterState stored =
-        StateCodec.decode(StateCodec.encode(NodeSecrets.without(cluster.state())));
+        StateCodec.decode(StateCodec.encode(NodeSecrets.without(whole)));
     assertEquals(ForwardingCompiler.compile(stored, "n2", HERE).networks(), running.networks());
     return running.networks().stream().filter(n -> n.id().equals(network)).findAny().orElseThrow();
   }
@@ -250,14 +252,17 @@ class PolicyCompilerTest {
   }
 
   @Test
-  void changeOfRulesReplacesNoTaskAndCompilesOneNetwork() {
+  void changeOfRulesReplacesNoTaskAndConcernsOneNetwork() {
     network("other", "10.7.0.0/24", "deny");
     service("db", Map.of(), "net");
     assertFalse(table("net").policy().restricts());
-    long before = compiled.count();
+    NetworkParts parts = new NetworkParts();
+    ClusterState net = parts.of(cluster.state(), "net");
+    ClusterState other = parts.of(cluster.state(), "other");
     cluster.done(cluster.update("db", spec("db", allowFrom("onnet"), "net")));
     assertEquals(List.of("onnet"), sources());
-    assertEquals(before + 1, compiled.count());
+    assertFalse(parts.of(cluster.state(), "net").hasSameRecords(net));
+    assertTrue(parts.of(cluster.state(), "other").hasSameRecords(other));
     assertTrue(cluster.service("db").isUpToDate(cluster.task("db1")));
     assertNull(cluster.task("db1").lastAccess());
   }

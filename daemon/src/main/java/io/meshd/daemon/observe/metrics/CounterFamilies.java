@@ -168,6 +168,11 @@ final class CounterFamilies {
               "floating_address_takeovers",
               "Times this node took the floating address."),
           counter(
+              "host_ports.dropped.{reason}",
+              "host_port_dropped_packets",
+              "Packets to host-mode ports, or to a container's egress address, that the kernel"
+                  + " dropped because the client is not on the port's allow-list."),
+          counter(
               "dns.queries.{transport}",
               "dns_queries",
               "Queries received by the embedded DNS server, by transport."),
