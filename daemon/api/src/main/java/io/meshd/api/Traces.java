@@ -78,8 +78,8 @@ public final class Traces {
    * A step of the path.
    *
    * @param node hostname of the node that decides the step
-   * @param step name, neighbour, virtual-ip, switch, vxlan, policy, deliver, server, way-out, listener,
-   *     backend, host-port or answer
+   * @param step name, neighbour, virtual-ip, switch, vxlan, policy, deliver, server, way-out,
+   *     listener, backend, host-port or answer
    * @param backends candidates, the chosen one included; null when nothing was chosen
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -219,7 +219,8 @@ public final class Traces {
    * @param answered counter's name, when the switch itself answered the packet
    * @param dropped counter's name, when the packet was dropped
    * @param carrier who carries later frames, in words; null where meshd carries all
-   * @param policy why a policy lets the packet pass, in words; null if none applies or it is dropped
+   * @param policy why a policy lets the packet pass, in words; null if none applies or it is
+   *     dropped
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Frame(

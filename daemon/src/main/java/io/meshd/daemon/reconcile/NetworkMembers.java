@@ -1,5 +1,6 @@
 package io.meshd.daemon.reconcile;
 
+import java.util.NavigableMap;
 import io.meshd.api.Services;
 import io.meshd.daemon.state.AllowRule;
 import io.meshd.daemon.state.AllowRule.Kind;
@@ -29,7 +30,7 @@ final class NetworkMembers {
   private final Map<String, Member> byKey = new TreeMap<>();
 
   /** By kind and by the name in lower case. */
-  private final Map<Kind, TreeMap<String, List<Member>>> byName = new HashMap<>();
+  private final Map<Kind, NavigableMap<String, List<Member>>> byName = new HashMap<>();
 
   /** A service with its tasks, or the containers or the namespace that have one name. */
   static final class Member {
@@ -103,7 +104,9 @@ final class NetworkMembers {
   private Member add(EndpointRecord endpoint) {
     Member service = endpoint.serviceId() == null ? null : byKey.get(endpoint.serviceId());
     Kind kind = endpoint.container() == null ? Kind.ENDPOINT : Kind.CONTAINER;
-    return service != null ? service : add(kind + "/" + endpoint.name(), kind, endpoint.name(), null);
+    return service != null
+        ? service
+        : add(kind + "/" + endpoint.name(), kind, endpoint.name(), null);
   }
 
   private Member add(String key, Kind kind, String name, @Nullable ServiceAccess access) {
@@ -118,7 +121,7 @@ final class NetworkMembers {
         });
   }
 
-  private TreeMap<String, List<Member>> names(Kind kind) {
+  private NavigableMap<String, List<Member>> names(Kind kind) {
     return byName.computeIfAbsent(kind, _ -> new TreeMap<>());
   }
 

@@ -1,6 +1,5 @@
 package io.meshd.daemon.reconcile;
 
-import java.util.TreeMap;
 import io.meshd.api.Services;
 import io.meshd.daemon.host.linux.NodeNamespace;
 import io.meshd.daemon.reconcile.NetworkMembers.Member;
@@ -26,6 +25,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
@@ -103,7 +103,8 @@ public final class PolicyCompiler {
     for (Member member : members.all()) {
       Group group = group(member);
       // Counters name each protected service; containers come and go, and share one group.
-      if (sources.contains(member.label) || (member.kind == AllowRule.Kind.SERVICE && group.mode() != Mode.OPEN)) {
+      if (sources.contains(member.label)
+          || (member.kind == AllowRule.Kind.SERVICE && group.mode() != Mode.OPEN)) {
         groups.add(group);
       }
     }
@@ -186,7 +187,9 @@ public final class PolicyCompiler {
         AllowRule rule = AllowRule.parse(text);
         if (!rule.everybody()
             && ServiceSpecs.networks(service.spec()).stream()
-                .map(on -> networks.computeIfAbsent(on.target(), id -> new NetworkMembers(state, id)))
+                .map(
+                    on ->
+                        networks.computeIfAbsent(on.target(), id -> new NetworkMembers(state, id)))
                 .allMatch(on -> on.named(rule, access.stack()).isEmpty())) {
           unmatched.computeIfAbsent(service.name(), _ -> new ArrayList<>()).add(text);
         }

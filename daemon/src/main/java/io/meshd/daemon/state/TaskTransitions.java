@@ -55,7 +55,7 @@ final class TaskTransitions {
                   service.registryAuth(),
                   command.jobIteration(),
                   GenericResources.assign(draft, placement.nodeId, service.spec().taskTemplate()),
- null));
+                  null));
       fixed.handOver(draft, task.id());
     }
     return "";

@@ -1,6 +1,5 @@
 package io.meshd.daemon.reconcile;
 
-import io.meshd.daemon.state.view.NetworkParts;
 import static io.meshd.daemon.state.TestCluster.AT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -19,6 +18,7 @@ import io.meshd.daemon.state.StateCodec;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
+import io.meshd.daemon.state.view.NetworkParts;
 import io.meshd.daemon.state.view.NodePart;
 import io.meshd.dataplane.ForwardingSpec;
 import io.meshd.dataplane.NetworkPolicy;
@@ -49,7 +49,8 @@ class PolicyCompilerTest {
   private static Command.CreateNetwork createNetwork(String name, String subnet, String policy) {
     return TestCluster.createNetwork(
         name,
-        TestCluster.request(name, subnet, null, null, true, Map.of(NetworkRecord.DEFAULT_POLICY, policy)));
+        TestCluster.request(
+            name, subnet, null, null, true, Map.of(NetworkRecord.DEFAULT_POLICY, policy)));
   }
 
   private void network(String name, String subnet, String policy) {
@@ -59,7 +60,8 @@ class PolicyCompilerTest {
   }
 
   /** The text before a name's first underscore is its stack. */
-  private static Services.ServiceSpec spec(String name, Map<String, ?> endpoint, String... networks) {
+  private static Services.ServiceSpec spec(
+      String name, Map<String, ?> endpoint, String... networks) {
     ObjectNode spec = Json.MAPPER.valueToTree(TestCluster.spec(name, 1, networks));
     spec.set("EndpointSpec", Json.MAPPER.valueToTree(endpoint));
     if (name.contains("_")) {
@@ -94,8 +96,7 @@ class PolicyCompilerTest {
     ClusterState whole = cluster.state().withKeys(List.of(), List.of());
     ClusterState state = part.of(NodeSecrets.of(whole, "n2"));
     ForwardingSpec running = compiled.compile(state, HERE, PreservedPorts.of(state));
-    ClusterState stored =
-        StateCodec.decode(StateCodec.encode(NodeSecrets.without(whole)));
+    ClusterState stored = StateCodec.decode(StateCodec.encode(NodeSecrets.without(whole)));
     assertEquals(ForwardingCompiler.compile(stored, "n2", HERE).networks(), running.networks());
     return running.networks().stream().filter(n -> n.id().equals(network)).findAny().orElseThrow();
   }
@@ -144,7 +145,8 @@ class PolicyCompilerTest {
     }
     container("app", "net");
     container("my.backup", "net");
-    cluster.done(new Command.AttachEndpoint(AT, "e", "n1", "net", null, "vm", "/run/netns/vm", null));
+    cluster.done(
+        new Command.AttachEndpoint(AT, "e", "n1", "net", null, "vm", "/run/netns/vm", null));
     service("shop_db", allowFrom(rule), "net");
     assertEquals(expected, String.join(" ", sources()));
     assertEquals(
@@ -199,13 +201,15 @@ class PolicyCompilerTest {
     assertRefused(spec("db", policy(List.of(), "warn"), "net"), "use enforce or audit");
     assertRefused(spec("db", allowFrom("app")), "attached to none");
     assertRefused(spec("vpn", Map.of("Routes", List.of("10.8.0.1")), "net"), "use CIDR notation");
-    assertRefused(spec("vpn", Map.of("Routes", List.of("10.9.0.128/25")), "net"), "part of network net");
+    assertRefused(
+        spec("vpn", Map.of("Routes", List.of("10.9.0.128/25")), "net"), "part of network net");
   }
 
   @Test
   void groupHasTasksVirtualIpAndNamespacesOfTheService() {
     service("db", allowFrom(), "net");
-    cluster.done(new Command.AttachEndpoint(AT, "e", "n1", "net", "db", null, "/run/netns/x", null));
+    cluster.done(
+        new Command.AttachEndpoint(AT, "e", "n1", "net", "db", null, "/run/netns/x", null));
     assertEquals(
         List.of(
             address("db1"),
@@ -227,11 +231,15 @@ class PolicyCompilerTest {
   void settingsOfServiceComeBeforeDefaultOfNetwork(
       String byDefault, boolean rules, @Nullable String mode, String expected) {
     network("other", "10.7.0.0/24", byDefault);
-    service("db", rules || mode != null ? policy(rules ? List.of("app") : null, mode) : Map.of(), "other");
+    service(
+        "db",
+        rules || mode != null ? policy(rules ? List.of("app") : null, mode) : Map.of(),
+        "other");
     NetworkPolicy.Group db = group("other", "db");
     assertEquals(expected, db.mode() + " " + db.protectedBy());
     assertEquals(
-        byDefault.equals("allow"), table("other").policy().unlisted().mode() == NetworkPolicy.Mode.OPEN);
+        byDefault.equals("allow"),
+        table("other").policy().unlisted().mode() == NetworkPolicy.Mode.OPEN);
     assertEquals(NetworkPolicy.NONE, table("net").policy());
   }
 

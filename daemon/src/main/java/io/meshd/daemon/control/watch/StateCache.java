@@ -1,17 +1,17 @@
 package io.meshd.daemon.control.watch;
 
-import io.meshd.daemon.state.ServiceRecord;
-import io.meshd.daemon.state.ServiceAccess;
-import io.meshd.daemon.state.RecordMap;
-import java.util.Objects;
 import io.meshd.daemon.host.disk.DataKeys;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeSecrets;
+import io.meshd.daemon.state.RecordMap;
+import io.meshd.daemon.state.ServiceAccess;
+import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.dataplane.sys.Failures;
 import io.meshd.dataplane.sys.Supervisor;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -1,6 +1,5 @@
 package io.meshd.daemon.observe.doctor;
 
-import io.meshd.daemon.reconcile.PolicyCompiler;
 import io.meshd.api.Checkups;
 import io.meshd.api.Checkups.Checkup;
 import io.meshd.api.Checkups.Finding;
@@ -8,6 +7,7 @@ import io.meshd.api.Checkups.Result;
 import io.meshd.daemon.control.NodeRequests;
 import io.meshd.daemon.control.NodeRequests.Question;
 import io.meshd.daemon.observe.doctor.ClockSkew.Reading;
+import io.meshd.daemon.reconcile.PolicyCompiler;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.NodeRecord.NodeState;

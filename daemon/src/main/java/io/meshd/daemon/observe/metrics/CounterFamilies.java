@@ -10,9 +10,9 @@ import java.util.regex.Pattern;
 
 /**
  * Maps the counters of {@code meshctl counters} to metrics. The counters' names come from closed
- * sets ({@code DropReason}, {@code IngressCounter} and similar) and from published ports and protected
- * services, so the labels are bounded too. A counter without a family of its own appears in the family
- * {@code events} under its name, so a new counter is visible immediately.
+ * sets ({@code DropReason}, {@code IngressCounter} and similar) and from published ports and
+ * protected services, so the labels are bounded too. A counter without a family of its own appears
+ * in the family {@code events} under its name, so a new counter is visible immediately.
  */
 final class CounterFamilies {
   private static final Pattern PART = Pattern.compile("\\{([a-z]+)(?:=([^}]*))?}");

@@ -1,6 +1,5 @@
 package io.meshd.daemon.observe.trace;
 
-import io.meshd.dataplane.PolicyVerdict;
 import io.meshd.api.Traces;
 import io.meshd.daemon.dns.NameTrial;
 import io.meshd.daemon.dns.NodeNames;
@@ -13,6 +12,7 @@ import io.meshd.dataplane.FastPathStatus;
 import io.meshd.dataplane.FlowCarrier;
 import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.Ipv4Address;
+import io.meshd.dataplane.PolicyVerdict;
 import io.meshd.dataplane.Probe;
 import io.meshd.dataplane.ProbeStep;
 import java.io.IOException;

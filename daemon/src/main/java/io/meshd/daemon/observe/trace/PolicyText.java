@@ -1,8 +1,8 @@
 package io.meshd.daemon.observe.trace;
 
-import org.jspecify.annotations.Nullable;
-import io.meshd.dataplane.SeenFrame;
 import io.meshd.dataplane.PolicyVerdict;
+import io.meshd.dataplane.SeenFrame;
+import org.jspecify.annotations.Nullable;
 
 /** A policy's verdict in words, for traces and the list of dropped frames. */
 public final class PolicyText {

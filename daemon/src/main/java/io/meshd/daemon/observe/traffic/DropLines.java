@@ -1,9 +1,9 @@
 package io.meshd.daemon.observe.traffic;
 
-import io.meshd.daemon.observe.trace.PolicyText;
-import io.meshd.dataplane.PolicyVerdict;
 import io.meshd.api.Traffic.Drop;
+import io.meshd.daemon.observe.trace.PolicyText;
 import io.meshd.dataplane.Dataplane;
+import io.meshd.dataplane.PolicyVerdict;
 import io.meshd.dataplane.SeenFrame;
 import java.io.IOException;
 import java.util.List;
@@ -54,6 +54,6 @@ final class DropLines {
         FrameText.sender(names, frame),
         names.node(frame.to().vtep()),
         FrameText.headers(names, frame, frame.packet()),
- verdict == null ? null : PolicyText.rule(verdict));
+        verdict == null ? null : PolicyText.rule(verdict));
   }
 }

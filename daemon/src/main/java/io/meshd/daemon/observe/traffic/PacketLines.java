@@ -1,9 +1,9 @@
 package io.meshd.daemon.observe.traffic;
 
-import io.meshd.daemon.observe.trace.PolicyText;
 import io.meshd.api.Traffic;
 import io.meshd.api.Traffic.Headers;
 import io.meshd.api.Traffic.Packet;
+import io.meshd.daemon.observe.trace.PolicyText;
 import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.FrameFilter;
 import io.meshd.dataplane.Ipv4Address;
