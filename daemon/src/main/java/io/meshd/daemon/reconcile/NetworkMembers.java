@@ -1,6 +1,5 @@
 package io.meshd.daemon.reconcile;
 
-import java.util.NavigableMap;
 import io.meshd.api.Services;
 import io.meshd.daemon.state.AllowRule;
 import io.meshd.daemon.state.AllowRule.Kind;
@@ -18,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 

@@ -336,6 +336,7 @@ public final class Reconciler implements StateListener, AutoCloseable {
         applied = spec;
       }
       keyed.accept(state);
+      problems.attempt(() -> plumbing.bridges().isolateContainers(PolicyCompiler.enforces(spec)));
       problems.attempt(() -> nodeTaps.attach(spec, forwarded, checkDevices));
       problems.attempt(() -> taskPass.connect(state, stale, checkDevices));
       problems.attempt(() -> endpointTaps.attach(state, nodeId));

@@ -26,7 +26,6 @@ import io.meshd.dataplane.RoutedSubnets;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -35,8 +34,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** From commands to the tables of the worker n2. All tasks but its own one run on n1. */
 class PolicyCompilerTest {
-  private static final Predicate<TaskRecord> HERE = task -> !task.status().state().terminal();
-
   private final TestCluster cluster = TestCluster.of(2);
   private final NodePart part = new NodePart("n2");
   private final CompiledNetworks compiled = new CompiledNetworks("n2");
@@ -44,6 +41,10 @@ class PolicyCompilerTest {
   @BeforeEach
   void createNetwork() {
     network("net", "10.9.0.0/24", "allow");
+  }
+
+  private static boolean isHere(TaskRecord task) {
+    return !task.status().state().terminal();
   }
 
   private static Command.CreateNetwork createNetwork(String name, String subnet, String policy) {
@@ -95,9 +96,12 @@ class PolicyCompilerTest {
   private ForwardingSpec.Network table(String network) {
     ClusterState whole = cluster.state().withKeys(List.of(), List.of());
     ClusterState state = part.of(NodeSecrets.of(whole, "n2"));
-    ForwardingSpec running = compiled.compile(state, HERE, PreservedPorts.of(state));
+    ForwardingSpec running =
+        compiled.compile(state, PolicyCompilerTest::isHere, PreservedPorts.of(state));
     ClusterState stored = StateCodec.decode(StateCodec.encode(NodeSecrets.without(whole)));
-    assertEquals(ForwardingCompiler.compile(stored, "n2", HERE).networks(), running.networks());
+    assertEquals(
+        ForwardingCompiler.compile(stored, "n2", PolicyCompilerTest::isHere).networks(),
+        running.networks());
     return running.networks().stream().filter(n -> n.id().equals(network)).findAny().orElseThrow();
   }
 
