@@ -20,6 +20,7 @@ scenario() {
   step run_containers
   step check_everything
   step check_doctor
+  step run_privileged_task
   step disturb_host_network
   step take_docker_socket
   step upgrade_package
@@ -164,6 +165,18 @@ doctor_finds_nothing() {
     if . == [] then true else error end' <<<"$report"
 }
 
+# Only a privileged container can mount, and it has the guest's disks.
+run_privileged_task() {
+  create_service mounter guest --no-resolve-image --stop-signal KILL --label io.meshd.privileged=true \
+    busybox sh -c 'test -b /dev/vdb && mkdir /m && mount -t tmpfs chosen /m && exec sleep 1000000'
+  eventually prints 'set allow-privileged in meshd.yaml' manager service ps --no-trunc mounter
+  guest 'echo "allow-privileged: true" >>/etc/meshd/meshd.yaml && systemctl reload meshd'
+  eventually mounter_has_mounted
+  manager service rm mounter
+  eventually all_services_run
+}
+mounter_has_mounted() { prints 'chosen /m tmpfs' in_task mounter cat /proc/mounts; }
+
 disturb_host_network() {
   if [ "$GUEST" = debian12 ]; then
     guest 'ufw reload && systemctl restart systemd-networkd systemd-resolved'
@@ -240,10 +253,14 @@ cut_power_and_boot_without_address() {
 purge_package() {
   guest DEBIAN_FRONTEND=noninteractive apt-get purge -y meshd
   guest 'test -S /run/docker.sock && test ! -L /run/docker.sock && docker inspect own >/dev/null'
+  eventually nothing_is_left # the process that holds the tasks' socket ends within a minute
+  guest timeout 20 docker rm -f own panel
+}
+
+nothing_is_left() {
   local left
   left=$(guest 'docker ps -aq --filter label=io.meshd.task; docker network ls -q --filter driver=meshd
     ip -o link | grep -E "^[0-9]+: (mesh_|mv|mfc)"; nft list ruleset | grep -iE "table .* meshd|MESHD-"
-    pgrep -a "^meshd|busybox" | grep -v 1000000; ls -d /var/lib/meshd /run/meshd /var/cache/meshd /etc/meshd 2>&-; true')
-  [ -z "$left" ] || die "the purge has left: $left"
-  guest timeout 20 docker rm -f own panel
+    pgrep -a "^meshd|busybox" | grep -vE "1000000|defunct"; ls -d /var/lib/meshd /run/meshd /var/cache/meshd /etc/meshd 2>&-; true')
+  [ -z "$left" ] || { echo "the purge has left: $left"; return 1; }
 }
