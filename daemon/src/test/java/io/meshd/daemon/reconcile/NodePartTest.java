@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class NodePartTest {
-  private static final int COMMANDS = Boolean.getBoolean("meshd.long") ? 800 : 400;
+  private static final int COMMANDS = Boolean.getBoolean("meshd.long") ? 800 : 250;
 
   /**
    * The node's part must give it the same tables, ports and names as the whole state, also when

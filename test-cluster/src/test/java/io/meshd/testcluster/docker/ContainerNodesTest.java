@@ -1,5 +1,6 @@
 package io.meshd.testcluster.docker;
 
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -25,7 +26,9 @@ import org.testcontainers.utility.MountableFile;
 /**
  * Two nodes that are containers, each with its own Docker Engine and with meshd on its linked
  * runtime. This shows that meshd runs on a machine without a JVM, with Debian's packages alone.
+ * Runs with {@code -Dmeshd.long=true}; PackageTest shows the same for one node.
  */
+@EnabledIfSystemProperty(named = "meshd.long", matches = "true")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ContainerNodesTest {

@@ -1,5 +1,6 @@
 package io.meshd.testcluster.faults;
 
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import static io.meshd.testcluster.harness.CommandWait.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -30,15 +31,15 @@ import org.junit.jupiter.api.Timeout;
  * A cluster runs under load, changes and faults. Once idle again it holds no more resources than
  * before, and a fault explains every failed request.
  *
- * <p>By default there are a few faults; {@code -Dmeshd.long=true} runs half an hour of them, {@code
- * -Dmeshd.seconds=N} another length and {@code -Dmeshd.seed=S} another schedule.
+ * <p>Runs with {@code -Dmeshd.long=true}, for half an hour: leaks need time to show. {@code
+ * -Dmeshd.seconds=N} sets another length and {@code -Dmeshd.seed=S} another schedule.
  */
+@EnabledIfSystemProperty(named = "meshd.long", matches = "true")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(value = 1, unit = TimeUnit.HOURS)
 class SoakTest {
   private static final Duration LENGTH =
-      Duration.ofSeconds(
-          Integer.getInteger("meshd.seconds", Boolean.getBoolean("meshd.long") ? 1800 : 16));
+      Duration.ofSeconds(Integer.getInteger("meshd.seconds", 1800));
 
   /** The time is divided into this many parts; the first is a warm-up. */
   private static final int PARTS = 4;

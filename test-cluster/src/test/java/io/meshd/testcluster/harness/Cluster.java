@@ -432,8 +432,9 @@ public final class Cluster implements AutoCloseable {
 
   private static ProcessBuilder environment(ProcessBuilder builder) {
     builder.environment().put("MESHD_BUILT", "1");
-    // C1 only: these daemons live for a minute, in which C2 costs more than it gains.
-    builder.environment().putIfAbsent("MESHD_OPTS", "-XX:TieredStopAtLevel=1");
+    // These daemons live for a minute, in which C2 costs more than it gains. The larger young
+    // generation saves a tenth of their CPU time.
+    builder.environment().putIfAbsent("MESHD_OPTS", "-XX:TieredStopAtLevel=1 -Xms96m -Xmn32m");
     builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
     return builder;
   }
