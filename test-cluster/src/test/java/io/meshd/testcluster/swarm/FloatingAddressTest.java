@@ -327,6 +327,8 @@ class FloatingAddressTest {
       awaitFinding("n2", "10.97.0.1 of nowhere cannot be held by any node");
       awaitFinding("n2", "10.98.0.254 of nowhere is in use by another machine");
       assertEquals(List.of(), holders("10.98.0.254"));
+      String trace = cluster.meshctl("n1", "trace", "192.0.2.1", second + ":8080").orFail();
+      assertTrue(trace.contains("8080/tcp of service second"), trace);
       CommandResult own =
           cluster.meshctl(
               "n1", "service", "update", "-d", "--label-add", LABEL + "=10.99.0.2", "second");

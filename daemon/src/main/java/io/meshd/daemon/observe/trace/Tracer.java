@@ -183,6 +183,9 @@ final class Tracer {
         place.nodeId(),
         "way-out",
         "egress through eth1, with source NAT to %s".formatted(sender.address()));
+    if (node == null && port != 0) {
+      node = FloatingTrace.enter(run, state, address);
+    }
     if (node == null || port == 0) {
       throw new TraceRun.Stop(Outcome.LEAVES, null, "an address outside the overlay networks");
     }
@@ -196,7 +199,8 @@ final class Tracer {
   // 2. From a client outside, to a published port.
 
   private void traceFromClient(String client) throws TraceRun.Stop, InterruptedException {
-    NodeRecord node = lookup.node(to);
+    NodeRecord floating = FloatingTrace.enter(run, state, to);
+    NodeRecord node = floating == null ? lookup.node(to) : floating;
     if (node == null) {
       throw new ApiException(
           404,
@@ -206,7 +210,7 @@ final class Tracer {
       throw new ApiException(
           400, "the destination for an external client must include a published port: NODE:PORT");
     }
-    tracePublishedPort(node, client, node.address());
+    tracePublishedPort(node, client, floating == null ? node.address() : to);
   }
 
   private void tracePublishedPort(NodeRecord node, String client, String asked)
