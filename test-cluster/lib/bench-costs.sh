@@ -54,3 +54,16 @@ process_service() {
   printf '{"Name":"%s","Mode":{"Replicated":{"Replicas":%d}},"TaskTemplate":{"Runtime":"process",%s%s}}\n' \
     "$1" "$2" "${3:+$3,}" '"ContainerSpec":{"Command":["sleep","1000000"]}'
 }
+
+# quartiles COLUMNS: of each column of the lines that come in "lower median upper".
+quartiles() {
+  awk -v n="$1" '
+    function at(i, q,   x) {x = 1 + q * (NR - 1); return v[i, int(x)] + (x - int(x)) * (v[i, int(x + 0.999)] - v[i, int(x)])}
+    {for (i = 1; i <= n; i++) v[i, NR] = $i + 0}
+    END {
+      for (i = 1; i <= n; i++) {
+        for (a = 1; a <= NR; a++) for (b = a + 1; b <= NR; b++) if (v[i, b] < v[i, a]) {t = v[i, a]; v[i, a] = v[i, b]; v[i, b] = t}
+        print at(i, 0.25), at(i, 0.5), at(i, 0.75)
+      }
+    }'
+}

@@ -1,6 +1,5 @@
 package io.meshd.testcluster.faults;
 
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import static io.meshd.testcluster.harness.CommandWait.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -26,6 +25,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
  * A cluster runs under load, changes and faults. Once idle again it holds no more resources than
