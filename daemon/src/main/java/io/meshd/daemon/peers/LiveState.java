@@ -115,7 +115,11 @@ final class LiveState {
   }
 
   private NodeState stateOf(NodeRecord node) {
-    Life life = node.id().equals(self) ? null : facts.nodes().get(node.id());
+    if (node.id().equals(self)) {
+      // The state on its disk may be from a moment in which the leader did not hear it.
+      return node.status();
+    }
+    Life life = facts.nodes().get(node.id());
     NodeState byLeader = node.silent() ? NodeState.DOWN : node.status();
     return switch (life) {
       case null -> byLeader;

@@ -82,6 +82,16 @@ class LiveStateTest {
   }
 
   @Test
+  void silentNodeStillUsesItsOwnTasks() {
+    TestCluster nodes = TestCluster.of(2);
+    nodes.done(
+        new Command.SetNodeStatus(
+            TestCluster.AT, "n2", NodeRecord.NodeState.UNKNOWN, NodeRecord.SILENT));
+    ClusterState live = WholeLiveState.of(nodes.state(), PeerFacts.NONE, "n2");
+    assertEquals(NodeRecord.NodeState.UNKNOWN, requireNonNull(live.nodes().get("n2")).status());
+  }
+
+  @Test
   void matchingAnnouncementChangesNothing() {
     ClusterState live = live(Map.of(task, new Presence("10.0.1.4", MAC, Answers.NEW_FLOWS, 1)));
     assertSame(cluster.state().tasks(), live.tasks());

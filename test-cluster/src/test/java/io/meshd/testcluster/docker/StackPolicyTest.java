@@ -260,7 +260,7 @@ class StackPolicyTest {
   }
 
   @Test
-  @Order(5)
+  @Order(4)
   @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
   void rulesHoldWhileMeshdRestarts() {
     cluster.kill("n2");
@@ -269,9 +269,9 @@ class StackPolicyTest {
     assertUnlistedStayOut();
   }
 
-  /** Before the other restart, after which the state on n2's disk may list n2 itself as down. */
+  /** After the restart before, the state on n2's disk may list n2 itself as silent. */
   @Test
-  @Order(4)
+  @Order(5)
   @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
   void rulesHoldAfterRestartWithoutManager() {
     cluster.stop("n1");
