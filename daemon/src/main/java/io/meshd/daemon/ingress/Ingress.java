@@ -48,7 +48,7 @@ public final class Ingress implements AutoCloseable {
   private static final long POLL_MILLIS = 5;
 
   /** How long connections of the last process wait for the first {@link #apply}. */
-  private static final long RESUME_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long RESUME_NANOS = TimeUnit.MINUTES.toNanos(2);
 
   /** Name of a gauge among {@link #counters}: connections and sessions open now. */
   public static final String CARRIED_NOW = "ingress.carried.now";

@@ -183,21 +183,32 @@ class DaemonReplacementTest {
   @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
   @Timeout(value = 30, unit = TimeUnit.MINUTES)
   void thousandPublishedConnectionsOutlastTwentyReplacements() throws Exception {
-    List<String> nodes = List.of("n1", "n3");
+    List<String> nodes = List.of("n2", "n3");
     List<Path> reports = new ArrayList<>();
     for (String node : nodes) {
       reports.add(talkThrough(node, ECHO_PORT, 250));
       reports.add(talkThrough(node, PRESERVING_PORT, 250));
     }
     for (int i = 0; i < 20; i++) {
-      for (String node : nodes) {
-        cluster.script("stop", "--replaced", node).orFail();
-        cluster.start(node);
-        awaitPage(node);
-      }
+      runOnAll(nodes, "stop", "--replaced");
+      runOnAll(nodes, "start");
+      nodes.forEach(this::awaitPage);
     }
     stop(reports);
     assertAllResumed(reports);
+  }
+
+  /** Runs a script for all nodes concurrently. */
+  private void runOnAll(List<String> nodes, String script, String... options) throws Exception {
+    List<Process> runs = new ArrayList<>();
+    for (String node : nodes) {
+      String[] args = Stream.concat(Stream.of(options), Stream.of(node)).toArray(String[]::new);
+      runs.add(cluster.startScript(folder.resolve(node), script, args));
+    }
+    for (int i = 0; i < runs.size(); i++) {
+      int exit = runs.get(i).waitFor();
+      assertEquals(0, exit, Files.readString(folder.resolve(nodes.get(i))));
+    }
   }
 
   /** Opens connections from outside the cluster; returns the file that will hold the report. */
