@@ -427,6 +427,7 @@ final class NodeComponents implements AutoCloseable {
   Map<String, Long> counters() {
     Map<String, Long> all = new TreeMap<>(dataplane.counters());
     all.putAll(ingress.counters());
+    all.putAll(reconciler.counters());
     all.putAll(names.counters());
     all.putAll(floating.counters());
     return all;
