@@ -59,8 +59,8 @@
 #task-socket: swarm
 
 # The eBPF fast path. With "off", meshd forwards all overlay traffic in userspace. With "kernel", the kernel
-# forwards established flows between endpoints where it can, which is faster and continues while meshd
-# restarts. A change applies to new tasks only; see /usr/share/doc/meshd/docs/NETWORKING.md.
+# forwards traffic between tasks, and from published ports to tasks, where it can. That is faster, and
+# continues while meshd restarts. A change applies to new tasks only; see /usr/share/doc/meshd/docs/NETWORKING.md.
 #flow-cache: off
 
 # If meshd has to enable IP forwarding, it sets the policy of the iptables FORWARD chain to DROP, as Docker

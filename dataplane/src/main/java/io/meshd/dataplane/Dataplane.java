@@ -31,11 +31,17 @@ public interface Dataplane extends AutoCloseable {
   boolean attachTap(TapAttachment tap) throws IOException;
 
   /**
-   * Does the same for the device of an endpoint, as opposed to the node's own. With {@link
+   * Does the same for the device of an endpoint in another namespace. With {@link
    * DataplaneConfig#flowCache} a new device is a veth, whose frames the kernel carries where it
    * can. A device that exists stays what it is.
    */
   boolean attachEndpoint(TapAttachment endpoint) throws IOException;
+
+  /**
+   * Does the same for the node's own device on a network, which all loops read. A device of another
+   * kind than the settings ask for, or that nobody kept open, is replaced and loses its addresses.
+   */
+  boolean attachNodePort(TapAttachment port) throws IOException;
 
   /** Stops reading the port's TAP and removes the device. */
   void detachTap(String port);
@@ -127,6 +133,12 @@ public interface Dataplane extends AutoCloseable {
 
   /** The data loops. A task given to one runs between two frames, on the loop's thread. */
   List<Executor> loops();
+
+  /** What each of the {@link #loops} has read so far. */
+  List<LoopLoad> loopLoads();
+
+  /** The frames that one loop has read from TAPs, and the datagrams from the underlay. */
+  record LoopLoad(long fromPorts, long fromUnderlay) {}
 
   /** Stops the loops and closes their descriptors. TAPs are persistent and stay. */
   @Override

@@ -8,8 +8,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param underlayDevice the interface on which meshd keeps a tc filter; null if there is none
  * @param faults what other programs have changed, and meshd has not repaired yet or cannot repair
+ * @param corruptPaths nodes whose traffic meshd forwards, because probes do not arrive there intact
+ * @param underIpsec whether meshd forwards all traffic between nodes, because IPsec covers it
  */
-public record FastPathStatus(@Nullable String underlayDevice, List<Fault> faults) {
+public record FastPathStatus(
+    @Nullable String underlayDevice,
+    List<Fault> faults,
+    List<IpAddress> corruptPaths,
+    boolean underIpsec) {
   /**
    * A missing filter, or a device that is down.
    *

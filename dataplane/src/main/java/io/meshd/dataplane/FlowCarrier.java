@@ -11,7 +11,10 @@ public enum FlowCarrier {
   WATCHED("by meshd, because trace --live is running on the node"),
   DETACHED("by meshd, because its tc filter is missing on the interface with this node's address"),
   ENCRYPTED("by meshd, because the network is encrypted"),
-  PUBLISHED("by meshd, because one end of the flow is the node itself"),
+  GATEWAY("by meshd, because one end of the flow is the network's gateway"),
+  FOREIGN("by meshd, because one end of the flow has an address outside the network"),
+  IPSEC("by meshd, because an IPsec policy covers the traffic between nodes"),
+  CORRUPT("by meshd, because packets of the eBPF fast path do not arrive intact at the other node"),
   ROUTER("by meshd, because one end of the flow routes for other subnets"),
   OLD_INTERFACE(
       "by meshd, because an interface on the node was created before flow-cache was enabled"),

@@ -65,7 +65,7 @@ class ArchitectureTest {
         .whereLayer("tap")
         .mayOnlyAccessLayers("sys")
         .whereLayer("flowcache")
-        .mayOnlyAccessLayers("sys", "vxlan", "lb", "switching")
+        .mayOnlyAccessLayers("sys", "wire", "vxlan", "lb", "switching", "tap")
         .whereLayer("underlay")
         .mayOnlyAccessLayers("sys", "wire", "vxlan", "switching")
         .whereLayer("loop")

@@ -148,6 +148,9 @@ class FirstFramesTest {
   private DatagramSocket task(TestNode node, String ip) throws Exception {
     String namespace = node.task("c" + sockets.size(), ip);
     node.apply();
+    // The kernel may send a datagram before those that it has queued for ARP.
+    String mac = TestNode.mac(Ipv4Address.parse(SERVER)).toString();
+    TestNamespaces.ip(namespace, List.of("neigh add " + SERVER + " lladdr " + mac + " dev eth0"));
     DatagramSocket socket =
         Netns.call(
             TestNamespaces.path(namespace), () -> new DatagramSocket(new InetSocketAddress(ip, 0)));

@@ -200,7 +200,8 @@ class FlowCacheTest {
 
   @Test
   void repairsFiltersAndDevicesThatAnotherProgramChanged() throws Exception {
-    assertEquals(new FastPathStatus("u0", List.of()), node.dataplane().fastPath());
+    assertEquals(
+        new FastPathStatus("u0", List.of(), List.of(), false), node.dataplane().fastPath());
     List<String> veths =
         TestNamespaces.in(node.namespace, "ls", "/sys/class/net")
             .lines()
@@ -334,7 +335,7 @@ class FlowCacheTest {
     List<String> devices =
         TestNamespaces.in(node.namespace, "ip", "-br", "link")
             .lines()
-            .filter(line -> line.startsWith("mfc"))
+            .filter(line -> line.startsWith("mfc") && !line.startsWith("mfct0000000000"))
             .map(line -> line.split("[@ ]", 2)[0])
             .sorted(Comparator.reverseOrder()) // the veths first
             .toList();
@@ -469,7 +470,7 @@ class FlowCacheTest {
               Set.of(Ipv4Address.parse("10.0.1.3")), Set.of(Ipv4Address.parse(NEIGHBOUR)), 0, 0);
       assertEquals(FlowCarrier.KERNEL, carrier(NEIGHBOUR));
       assertEquals(FlowCarrier.KERNEL, carrier(REMOTE));
-      assertEquals(FlowCarrier.PUBLISHED, carrier("10.0.1.1"));
+      assertEquals(FlowCarrier.GATEWAY, carrier("10.0.1.1"));
       try (Dataplane.Watch watch = node.dataplane().watch(all)) {
         assertEquals(FlowCarrier.WATCHED, carrier(NEIGHBOUR));
         assertTrue(arrives(here, beside));
@@ -562,7 +563,7 @@ class FlowCacheTest {
   }
 
   /** Whether one of a few datagrams arrives. For datagrams that should not arrive. */
-  private static boolean arrivesSoon(DatagramSocket from, DatagramSocket to) throws IOException {
+  static boolean arrivesSoon(DatagramSocket from, DatagramSocket to) throws IOException {
     return arrives(from, to, 3);
   }
 

@@ -87,7 +87,7 @@ class HostileFramesTest {
       do {
         heard.receive(packet); // includes the node's own probes
       } while (PathProbe.kind(answer, 0) != PathProbe.ANSWER);
-      assertEquals(PathProbe.LENGTH, packet.getLength());
+      assertEquals(PathProbe.LENGTH + 1, packet.getLength());
       assertEquals(4711, PathProbe.nonce(answer, 0));
       assertEquals(1300, PathProbe.size(answer, 0));
     }
@@ -95,7 +95,7 @@ class HostileFramesTest {
     assertCounted("dropped.stray_probe", 1);
     send(vtep, probe(PathProbe.QUESTION, 9000, 4711, 1300)); // shorter than its header says
     assertCounted("dropped.stray_probe", 2);
-    send(vtep, probe(3, 1300, 4711, 1300));
+    send(vtep, probe(5, 1300, 4711, 1300));
     assertCounted("dropped.stray_probe", 3);
     for (int size : new int[] {1200, 1500, 9000}) {
       send(vtep, probe(PathProbe.ANSWER, size, 4711, 44));

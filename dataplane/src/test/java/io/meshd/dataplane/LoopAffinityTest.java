@@ -7,6 +7,7 @@ import io.meshd.dataplane.sys.Netns;
 import io.meshd.dataplane.sys.ProducerCpu;
 import io.meshd.dataplane.sys.Scheduling;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -15,11 +16,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
@@ -35,17 +36,19 @@ class LoopAffinityTest {
   private final TestNamespaces namespaces = new TestNamespaces();
   private TestNode node;
   private String task;
-  private List<Path> others;
+  private Path loopOfTask;
 
   @BeforeEach
   void twoTasks() throws Exception {
     String at = namespaces.add("n");
     TestNode.join(at, "10.99.0.1", namespaces.add("m"), "10.99.0.2");
-    others = loops();
     node = TestNode.withoutFlowCache(namespaces, at, "10.99.0.1");
     task = node.task("a", "10.0.1.3");
     node.task("b", "10.0.1.4");
     node.apply();
+    loopOfTask =
+        CompletableFuture.supplyAsync(LoopAffinityTest::thread, node.dataplane().loops().getFirst())
+            .get();
   }
 
   @AfterEach
@@ -64,11 +67,11 @@ class LoopAffinityTest {
           .untilAsserted(
               () -> {
                 pingFrom(processor);
-                assertEquals("" + processor, processorOfTaps());
+                assertEquals("" + processor, processorOfLoop());
               });
     }
     String all = allowed(Path.of("/proc/self/status"));
-    Path loop = loopOfTaps().resolve("status");
+    Path loop = loopOfTask.resolve("status");
     AtomicBoolean free = new AtomicBoolean();
     try (ExecutorService beside = Executors.newSingleThreadExecutor()) {
       Future<?> traffic = beside.submit(() -> sendUntil(free));
@@ -135,36 +138,16 @@ class LoopAffinityTest {
   }
 
   /** The processor that the loop ran on last: field 39 of proc_pid_stat(5). */
-  private String processorOfTaps() throws IOException {
-    String stat = Files.readString(loopOfTaps().resolve("stat"));
+  private String processorOfLoop() throws IOException {
+    String stat = Files.readString(loopOfTask.resolve("stat"));
     return stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1)[36];
   }
 
-  /** The second of the node's two loops, which has the TAPs. */
-  private Path loopOfTaps() throws IOException {
-    List<Path> loops = loops();
-    loops.removeAll(others);
-    assertEquals(1, loops.size());
-    return loops.getFirst();
-  }
-
-  private static List<Path> loops() throws IOException {
-    List<Path> loops = new ArrayList<>();
-    try (Stream<Path> threads = Files.list(Path.of("/proc/self/task"))) {
-      for (Path thread : threads.toList()) {
-        if (name(thread).matches("meshd-data-\\d+-2\n")) {
-          loops.add(thread);
-        }
-      }
-    }
-    return loops;
-  }
-
-  private static String name(Path thread) {
+  private static Path thread() {
     try {
-      return Files.readString(thread.resolve("comm"));
-    } catch (IOException _) {
-      return ""; // the thread has ended, perhaps since the file was opened
+      return Path.of("/proc/thread-self").toRealPath();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 

@@ -45,6 +45,7 @@ final class TestNode implements AutoCloseable {
   private final Path flowTable;
   private final PathTiming timing;
   private Duration lease;
+  private int loops = 2;
   private Duration hold = DataplaneConfig.HOLD;
   private DescriptorKeeper keeper = DescriptorKeeper.NONE;
   private Dataplane dataplane;
@@ -88,7 +89,7 @@ final class TestNode implements AutoCloseable {
         () ->
             LoopDataplane.open(
                 new DataplaneConfig(
-                    vtep, vtep, PORT, 2, flowTable, 1 << 14, timing, keeper, lease, hold)));
+                    vtep, vtep, PORT, loops, flowTable, 1 << 14, timing, keeper, lease, hold)));
   }
 
   /** Joins two namespaces by a veth pair, u0 in each, over IPv4 or IPv6. */
@@ -180,7 +181,15 @@ final class TestNode implements AutoCloseable {
    */
   String nodePort(String name, @Nullable String ip) throws Exception {
     String ns = namespaces.add(name);
-    dataplane.attachTap(new TapAttachment("node", TestNamespaces.path(ns), "eth0"));
+    attachNodePort(ns, ip);
+    return ns;
+  }
+
+  /** Attaches the node's port, and returns whether its device is new. */
+  boolean attachNodePort(String ns, @Nullable String ip) throws Exception {
+    if (!dataplane.attachNodePort(new TapAttachment("node", TestNamespaces.path(ns), "eth0"))) {
+      return false;
+    }
     nodePort = new ForwardingSpec.NodePort("node", mac(GATEWAY), ip == null ? null : endpoint(ip));
     List<String> lines = new ArrayList<>();
     lines.add("link set eth0 address " + mac(GATEWAY) + " mtu 1450 up");
@@ -195,7 +204,7 @@ final class TestNode implements AutoCloseable {
     TestNamespaces.ip(ns, lines);
     TestNamespaces.in(
         ns, "sysctl", "-qw", "net.ipv4.conf.all.arp_ignore=1", "net.ipv4.conf.all.arp_announce=2");
-    return ns;
+    return true;
   }
 
   void remote(String ip, String vtep, boolean node) {
@@ -303,6 +312,11 @@ final class TestNode implements AutoCloseable {
   /** Sets how long the kernel carries frames without a data plane, from the next restart on. */
   void lease(Duration time) {
     lease = time;
+  }
+
+  /** Sets the number of data loops, from the next restart on. */
+  void loops(int count) {
+    loops = count;
   }
 
   /** Sets how long frames of unknown senders wait, from the next restart on. */

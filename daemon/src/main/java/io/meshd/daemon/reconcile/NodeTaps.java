@@ -25,8 +25,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The node's own TAP on each of its networks, in the node namespace. It has the address of each
- * subnet's gateway with the subnet's prefix, and the node's own address as a /32.
+ * The node's own device on each of its networks, a TAP or with the eBPF fast path a veth, in the
+ * node namespace. It has the address of each subnet's gateway with the subnet's prefix, and the
+ * node's own address as a /32.
  */
 final class NodeTaps {
   private final Dataplane dataplane;
@@ -49,8 +50,6 @@ final class NodeTaps {
    */
   void attach(ForwardingSpec spec, ClusterState state, boolean checkDevices) throws IOException {
     ErrorList problems = new ErrorList();
-    IpChanges changes = new IpChanges();
-    Map<String, NodePort> done = new HashMap<>();
     for (ForwardingSpec.Network network : spec.networks()) {
       NodePort port = Objects.requireNonNull(network.nodePort());
       if (!checkDevices && port.equals(configured.get(network.id()))) {
@@ -59,24 +58,20 @@ final class NodeTaps {
       problems.attempt(
           () -> {
             String device = OverlayNetwork.nodeDevice(network.id());
-            if (dataplane.attachTap(new TapAttachment(port.port(), netns, device))) {
+            if (dataplane.attachNodePort(new TapAttachment(port.port(), netns, device))) {
               configured.remove(network.id()); // a new device has no addresses
             }
             NetworkRecord record = Objects.requireNonNull(state.networks().get(network.id()));
             if (!port.equals(configured.get(network.id()))) {
+              // Before the next network: tasks may wait for a device that was replaced.
+              IpChanges changes = new IpChanges();
               address(changes, device, record, port, configured.get(network.id()));
-              done.put(network.id(), port);
+              changes.apply(netns);
+              bringIpv6(state, network.id(), port);
+              configured.put(network.id(), port);
             }
           });
     }
-    problems.attempt(
-        () -> {
-          changes.apply(netns);
-          for (Map.Entry<String, NodePort> each : done.entrySet()) {
-            bringIpv6(state, each.getKey(), each.getValue());
-          }
-          configured.putAll(done);
-        });
     problems.throwIfAny();
   }
 

@@ -1,10 +1,8 @@
 package io.meshd.dataplane.flowcache;
 
-import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
-import io.meshd.dataplane.flowcache.Fields.Ethernet;
 import io.meshd.dataplane.flowcache.Fields.Flow;
 import io.meshd.dataplane.flowcache.Fields.FlowKey;
 import io.meshd.dataplane.lb.BalancedFlow;
@@ -30,17 +28,15 @@ import java.time.Duration;
 final class BalancedFlows implements LoadBalancer.FlowCopies, AutoCloseable {
   private static final Duration LIFETIME = Duration.ofSeconds(10);
 
-  /** The kernel replaces the oldest. */
-  private static final int MOST = 1 << 16;
-
   private final int map;
   private final SharedState shared;
   private final MemorySegment key = Arena.ofAuto().allocate(FlowKey.BYTES, 8);
   private final MemorySegment value = Arena.ofAuto().allocate(Flow.BYTES, 8);
 
-  BalancedFlows(SharedState shared) throws IOException {
+  /** {@code capacity}: of the switch's flow table. The kernel takes 32 bytes for each at once. */
+  BalancedFlows(SharedState shared, int capacity) throws IOException {
     this.shared = shared;
-    map = Bpf.recentMap("meshd_flows", FlowKey.BYTES, Flow.BYTES, MOST);
+    map = Bpf.hashMap("meshd_flows", FlowKey.BYTES, Flow.BYTES, 2 * capacity);
   }
 
   int map() {
@@ -136,10 +132,7 @@ final class BalancedFlows implements LoadBalancer.FlowCopies, AutoCloseable {
 
   private void address(int ip, long mac) {
     value.set(JAVA_INT, Flow.ADDRESS.offset(), Wire.order(ip));
-    for (int i = 0; i < Ethernet.MAC_BYTES; i++) {
-      int shift = Byte.SIZE * (Ethernet.MAC_BYTES - 1 - i);
-      value.set(JAVA_BYTE, Flow.MAC + (long) i, (byte) (mac >>> shift));
-    }
+    Wire.writeMac(value, Flow.MAC, mac);
   }
 
   @Override

@@ -20,14 +20,12 @@ final class CarrierCheck {
       Map<EndpointTable.Key, EndpointTable.Entry> entries,
       String port,
       boolean hasVeth,
-      Ipv4Address other) {
+      Ipv4Address other,
+      PeerSafety safety) {
     ForwardingSpec.Network network =
-        spec.networks().stream()
-            .filter(each -> each.ports().stream().anyMatch(one -> one.port().equals(port)))
-            .findFirst()
-            .orElse(null);
-    if (network == null || isOwnNode(network, other)) {
-      return FlowCarrier.PUBLISHED;
+        spec.networks().stream().filter(each -> hasPort(each, port)).findFirst().orElse(null);
+    if (network == null || network.gateway().equals(other)) {
+      return FlowCarrier.GATEWAY;
     }
     if (network.encrypted()) {
       return FlowCarrier.ENCRYPTED;
@@ -49,15 +47,28 @@ final class CarrierCheck {
     if (known) {
       return FlowCarrier.KERNEL;
     }
-    return network.ports().stream().anyMatch(each -> each.address().ip().equals(other))
-        ? FlowCarrier.OLD_INTERFACE
-        : FlowCarrier.OTHER_ROUTE;
+    for (ForwardingSpec.RemoteEndpoint remote : network.remotes()) {
+      if (remote.address().ip().equals(other)) {
+        if (safety.underIpsec()) {
+          return FlowCarrier.IPSEC;
+        }
+        return safety.corrupt().contains(remote.vtep())
+            ? FlowCarrier.CORRUPT
+            : FlowCarrier.OTHER_ROUTE;
+      }
+    }
+    return isLocal(network, other) ? FlowCarrier.OLD_INTERFACE : FlowCarrier.FOREIGN;
   }
 
-  /** Whether the address is on this node's own port, which is a TAP. */
-  private static boolean isOwnNode(ForwardingSpec.Network network, Ipv4Address address) {
+  private static boolean hasPort(ForwardingSpec.Network network, String port) {
+    ForwardingSpec.NodePort node = network.nodePort();
+    return (node != null && node.port().equals(port))
+        || network.ports().stream().anyMatch(each -> each.port().equals(port));
+  }
+
+  private static boolean isLocal(ForwardingSpec.Network network, Ipv4Address address) {
     ForwardingSpec.NodePort port = network.nodePort();
-    return network.gateway().equals(address)
+    return network.ports().stream().anyMatch(each -> each.address().ip().equals(address))
         || (port != null && port.address() != null && port.address().ip().equals(address));
   }
 }

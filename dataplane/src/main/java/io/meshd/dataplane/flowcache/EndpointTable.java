@@ -1,6 +1,5 @@
 package io.meshd.dataplane.flowcache;
 
-import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
@@ -14,7 +13,6 @@ import io.meshd.dataplane.NetworkPolicy;
 import io.meshd.dataplane.RoutedSubnets.Route;
 import io.meshd.dataplane.flowcache.Fields.Endpoint;
 import io.meshd.dataplane.flowcache.Fields.EndpointKey;
-import io.meshd.dataplane.flowcache.Fields.Ethernet;
 import io.meshd.dataplane.sys.Bpf;
 import io.meshd.dataplane.sys.Libc;
 import java.io.IOException;
@@ -32,11 +30,11 @@ import org.slf4j.LoggerFactory;
 /**
  * Tells the BPF programs where each endpoint is. Compiles the {@link ForwardingSpec} into a BPF map
  * that leads from a network and a MAC address to the endpoint's IP addresses and its place: a veth
- * of this node, or another node. Virtual IPs and the other nodes' own addresses are in the map too.
+ * of this node, or another node. Virtual IPs and the nodes' own addresses are in the map too.
  *
  * <p>Frames of endpoints that are not in the map go by the switch. These are all endpoints of
- * encrypted networks, this node's own port, endpoints that route for subnets, and those that have a
- * TAP in place of a veth.
+ * encrypted networks, gateways, endpoints that route for subnets, and those that have a TAP in
+ * place of a veth.
  */
 final class EndpointTable implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(EndpointTable.class);
@@ -54,8 +52,22 @@ final class EndpointTable implements AutoCloseable {
    * @param flags as in {@link Endpoint#FLAGS}
    * @param device index of the host end of its veth, on this node; 0 for a virtual IP
    * @param group as in {@link Endpoint#GROUP}
+   * @param otherMac as in {@link Endpoint#OTHER_MAC}
    */
-  record Entry(int vtep, int flags, int device, int ip, long ipv6High, long ipv6Low, int group) {}
+  record Entry(
+      int vtep,
+      int flags,
+      int device,
+      int ip,
+      long ipv6High,
+      long ipv6Low,
+      int group,
+      long otherMac) {
+    /** An entry without IPv6 and policy. */
+    static Entry plain(int vtep, int flags, int device, int ip, long otherMac) {
+      return new Entry(vtep, flags, device, ip, 0, 0, 0, otherMac);
+    }
+  }
 
   /** What a network's policy adds to the entries. */
   private static final class Groups {
@@ -97,7 +109,8 @@ final class EndpointTable implements AutoCloseable {
           address.ip().bits(),
           ipv6 == null ? 0 : ipv6.high(),
           ipv6 == null ? 0 : ipv6.low(),
-          grants.number(network.vni(), group.name()));
+          grants.number(network.vni(), group.name()),
+          0);
     }
   }
 
@@ -165,8 +178,31 @@ final class EndpointTable implements AutoCloseable {
           entries.put(key, groups.entry(0, endpoint, device, port.address()));
         }
       }
+      addNodePort(network, deviceOfPort, entries);
     }
     return entries;
+  }
+
+  /** Adds this node's own IPv4 address, from which it connects to the tasks of published ports. */
+  private static void addNodePort(
+      ForwardingSpec.Network network, ToIntFunction<String> deviceOfPort, Map<Key, Entry> entries) {
+    ForwardingSpec.NodePort port = network.nodePort();
+    Address own = port == null ? null : port.address();
+    if (port == null || own == null) {
+      return;
+    }
+    int device = deviceOfPort.applyAsInt(port.port());
+    if (device == 0) {
+      entries.remove(key(network, own.mac()));
+      return;
+    }
+    int ip = own.ip().bits();
+    entries.put(
+        key(network, port.deviceMac()),
+        Entry.plain(0, Endpoint.NODE | Endpoint.NODE_DEVICE, device, ip, own.mac().bits()));
+    entries.put(
+        key(network, own.mac()),
+        Entry.plain(0, Endpoint.NODE | Endpoint.OWN_NODE, device, ip, port.deviceMac().bits()));
   }
 
   /** Whether the programs know all rules of a network. */
@@ -235,10 +271,7 @@ final class EndpointTable implements AutoCloseable {
 
   private static void write(Key key, MemorySegment to) {
     to.set(JAVA_INT, EndpointKey.VNI.offset(), Wire.order(key.vni << Byte.SIZE));
-    for (int i = 0; i < Ethernet.MAC_BYTES; i++) {
-      int shift = Byte.SIZE * (Ethernet.MAC_BYTES - 1 - i);
-      to.set(JAVA_BYTE, EndpointKey.MAC + (long) i, (byte) (key.mac >>> shift));
-    }
+    Wire.writeMac(to, EndpointKey.MAC, key.mac);
   }
 
   private static void write(Entry entry, MemorySegment to) {
@@ -249,6 +282,7 @@ final class EndpointTable implements AutoCloseable {
     to.set(JAVA_LONG, Endpoint.IPV6_HIGH.offset(), Wire.order(entry.ipv6High));
     to.set(JAVA_LONG, Endpoint.IPV6_LOW.offset(), Wire.order(entry.ipv6Low));
     to.set(JAVA_INT, Endpoint.GROUP.offset(), entry.group);
+    Wire.writeMac(to, Endpoint.OTHER_MAC, entry.otherMac);
   }
 
   @Override

@@ -143,13 +143,25 @@ final class Fields {
     /** Its group enforces rules. */
     static final int ENFORCED = 16;
 
+    /** The MAC address of the node port's device: it stands for this node's own as a source. */
+    static final int NODE_DEVICE = 32;
+
+    /** This node's own MAC address: it stands for the device's as a destination. */
+    static final int OWN_NODE = 64;
+
     static final Field IPV6_HIGH = Field.longAt(16);
     static final Field IPV6_LOW = Field.longAt(24);
 
     /** Number of its group in {@link GrantTable}, in the machine's byte order. */
     static final Field GROUP = Field.wordAt(32);
 
-    static final int BYTES = 40;
+    /** The MAC address that a {@link #NODE_DEVICE} or {@link #OWN_NODE} stands for. */
+    static final int OTHER_MAC = 40;
+
+    /** Time of CLOCK_MONOTONIC when the last segment that GRO may join went through its veth. */
+    static final Field JOINING = Field.longAt(48);
+
+    static final int BYTES = 56;
 
     private Endpoint() {}
   }

@@ -1,5 +1,6 @@
 package io.meshd.dataplane.flowcache;
 
+import io.meshd.dataplane.DataplaneConfig;
 import io.meshd.dataplane.FastPathStatus;
 import io.meshd.dataplane.FlowCarrier;
 import io.meshd.dataplane.ForwardingSpec;
@@ -15,6 +16,7 @@ import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
 import io.meshd.dataplane.sys.TrafficControl;
 import io.meshd.dataplane.vxlan.PathTable;
+import io.meshd.dataplane.wire.OffloadProbe;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,8 +37,8 @@ import org.slf4j.LoggerFactory;
  * tables. The package's comment explains the design.
  *
  * <p>The programs are loaded with the first port that needs them. Callers hold the data plane's
- * lock, except for {@link #use}, {@link #addTo}, {@link #watch}, {@link #unwatch} and what the
- * loops call.
+ * lock, except for {@link #use}, {@link #probe}, {@link #addTo}, {@link #watch}, {@link #unwatch}
+ * and what the loops call.
  */
 public final class FlowCache implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(FlowCache.class);
@@ -63,6 +65,8 @@ public final class FlowCache implements AutoCloseable {
   private final DeviceSocket devices;
   private final TrafficControl trafficControl;
   private final Hooks hooks;
+  private final PeerSafety safety;
+  private final int flowCapacity;
 
   /** Ports with a veth, by name. */
   private final Map<String, Devices> ports = new HashMap<>();
@@ -90,35 +94,33 @@ public final class FlowCache implements AutoCloseable {
   /** Indexes of a port's devices on the host's side. */
   private record Devices(int veth, int tap) {}
 
-  private FlowCache(Duration lease, IpAddress local, int port, PathTable paths, int namespace)
-      throws IOException {
+  private FlowCache(DataplaneConfig config, PathTable paths, int namespace) throws IOException {
     this.paths = paths;
+    lease = config.flowCache();
     wanted = !lease.isZero();
-    this.lease = lease;
-    this.local = local;
-    this.port = port;
+    local = config.local();
+    port = config.vxlanPort();
+    flowCapacity = wanted ? config.flowCapacity() : 1;
     this.namespace = namespace;
     host = Path.of("/proc/self/fd/" + namespace);
     devices = DeviceSocket.open();
     trafficControl = new TrafficControl(host);
     hooks = new Hooks(host);
+    safety = new PeerSafety(host, local, port);
   }
 
   /**
-   * Opens the cache in the network namespace of the calling thread, which is the underlay's.
+   * Opens the cache in the network namespace of the calling thread, which is the underlay's. If
+   * {@link DataplaneConfig#flowCache} is zero, new ports get no veth, and those that have one keep
+   * it, but the kernel forwards nothing.
    *
-   * @param lease how long the kernel goes on without this process. Zero: new ports get no veth, and
-   *     those that have one keep it, but the kernel forwards nothing
-   * @param local this node's underlay address
-   * @param port VXLAN's
    * @param paths the path MTUs, until {@link #use}
    */
-  public static FlowCache open(Duration lease, IpAddress local, int port, PathTable paths)
-      throws IOException {
+  public static FlowCache open(DataplaneConfig config, PathTable paths) throws IOException {
     int namespace = Libc.open("/proc/thread-self/ns/net", Libc.O_RDONLY | Libc.O_CLOEXEC);
     Errno.check(namespace, "cannot open the network namespace");
     try {
-      return new FlowCache(lease, local, port, paths, namespace);
+      return new FlowCache(config, paths, namespace);
     } catch (IOException e) {
       Libc.close(namespace);
       throw e;
@@ -174,7 +176,7 @@ public final class FlowCache implements AutoCloseable {
   private Programs load() throws IOException {
     Programs loaded = programs;
     if (loaded == null) {
-      loaded = new Programs();
+      loaded = new Programs(flowCapacity);
       programs = loaded;
       loaded.use(paths);
     }
@@ -182,7 +184,7 @@ public final class FlowCache implements AutoCloseable {
   }
 
   /** Whether a new port gets a veth. Says once why not, if that is against the setting. */
-  private boolean mayMake() {
+  public boolean mayMake() {
     if (!wanted || (refusedSince != null && System.nanoTime() - refusedSince < REFUSED_NANOS)) {
       return false;
     }
@@ -257,6 +259,7 @@ public final class FlowCache implements AutoCloseable {
         pair.delete();
       }
       if (ports.isEmpty()) {
+        safety.close();
         moveUnderlay(UnderlayRoutes.NONE);
       }
       if (there && ports.isEmpty()) {
@@ -279,7 +282,8 @@ public final class FlowCache implements AutoCloseable {
     if (refusedSince != null && !ports.containsKey(port)) {
       return FlowCarrier.UNAVAILABLE;
     }
-    FlowCarrier carrier = CarrierCheck.check(spec, next, port, ports.containsKey(port), other);
+    FlowCarrier carrier =
+        CarrierCheck.check(spec, next, port, ports.containsKey(port), other, safety);
     return carrier == FlowCarrier.KERNEL && watchers.get() > 0 ? FlowCarrier.WATCHED : carrier;
   }
 
@@ -300,7 +304,10 @@ public final class FlowCache implements AutoCloseable {
 
   /** Whether the kernel delivers frames from other nodes. */
   public boolean takesDatagrams() {
-    return isUsed() && next.values().stream().anyMatch(entry -> entry.vtep() != 0);
+    return isUsed()
+        && next.entrySet().stream()
+            .anyMatch(
+                each -> each.getValue().vtep() != 0 && each.getKey().vni() != OffloadProbe.VNI);
   }
 
   /**
@@ -342,6 +349,14 @@ public final class FlowCache implements AutoCloseable {
     }
   }
 
+  /** While {@link #leadTo} holds: shares its datagrams with the sockets on these loopback ports. */
+  public void leadAlsoTo(List<Integer> loopbackPorts) {
+    Programs loaded = programs;
+    if (loaded != null) {
+      loaded.shared.otherSockets(loopbackPorts);
+    }
+  }
+
   private void socketPort(int number) {
     Programs loaded = programs;
     if (loaded != null) {
@@ -362,7 +377,11 @@ public final class FlowCache implements AutoCloseable {
     }
     nextRoutes = findRoutes(vteps);
     loaded.grants.forgetOthers(wanted ? spec : ForwardingSpec.EMPTY);
-    next = wanted ? EndpointTable.compile(spec, this::veth, nextRoutes, loaded.grants) : Map.of();
+    if (wanted) {
+      var _ = safety.readPolicies(vteps);
+      next = EndpointTable.compile(spec, this::veth, nextRoutes, loaded.grants);
+      next = safety.restrict(next, nextRoutes, loaded, devices);
+    }
     loaded.endpoints.forgetOthers(next);
     loaded.shared.nextGeneration();
   }
@@ -380,6 +399,9 @@ public final class FlowCache implements AutoCloseable {
     for (ForwardingSpec.Network network : spec.networks()) {
       if (wanted && EndpointTable.mayUseKernel(network)) {
         network.ports().forEach(local -> vnis.put(local.port(), network.vni()));
+        if (network.nodePort() != null) {
+          vnis.put(network.nodePort().port(), network.vni());
+        }
       }
     }
     renew();
@@ -457,10 +479,15 @@ public final class FlowCache implements AutoCloseable {
    * Renews the lease, and repairs filters; to be called every second. Without the lease, all frames
    * go by the switch.
    *
-   * @return whether routes have changed, so that the tables must be compiled again
+   * @param corrupt the VTEPs at which a {@link #probe} does not arrive intact
+   * @return whether these, routes or IPsec policies have changed, so that the tables must be
+   *     compiled again
    */
-  public boolean renew(Set<IpAddress> vteps) {
+  public boolean renew(Set<IpAddress> vteps, Set<IpAddress> corrupt) {
     renew();
+    if (wanted && (safety.use(corrupt) || safety.readPolicies(vteps))) {
+      return true;
+    }
     // An interface that was made anew has lost the program, and has another index.
     boolean gone = routes.device() != 0 && devices.index(routes.name()) != routes.device();
     if (!gone && ++seconds % ROUTES_EVERY != 0) {
@@ -474,10 +501,22 @@ public final class FlowCache implements AutoCloseable {
     return !findRoutes(vteps).equals(routes);
   }
 
+  /**
+   * Sends an {@link OffloadProbe}.
+   *
+   * @return its bytes of data, or 0 if the kernel does not send to this VTEP now
+   */
+  public int probe(int vtep, int nonce) {
+    return watchers.get() == 0 ? safety.probe(vtep, nonce, paths) : 0;
+  }
+
   /** Reads the filters and devices from the kernel. */
   public FastPathStatus status() throws IOException {
     return new FastPathStatus(
-        routes.device() == 0 ? null : routes.name(), hooks.faults(wantedHooks()));
+        routes.device() == 0 ? null : routes.name(),
+        hooks.faults(wantedHooks()),
+        safety.corrupt(),
+        safety.underIpsec());
   }
 
   private List<Hook> wantedHooks() {
@@ -569,6 +608,7 @@ public final class FlowCache implements AutoCloseable {
       vxlanPort.close(); // the programs go on giving datagrams to the socket, which is kept
       vxlanPort = null;
     }
+    safety.close();
     Programs loaded = programs;
     programs = null;
     if (loaded != null) {

@@ -11,6 +11,7 @@ import static io.meshd.dataplane.flowcache.Assembler.Register.STACK;
 import io.meshd.dataplane.flowcache.Assembler.Field;
 import io.meshd.dataplane.flowcache.Assembler.Helper;
 import io.meshd.dataplane.flowcache.Assembler.Is;
+import io.meshd.dataplane.flowcache.Assembler.Register;
 import io.meshd.dataplane.flowcache.Fields.Endpoint;
 import io.meshd.dataplane.flowcache.Fields.EndpointKey;
 import io.meshd.dataplane.flowcache.Fields.Ethernet;
@@ -74,11 +75,12 @@ abstract class FlowProgram extends FrameProgram {
 
   /**
    * @param endpoints map of {@link Endpoint}
+   * @param paths map of {@link PathLimits}
    * @param flows map of {@link BalancedFlows}
    * @param shared map of {@link SharedState}
    */
-  FlowProgram(int endpoints, int flows, int shared) {
-    super(endpoints, shared);
+  FlowProgram(int endpoints, int paths, int flows, int shared) {
+    super(endpoints, paths, shared);
     this.flows = flows;
   }
 
@@ -87,14 +89,39 @@ abstract class FlowProgram extends FrameProgram {
    * one, by {@link SharedState#count}. If so and its flow is not known, it goes to the switch.
    */
   void findVirtualSource() {
-    a.load(ARG3, STACK, Field.wordAt(IP + Ipv4.LENGTH)) // both ports
+    readPorts();
+    countFlows(RECEIVER, SENDER);
+    a.jumpIf(ARG1, Is.EQUAL, 0, "own source");
+    findFlow();
+    a.label("own source");
+  }
+
+  /**
+   * Leaves a SYN to the switch if its replies may look like those of a flow through a virtual IP.
+   */
+  void checkNewConnection() {
+    a.load(ARG1, STACK, INVITED).jumpIf(ARG1, Is.EQUAL, 0, "no conflict");
+    readPorts();
+    a.set(ARG2, ARG3).shiftRight(ARG2, Short.SIZE).shiftLeft(ARG3, Short.SIZE).plus(ARG3, ARG2);
+    countFlows(SENDER, RECEIVER);
+    a.jumpIf(ARG1, Is.DIFFERENT, 0, SWITCH).label("no conflict");
+  }
+
+  /** Loads both ports into ARG3. */
+  private void readPorts() {
+    String read = "has ports " + labels++;
+    a.load(ARG3, STACK, Field.wordAt(IP + Ipv4.LENGTH))
         .load(ARG1, STACK, Ethernet.TYPE.in(FRAME))
-        .jumpIf(ARG1, Is.DIFFERENT, Ethernet.IPV6, "has ports")
+        .jumpIf(ARG1, Is.DIFFERENT, Ethernet.IPV6, read)
         .load(ARG3, STACK, Field.wordAt(IP + Ipv6.LENGTH))
-        .label("has ports")
-        .load(ARG1, RECEIVER, Endpoint.IP)
+        .label(read);
+  }
+
+  /** Loads a {@link SharedState#count} into ARG1. ARG3 has the ports as a reply has them. */
+  private void countFlows(Register client, Register backend) {
+    a.load(ARG1, client, Endpoint.IP)
         .times(ARG1, SharedState.HASH_FACTOR)
-        .load(ARG2, SENDER, Endpoint.IP)
+        .load(ARG2, backend, Endpoint.IP)
         .plus(ARG1, ARG2)
         .times(ARG1, SharedState.HASH_FACTOR)
         .plus(ARG1, ARG3)
@@ -105,10 +132,7 @@ abstract class FlowProgram extends FrameProgram {
         .shared(ARG2, shared)
         .plus(ARG2, SharedState.FLOWS)
         .plus(ARG2, ARG1)
-        .load(ARG1, ARG2, Field.wordAt(0))
-        .jumpIf(ARG1, Is.EQUAL, 0, "own source");
-    findFlow();
-    a.label("own source");
+        .load(ARG1, ARG2, Field.wordAt(0));
   }
 
   /** Finds the new address of a frame whose flow goes through a virtual IP. */
@@ -119,7 +143,7 @@ abstract class FlowProgram extends FrameProgram {
     String noted = "noted flow " + labels++;
     String found = "found flow " + labels++;
     a.load(ARG1, STACK, TCP_FLAGS)
-        .jumpIf(ARG1, Is.ANY_OF, Wire.order16(FIN_OR_RST), SWITCH)
+        .jumpIf(ARG1, Is.ANY_OF, Wire.order16(SYN_FIN_OR_RST), SWITCH)
         .load(ARG1, STACK, EndpointKey.VNI.in(KEY))
         .store(STACK, FlowKey.VNI.in(FLOW_KEY), ARG1)
         .load(ARG1, STACK, Ethernet.TYPE.in(FRAME))

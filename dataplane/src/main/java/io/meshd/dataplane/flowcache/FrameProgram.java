@@ -76,23 +76,41 @@ abstract class FrameProgram {
   /** The address that replaces one of the frame's, or 0; {@link FlowProgram} finds it. */
   static final Field NEW_ADDRESS = Field.wordAt(-228);
 
+  /** Bytes of the largest frame that a SYN's MSS option invites; 0 if the packet is no SYN. */
+  static final Field INVITED = Field.wordAt(-284);
+
+  /** The first option of a SYN. */
+  private static final int OPTION = -288;
+
+  private static final Field PATH_KEY = Field.wordAt(-180);
+  private static final Field SIZE = Field.wordAt(-184);
+
   static final int PROTOCOL_ICMP = 1;
   static final int PROTOCOL_TCP = 6;
   private static final int PROTOCOL_UDP = 17;
   static final int PROTOCOL_ICMPV6 = 58;
   private static final int LEAST_TRANSPORT = 8;
   private static final int TCP_FLAGS_OFFSET = 12;
+  private static final int TCP_LENGTH = 20;
   private static final int SYN = 0x02;
-  static final int FIN_OR_RST = 0x05;
+  private static final int ACK = 0x10;
+  static final int SYN_FIN_OR_RST = 0x07;
+
+  /** Kind and length of TCP's MSS option. */
+  private static final int MSS_OPTION = 0x0204;
+
   final Assembler a = new Assembler();
   final int endpoints;
   final int shared;
+  private final int paths;
 
   /**
    * @param endpoints map of {@link Endpoint}
+   * @param paths map of {@link PathLimits}
    * @param shared map of {@link SharedState}
    */
-  FrameProgram(int endpoints, int shared) {
+  FrameProgram(int endpoints, int paths, int shared) {
+    this.paths = paths;
     this.endpoints = endpoints;
     this.shared = shared;
   }
@@ -118,13 +136,12 @@ abstract class FrameProgram {
 
   /**
    * Finds sender and receiver of the frame, whose network is in the key. Goes on if the frame is a
-   * whole IP packet from the sender's own address, with TCP, UDP or an echo, and opens no
-   * connection: the switch sees every SYN.
+   * whole IP packet from the sender's own address, with TCP, UDP or an echo.
    *
    * @param at where the frame begins in the packet
    */
   void checkFrame(int at) {
-    a.store(STACK, NEW_ADDRESS, 0).store(STACK, TCP_FLAGS, 0);
+    a.store(STACK, NEW_ADDRESS, 0).store(STACK, TCP_FLAGS, 0).store(STACK, INVITED, 0);
     // The kernel lets no program read memory that it has not written on every way there.
     int ipv4End = IP + Ipv4.LENGTH + LEAST_TRANSPORT;
     a.store(STACK, Field.wordAt(ipv4End), 0)
@@ -139,6 +156,7 @@ abstract class FrameProgram {
         .load(ARG1, RECEIVER, Endpoint.FLAGS)
         .jumpIf(ARG1, Is.ANY_OF, Endpoint.ANSWERS_NODES, SWITCH)
         .label("may talk");
+    translateNodePort();
     a.load(ARG1, STACK, Ethernet.TYPE.in(FRAME))
         .jumpIf(ARG1, Is.EQUAL, Ethernet.IPV6, "IPv6")
         .jumpIf(ARG1, Is.DIFFERENT, Ethernet.IPV4, SWITCH);
@@ -206,7 +224,7 @@ abstract class FrameProgram {
         .plus(HEADERS, LEAST_TRANSPORT)
         .jump("known");
 
-    // TCP: no SYN. The length of its header, in words of 4 bytes, is before the flags.
+    // TCP. The length of its header, in words of 4 bytes, is before the flags.
     a.label("TCP")
         .set(ARG1, PACKET)
         .set(ARG2, HEADERS)
@@ -217,7 +235,11 @@ abstract class FrameProgram {
         .jumpIf(RESULT, Is.DIFFERENT, 0, SWITCH)
         .load(ARG1, STACK, TCP_FLAGS)
         .swap(ARG1, HALF)
-        .jumpIf(ARG1, Is.ANY_OF, SYN, SWITCH)
+        .set(ARG2, ARG1)
+        .and(ARG2, SYN)
+        .jumpIf(ARG2, Is.EQUAL, 0, "TCP header");
+    checkSyn(at);
+    a.label("TCP header")
         .shiftRight(ARG1, 12)
         .jumpIf(ARG1, Is.LESS, 5, SWITCH)
         .shiftLeft(ARG1, 2)
@@ -228,6 +250,95 @@ abstract class FrameProgram {
         .jumpIf(ARG1, Is.LESS, ARG2, SWITCH);
     a.label("known");
     measure();
+  }
+
+  /**
+   * Replaces the MAC address of the node's port in {@link #FRAME}, as the switch does. Only IPv4
+   * with the node's own address goes on: the gateway's and clients' addresses are the switch's.
+   */
+  private void translateNodePort() {
+    a.load(ARG2, SENDER, Endpoint.FLAGS)
+        .load(ARG3, RECEIVER, Endpoint.FLAGS)
+        .jumpIf(ARG2, Is.ANY_OF, Endpoint.OWN_NODE, SWITCH)
+        .jumpIf(ARG3, Is.ANY_OF, Endpoint.NODE_DEVICE, SWITCH)
+        .jumpIf(ARG3, Is.ANY_OF, Endpoint.OWN_NODE, "to the node")
+        .and(ARG2, Endpoint.NODE_DEVICE)
+        .jumpIf(ARG2, Is.EQUAL, 0, "translated");
+    copyOtherMac(SENDER, Ethernet.SOURCE);
+    a.jump("translated")
+        .label("to the node")
+        .jumpIf(ARG2, Is.ANY_OF, Endpoint.NODE_DEVICE, SWITCH)
+        .load(ARG1, STACK, Ethernet.TYPE.in(FRAME))
+        .jumpIf(ARG1, Is.DIFFERENT, Ethernet.IPV4, SWITCH)
+        .load(ARG1, STACK, Ipv4.DESTINATION.in(IP))
+        .load(ARG2, RECEIVER, Endpoint.IP)
+        .jumpIf(ARG1, Is.DIFFERENT, ARG2, SWITCH);
+    copyOtherMac(RECEIVER, Ethernet.DESTINATION);
+    a.label("translated");
+  }
+
+  private void copyOtherMac(Register entry, int to) {
+    for (int i = 0; i < Ethernet.MAC_BYTES; i += HALF.bytes) {
+      a.load(ARG1, entry, Field.halfAt(Endpoint.OTHER_MAC + i))
+          .store(STACK, Field.halfAt(FRAME + to + i), ARG1);
+    }
+  }
+
+  /**
+   * Goes on if the switch would have nothing to note or refuse about a SYN, and sets {@link
+   * #INVITED}. ARG1 has the TCP header's length and flags, before and after.
+   */
+  private void checkSyn(int at) {
+    a.load(ARG2, SENDER, Endpoint.FLAGS)
+        .load(ARG3, RECEIVER, Endpoint.FLAGS)
+        .jumpIf(ARG2, Is.ANY_OF, Endpoint.PROTECTED, SWITCH)
+        .jumpIf(ARG3, Is.ANY_OF, Endpoint.PROTECTED, SWITCH)
+        .jumpIf(ARG1, Is.ANY_OF, ACK, "may connect")
+        .jumpIf(ARG2, Is.ANY_OF, Endpoint.ANSWERS_NODES, SWITCH)
+        .label("may connect")
+        .shiftRight(ARG1, 12)
+        .jumpIf(ARG1, Is.LESS, 6, SWITCH) // no options
+        .set(ARG1, PACKET)
+        .set(ARG2, HEADERS)
+        .plus(ARG2, at + TCP_LENGTH)
+        .point(ARG3, OPTION)
+        .set(ARG4, Integer.BYTES)
+        .call(Helper.SKB_LOAD_BYTES)
+        .jumpIf(RESULT, Is.DIFFERENT, 0, SWITCH)
+        .load(ARG1, STACK, Field.halfAt(OPTION))
+        .jumpIf(ARG1, Is.DIFFERENT, Wire.order16(MSS_OPTION), SWITCH)
+        .load(ARG1, STACK, Field.halfAt(OPTION + HALF.bytes))
+        .swap(ARG1, HALF)
+        .plus(ARG1, HEADERS)
+        .plus(ARG1, TCP_LENGTH)
+        .store(STACK, INVITED, ARG1)
+        .load(ARG1, STACK, TCP_FLAGS)
+        .swap(ARG1, HALF);
+  }
+
+  /**
+   * Goes on if the path to an endpoint's node takes frames of ARG1 bytes, and those that a SYN
+   * invites. Otherwise the switch segments the frame, refuses it or lowers the MSS.
+   */
+  void checkPath(Register remote) {
+    a.load(ARG2, STACK, INVITED)
+        .jumpIf(ARG1, Is.GREATER, ARG2, "has size")
+        .set(ARG1, ARG2)
+        .label("has size")
+        .shared(ARG2, shared)
+        .load(ARG2, ARG2, SharedState.LARGEST_FRAME)
+        .jumpIf(ARG1, Is.NOT_GREATER, ARG2, "fits")
+        .store(STACK, SIZE, ARG1)
+        .load(ARG1, remote, Endpoint.VTEP)
+        .store(STACK, PATH_KEY, ARG1)
+        .map(ARG1, paths)
+        .point(ARG2, PATH_KEY.offset())
+        .call(Helper.MAP_LOOKUP_ELEM)
+        .jumpIf(RESULT, Is.EQUAL, 0, SWITCH)
+        .load(ARG1, RESULT, Field.wordAt(0))
+        .load(ARG2, STACK, SIZE)
+        .jumpIf(ARG2, Is.GREATER, ARG1, SWITCH)
+        .label("fits");
   }
 
   /** Points a register at the entry of a MAC address on the frame's network. */

@@ -57,14 +57,8 @@ final class PortProgram extends FlowProgram {
   /** {@link NextHop}, where the outer headers were. */
   private static final int NEXT_HOP = OUTER;
 
-  private static final Field VTEP = Field.wordAt(-180);
-  private static final Field SIZE = Field.wordAt(-184);
-
-  private final int paths;
-
   private PortProgram(int endpoints, int paths, int flows, int shared) {
-    super(endpoints, flows, shared);
-    this.paths = paths;
+    super(endpoints, paths, flows, shared);
   }
 
   /**
@@ -82,6 +76,7 @@ final class PortProgram extends FlowProgram {
     PolicyProgram policy = new PolicyProgram(program, grants);
     policy.checkSent();
     policy.checkReceived();
+    program.checkNewConnection();
     program.findBackend();
     program.deliver();
     program.encapsulate();
@@ -136,7 +131,15 @@ final class PortProgram extends FlowProgram {
     a.label("to this node");
     findVirtualSource();
     readdress(End.SOURCE);
-    a.label("deliver");
+    a.label("deliver")
+        .load(ARG1, SENDER, Endpoint.FLAGS)
+        .jumpIf(ARG1, Is.ANY_OF, Endpoint.NODE_DEVICE, "write MACs")
+        .load(ARG1, RECEIVER, Endpoint.FLAGS)
+        .and(ARG1, Endpoint.OWN_NODE)
+        .jumpIf(ARG1, Is.EQUAL, 0, "has MACs")
+        .label("write MACs");
+    writePacket(0, FRAME, 2 * Ethernet.MAC_BYTES);
+    a.label("has MACs");
     findCounters();
     add(Counter.FRAMES_FROM_PORTS, ONE);
     add(Counter.BYTES_FROM_PORTS, LENGTH);
@@ -160,21 +163,8 @@ final class PortProgram extends FlowProgram {
         .jumpIf(ARG2, Is.EQUAL, 0, "whole")
         .set(ARG1, HEADERS)
         .plus(ARG1, ARG2)
-        .label("whole")
-        .shared(ARG2, shared)
-        .load(ARG2, ARG2, SharedState.LARGEST_FRAME)
-        .jumpIf(ARG1, Is.NOT_GREATER, ARG2, "fits")
-        .store(STACK, SIZE, ARG1)
-        .load(ARG1, RECEIVER, Endpoint.VTEP)
-        .store(STACK, VTEP, ARG1)
-        .map(ARG1, paths)
-        .point(ARG2, VTEP.offset())
-        .call(Helper.MAP_LOOKUP_ELEM)
-        .jumpIf(RESULT, Is.EQUAL, 0, SWITCH)
-        .load(ARG1, RESULT, Field.wordAt(0))
-        .load(ARG2, STACK, SIZE)
-        .jumpIf(ARG2, Is.GREATER, ARG1, SWITCH)
-        .label("fits");
+        .label("whole");
+    checkPath(RECEIVER);
     readdress(End.DESTINATION);
 
     // IPv4. ARG1 is its total length; the kernel corrects length and checksum of each piece.
@@ -235,11 +225,7 @@ final class PortProgram extends FlowProgram {
         .call(Helper.SKB_ADJUST_ROOM)
         .jumpIf(RESULT, Is.DIFFERENT, 0, SWITCH);
     writePacket(Ethernet.LENGTH, OUTER, ADDED);
-    findCounters();
-    add(Counter.FRAMES_FROM_PORTS, ONE);
-    add(Counter.BYTES_FROM_PORTS, LENGTH);
-    add(Counter.DATAGRAMS_OUT, SEGMENTS);
-    add(Counter.BATCHES_OUT, ONE);
+    countSent();
     // The kernel writes the Ethernet header. Without an address it looks for a route first.
     a.set(ARG2, 0)
         .set(ARG3, 0)
@@ -257,6 +243,22 @@ final class PortProgram extends FlowProgram {
         .set(ARG4, 0)
         .call(Helper.REDIRECT_NEIGH)
         .exit();
+  }
+
+  /** Counts a frame as traffic, or tells {@link ProbePort} that its probe has left. */
+  private void countSent() {
+    a.load(ARG1, STACK, EndpointKey.VNI.in(KEY))
+        .jumpIf(ARG1, Is.DIFFERENT, ProbePort.VNI_FIELD, "traffic")
+        .shared(ARG1, shared)
+        .store(ARG1, SharedState.PROBE_SENT, 1)
+        .jump("counted")
+        .label("traffic");
+    findCounters();
+    add(Counter.FRAMES_FROM_PORTS, ONE);
+    add(Counter.BYTES_FROM_PORTS, LENGTH);
+    add(Counter.DATAGRAMS_OUT, SEGMENTS);
+    add(Counter.BATCHES_OUT, ONE);
+    a.label("counted");
   }
 
   private void leaveToSwitch() {

@@ -40,9 +40,10 @@ final class Programs implements AutoCloseable {
   final int fromUnderlay;
 
   /**
+   * @param flowCapacity number of flows through virtual IPs
    * @throws IOException if the kernel refuses, with its reason
    */
-  Programs() throws IOException {
+  Programs(int flowCapacity) throws IOException {
     shared = SharedState.open();
     try {
       endpoints = new EndpointTable();
@@ -58,7 +59,7 @@ final class Programs implements AutoCloseable {
       throw e;
     }
     try {
-      flows = new BalancedFlows(shared);
+      flows = new BalancedFlows(shared, flowCapacity);
     } catch (IOException e) {
       paths.close();
       endpoints.close();
@@ -77,7 +78,8 @@ final class Programs implements AutoCloseable {
       fromUnderlay =
           load(
               "meshd_underlay",
-              UnderlayProgram.write(endpoints.map(), flows.map(), grants.map(), shared.map()));
+              UnderlayProgram.write(
+                  endpoints.map(), paths.map(), flows.map(), grants.map(), shared.map()));
     } catch (IOException e) {
       close();
       throw e;

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.VarHandle;
 import java.time.Duration;
+import java.util.List;
 
 /**
  * Memory that the programs and this process share: settings, the lease, counters, and which replies
@@ -19,9 +20,10 @@ import java.time.Duration;
  *
  * <pre>
  * 0 lease (8) | 8 underlay's device (4) | 12 own address (4) | 16 VXLAN port (2)
- * | 18 socket's port (2) | 20 largest frame (4) | 24 generation (4) | 32 attended (8)
+ * | 18 socket's port (2) | 20 largest frame (4) | 24 generation (4) | 28 probe sent (4)
+ * | 32 attended (8)
  * 64 counters: 8 for each processor | then the number of flows with each hash (4)
- * | then a mark for each TCP port (1)
+ * | then a mark for each TCP port (1) | then a socket's port for each lane (2)
  * </pre>
  */
 final class SharedState implements AutoCloseable {
@@ -40,6 +42,9 @@ final class SharedState implements AutoCloseable {
 
   /** Changes with the tables: what was copied from the flow table before no longer holds. */
   static final Field GENERATION = Field.wordAt(24);
+
+  /** Set when an offload probe has left by the fast path. */
+  static final Field PROBE_SENT = Field.wordAt(28);
 
   /** Time of CLOCK_MONOTONIC until which a daemon certainly runs. */
   static final Field ATTENDED = Field.longAt(32);
@@ -86,7 +91,13 @@ final class SharedState implements AutoCloseable {
   /** Offset of the ports' marks: not 0 if a protected endpoint of this node is a server there. */
   static final int SERVER_PORTS = FLOWS + (Integer.BYTES << HASH_BITS);
 
-  private static final int BYTES = SERVER_PORTS + (1 << Short.SIZE);
+  /** The low bits of a datagram's source port are its lane; there are no more loops than lanes. */
+  static final int LANES = 64;
+
+  /** Offset of the loopback ports of the sockets that get the lanes; 0 for the first socket. */
+  static final int LANE_PORTS = SERVER_PORTS + (1 << Short.SIZE);
+
+  private static final int BYTES = LANE_PORTS + LANES * Short.BYTES;
   private static final VarHandle INTS = JAVA_INT.varHandle();
 
   private final int map;
@@ -126,6 +137,20 @@ final class SharedState implements AutoCloseable {
 
   void socketPort(int port) {
     memory.set(JAVA_SHORT, SOCKET_PORT.offset(), (short) Wire.order16(port));
+  }
+
+  /** Spreads the lanes over the first socket and those with these loopback ports. */
+  void otherSockets(List<Integer> ports) {
+    for (int lane = 0; lane < LANES; lane++) {
+      int socket = lane % (1 + ports.size());
+      int port = socket == 0 ? 0 : ports.get(socket - 1);
+      memory.set(JAVA_SHORT, LANE_PORTS + (long) lane * Short.BYTES, (short) Wire.order16(port));
+    }
+  }
+
+  /** Whether a probe has left since the last call. */
+  boolean probeSent() {
+    return (int) INTS.getAndSet(memory, (long) PROBE_SENT.offset(), 0) != 0;
   }
 
   void largestFrame(int bytes) {

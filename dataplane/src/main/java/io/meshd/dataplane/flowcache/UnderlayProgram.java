@@ -48,17 +48,27 @@ final class UnderlayProgram extends FlowProgram {
   /** The switch's socket, in place of an entry that is no longer needed. */
   private static final Register SOCKET = SENDER;
 
+  private static final int PSH = 0x08;
+
+  /** Nanoseconds for which a segment may wait in a veth; several ticks of the coarse clock. */
+  private static final int JOINING_NANOS = 50_000_000;
+
   private static final int THIS_NAMESPACE = -1;
+  private static final int LOOPBACK = Wire.order(0x7f00_0001);
+
+  // Places in an OffloadProbe.
+  private static final int PROBE_CHECKSUM = INNER + Ethernet.LENGTH + Ipv4.LENGTH + 16;
+  private static final int PROBE_URGENT_POINTER = PROBE_CHECKSUM + 2;
 
   private static final int AFTER_ETHERNET = 1;
   private static final int SAME_SEGMENT_SIZE = 1;
 
-  private UnderlayProgram(int endpoints, int flows, int shared) {
-    super(endpoints, flows, shared);
+  private UnderlayProgram(int endpoints, int paths, int flows, int shared) {
+    super(endpoints, paths, flows, shared);
   }
 
-  static Assembler write(int endpoints, int flows, int grants, int shared) {
-    UnderlayProgram program = new UnderlayProgram(endpoints, flows, shared);
+  static Assembler write(int endpoints, int paths, int flows, int grants, int shared) {
+    UnderlayProgram program = new UnderlayProgram(endpoints, paths, flows, shared);
     program.checkOuter();
     program.checkLease();
     program.checkFrame(INNER);
@@ -66,6 +76,7 @@ final class UnderlayProgram extends FlowProgram {
     new PolicyProgram(program, grants).checkReceived();
     program.checkMark();
     program.findVirtualSource();
+    program.chooseDelivery();
     program.decapsulate();
     program.deliver();
     program.leaveToSwitch();
@@ -106,7 +117,8 @@ final class UnderlayProgram extends FlowProgram {
         .load(ARG1, STACK, Vxlan.FLAGS.in(OUTER_VXLAN))
         .jumpIf(ARG1, Is.DIFFERENT, Wire.order(0x0800_0000), SWITCH)
         .load(ARG1, STACK, Vxlan.VNI.in(OUTER_VXLAN))
-        .store(STACK, EndpointKey.VNI.in(KEY), ARG1);
+        .store(STACK, EndpointKey.VNI.in(KEY), ARG1)
+        .jumpIf(ARG1, Is.EQUAL, ProbePort.VNI_FIELD, "probe");
   }
 
   /**
@@ -119,7 +131,9 @@ final class UnderlayProgram extends FlowProgram {
         .load(ARG2, STACK, Ipv4.SOURCE.in(OUTER))
         .jumpIf(ARG1, Is.DIFFERENT, ARG2, SWITCH)
         .load(ARG1, RECEIVER, Endpoint.DEVICE)
-        .jumpIf(ARG1, Is.EQUAL, 0, SWITCH);
+        .jumpIf(ARG1, Is.EQUAL, 0, SWITCH)
+        .set(ARG1, 0); // the frame has passed the path, but a SYN invites others
+    checkPath(SENDER);
   }
 
   /**
@@ -167,19 +181,40 @@ final class UnderlayProgram extends FlowProgram {
   }
 
   /**
-   * Removes the outer headers. {@link #HEADERS} becomes 0 for a single TCP segment, which goes
-   * through the veth, where the kernel joins those of a flow (GRO). All else goes past it, which is
-   * faster: the veth would cut a large packet, and drop one that exceeds the receiver's MTU.
+   * Sets {@link #HEADERS} to 0 if the frame is to go through the veth, where the kernel joins the
+   * segments of a flow (GRO). That pays for single TCP segments that more data follows, and others
+   * must not overtake them. All else goes past the veth, which is faster: it would cut a large
+   * packet, and drop one that exceeds the receiver's MTU.
    */
-  private void decapsulate() {
-    a.set(ARG2, -REMOVED)
+  private void chooseDelivery() {
+    a.set(ARG3, HEADERS)
+        .plus(ARG3, REMOVED)
         .load(HEADERS, PACKET, Packet.SEGMENT_SIZE)
         .load(ARG1, STACK, TCP_FLAGS)
         .jumpIf(ARG1, Is.DIFFERENT, 0, "is TCP")
         // Joined datagrams count as tunnelled also after this program, and no socket takes them.
         .jumpIf(HEADERS, Is.DIFFERENT, 0, SWITCH)
-        .set(HEADERS, 1)
+        .jump("directly")
         .label("is TCP")
+        .jumpIf(HEADERS, Is.DIFFERENT, 0, "chosen")
+        .load(ARG4, RECEIVER, Endpoint.JOINING)
+        .load(ARG5, STACK, NOW)
+        .jumpIf(ARG1, Is.ANY_OF, Wire.order16(PSH), "nothing follows")
+        .load(ARG1, PACKET, Packet.LENGTH)
+        .jumpIf(ARG1, Is.EQUAL, ARG3, "nothing follows")
+        .jumpIf(ARG4, Is.EQUAL, ARG5, "chosen") // a write invalidates the caches of other CPUs
+        .store(RECEIVER, Endpoint.JOINING, ARG5)
+        .jump("chosen")
+        .label("nothing follows")
+        .plus(ARG4, JOINING_NANOS)
+        .jumpIf(ARG5, Is.LESS, ARG4, "chosen")
+        .label("directly")
+        .set(HEADERS, 1)
+        .label("chosen");
+  }
+
+  private void decapsulate() {
+    a.set(ARG2, -REMOVED)
         .jumpIf(HEADERS, Is.EQUAL, 0, "unwrap")
         .load(ARG1, STACK, Ethernet.TYPE.in(FRAME))
         .jumpIf(ARG1, Is.EQUAL, Ethernet.IPV4, "unwrap")
@@ -226,6 +261,8 @@ final class UnderlayProgram extends FlowProgram {
   private void countJoined() {
     a.load(ARG1, PACKET, Packet.SEGMENTS)
         .jumpIf(ARG1, Is.NOT_GREATER, 1, OTHERS)
+        .load(ARG2, STACK, Vxlan.VNI.in(OUTER_VXLAN))
+        .jumpIf(ARG2, Is.EQUAL, ProbePort.VNI_FIELD, OTHERS)
         .plus(ARG1, -1)
         .store(STACK, SEGMENTS, ARG1)
         .set(ARG1, PACKET)
@@ -245,17 +282,26 @@ final class UnderlayProgram extends FlowProgram {
   }
 
   /**
-   * Gives the datagram to the switch's socket, which would not get it while {@link VxlanPort} holds
-   * the port. The socket also takes datagrams while the daemon is replaced.
+   * Changes a field of a probe, and its checksum with it. A sender's device may have failed to
+   * complete the checksum, and tasks would drop its segments. To the switch that looks like a
+   * checksum that nobody had to complete, as after GRO. The kernel knows the difference, and
+   * changes only the first kind, which then is wrong in the switch's eyes too.
    */
-  private void leaveToSwitch() {
-    a.label(SWITCH)
-        .shared(ARG2, shared)
-        .load(ARG1, ARG2, SharedState.SOCKET_PORT)
-        .jumpIf(ARG1, Is.EQUAL, 0, OTHERS)
-        .store(STACK, Tuple.DESTINATION_PORT.in(TUPLE), ARG1)
-        .load(ARG1, ARG2, SharedState.OWN_ADDRESS)
-        .store(STACK, Tuple.DESTINATION.in(TUPLE), ARG1)
+  private void touchProbe() {
+    a.label("probe").store(STACK, Field.halfAt(FRAME), 1);
+    writePacket(PROBE_URGENT_POINTER, FRAME, HALF.bytes);
+    a.set(ARG1, PACKET)
+        .set(ARG2, PROBE_CHECKSUM)
+        .set(ARG3, 0)
+        .set(ARG4, 1)
+        .set(ARG5, HALF.bytes)
+        .call(Helper.L4_CSUM_REPLACE);
+  }
+
+  /** Finds the socket with the port in ARG1 and the address in ARG3. */
+  private void findSocket() {
+    a.store(STACK, Tuple.DESTINATION_PORT.in(TUPLE), ARG1)
+        .store(STACK, Tuple.DESTINATION.in(TUPLE), ARG3)
         .store(STACK, Tuple.SOURCE.in(TUPLE), 0)
         .store(STACK, Tuple.SOURCE_PORT.in(TUPLE), 0)
         .set(ARG1, PACKET)
@@ -263,8 +309,37 @@ final class UnderlayProgram extends FlowProgram {
         .set(ARG3, Tuple.BYTES)
         .set(ARG4, THIS_NAMESPACE)
         .set(ARG5, 0)
-        .call(Helper.SK_LOOKUP_UDP)
-        .jumpIf(RESULT, Is.EQUAL, 0, OTHERS)
+        .call(Helper.SK_LOOKUP_UDP);
+  }
+
+  /**
+   * Gives the datagram to a socket of the switch, which would not get it while {@link VxlanPort}
+   * holds the port. Its source port chooses the loop. The first loop's socket takes all datagrams
+   * while the daemon is replaced.
+   */
+  private void leaveToSwitch() {
+    touchProbe();
+    a.label(SWITCH)
+        .load(ARG1, STACK, Udp.SOURCE.in(OUTER_UDP))
+        .swap(ARG1, HALF)
+        .and(ARG1, SharedState.LANES - 1)
+        .shiftLeft(ARG1, 1)
+        .shared(ARG2, shared)
+        .plus(ARG2, SharedState.LANE_PORTS)
+        .plus(ARG2, ARG1)
+        .load(ARG1, ARG2, Field.halfAt(0))
+        .jumpIf(ARG1, Is.EQUAL, 0, "first socket")
+        .set(ARG3, LOOPBACK);
+    findSocket();
+    a.jumpIf(RESULT, Is.DIFFERENT, 0, "assign")
+        .label("first socket")
+        .shared(ARG2, shared)
+        .load(ARG1, ARG2, SharedState.SOCKET_PORT)
+        .jumpIf(ARG1, Is.EQUAL, 0, OTHERS)
+        .load(ARG3, ARG2, SharedState.OWN_ADDRESS);
+    findSocket();
+    a.jumpIf(RESULT, Is.EQUAL, 0, OTHERS)
+        .label("assign")
         .set(SOCKET, RESULT)
         .set(ARG1, PACKET)
         .set(ARG2, SOCKET)

@@ -7,6 +7,7 @@ import io.meshd.dataplane.TapAttachment;
 import io.meshd.dataplane.sys.DeviceSocket;
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
+import io.meshd.dataplane.sys.Links;
 import io.meshd.dataplane.sys.NetlinkAttributes;
 import io.meshd.dataplane.sys.NetlinkSocket;
 import io.meshd.dataplane.sys.Netns;
@@ -188,16 +189,27 @@ record VethPair(String port, Path host) {
 
   /** Sets the host's ends up, without addresses of their own. */
   void up() throws IOException {
-    request(
-        "cannot bring up the devices of port " + port,
-        socket -> {
-          for (String device : new String[] {vethName(), tapName()}) {
-            withoutIpv6(device);
-            socket.change(
-                SET_LINK, 0, header(IS_UP), attribute(NAME, device), attribute(MTU, LARGEST_MTU));
-          }
-          return true;
-        });
+    up(host, vethName(), tapName());
+  }
+
+  static void up(Path host, String... devices) throws IOException {
+    var _ =
+        NetlinkSocket.call(
+            host,
+            NetlinkSocket.ROUTE,
+            "cannot bring up " + String.join(" and ", devices),
+            socket -> {
+              for (String device : devices) {
+                withoutIpv6(device);
+                socket.change(
+                    SET_LINK,
+                    0,
+                    header(IS_UP),
+                    attribute(NAME, device),
+                    attribute(MTU, LARGEST_MTU));
+              }
+              return true;
+            });
   }
 
   /** How one of the host's ends differs from what {@link #up} set; null if it does not. */
@@ -230,20 +242,7 @@ record VethPair(String port, Path host) {
 
   /** Deletes all of them that exist; the endpoint's device goes with the veth's host end. */
   void delete() throws IOException {
-    request(
-        "cannot remove the devices of port " + port,
-        socket -> {
-          for (String device : new String[] {vethName(), tapName()}) {
-            try {
-              socket.change(DELETE_LINK, 0, header(0), attribute(NAME, device));
-            } catch (NetlinkSocket.Refusal e) {
-              if (e.errno() != Errno.ENODEV) {
-                throw e;
-              }
-            }
-          }
-          return true;
-        });
+    Links.delete(host, vethName(), tapName());
   }
 
   /**
@@ -263,7 +262,9 @@ record VethPair(String port, Path host) {
               link -> names.add(NetlinkAttributes.after(LINK_HEADER, link).text(NAME)),
               header(0));
           for (String name : names) {
-            if (isTap(name) && !names.contains(VETH + name.substring(TAP.length()))) {
+            if (isTap(name)
+                && !name.equals(ProbePort.DEVICE)
+                && !names.contains(VETH + name.substring(TAP.length()))) {
               socket.change(DELETE_LINK, 0, header(0), attribute(NAME, name));
             }
           }

@@ -19,13 +19,16 @@
  * <p>The switch gets:
  *
  * <ul>
- *   <li>ARP, neighbour discovery, multicast, fragments, packets with IP options, and every SYN
+ *   <li>ARP, neighbour discovery, multicast, fragments, and packets with IP options
+ *   <li>SYNs of flows through virtual IPs or with a protected end, and those whose MSS is too big
  *   <li>frames that are too big for their path
  *   <li>batches of datagrams (UDP_SEGMENT) that no network card has cut apart, as over a veth
  *   <li>all frames of encrypted networks, and of endpoints that route for subnets
  *   <li>frames that a policy may refuse, and the UDP flows and pings of protected clients
- *   <li>all frames of the node's own port, so the kernel carries a published connection only on the
- *       node of its task
+ *   <li>frames of the node's own port with another address than the node's: DNS, and published
+ *       connections that preserve the client's address
+ *   <li>frames to and from nodes for which the fast path is unsafe ({@link
+ *       io.meshd.dataplane.flowcache.PeerSafety})
  *   <li>all frames between nodes that reach each other over IPv6. Their datagrams need a UDP
  *       checksum, which {@code bpf_skb_adjust_room} does not have the kernel write into the
  *       segments of a batch

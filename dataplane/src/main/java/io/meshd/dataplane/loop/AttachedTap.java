@@ -15,11 +15,16 @@ import java.util.Objects;
  * @param namespace identity of the network namespace, whose path may later lead to another one
  */
 record AttachedTap(
-    TapAttachment attachment, String namespace, int slot, TapDevice device, TapHandle handle) {
+    TapAttachment attachment, String namespace, int slot, TapDevice device, TapReaders readers) {
 
   /** Whether this TAP exists and is what the request asks for. */
   boolean serves(TapAttachment asked) {
     return attachment.equals(asked) && namespaceIsThere() && device.exists();
+  }
+
+  void close() {
+    readers.close();
+    device.close();
   }
 
   /** The folder of the namespace's file. */
@@ -29,7 +34,7 @@ record AttachedTap(
 
   /** The same device after others moved or renamed it. */
   AttachedTap movedTo(TapAttachment asked, String other) {
-    return new AttachedTap(asked, other, slot, device, handle);
+    return new AttachedTap(asked, other, slot, device, readers);
   }
 
   /** Whether the namespace file is still the one the TAP was made in. */

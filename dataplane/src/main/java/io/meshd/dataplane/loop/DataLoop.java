@@ -5,7 +5,7 @@ import io.meshd.dataplane.lb.LoadBalancer;
 import io.meshd.dataplane.seal.Opener;
 import io.meshd.dataplane.seal.ReplayWindowStore;
 import io.meshd.dataplane.seal.SealTable;
-import io.meshd.dataplane.seal.Sealer;
+import io.meshd.dataplane.switching.DropReason;
 import io.meshd.dataplane.switching.ForwardingTables;
 import io.meshd.dataplane.switching.LoopCounters;
 import io.meshd.dataplane.switching.VirtualSwitch;
@@ -21,6 +21,7 @@ import io.meshd.dataplane.vxlan.PathTable;
 import io.netty.channel.IoEventLoop;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
@@ -50,93 +51,111 @@ final class DataLoop {
   private final CpuAffinity affinity;
   private final BusyPause busyPause;
   private final @Nullable ProducerCpu producer;
-  private final Sealer sealer = new Sealer();
-  private final PathTable firstPaths;
-  private @Nullable Opener opener;
-  private @Nullable FramesIn framesIn;
+  private final SealedFrames sealed;
+  private final Opener opener;
+  private final UnderlayReceiver receiver;
+  private final EarlyDatagrams early;
+  private final FramesIn framesIn;
+  private final UnderlayHandle receiving;
+
+  /**
+   * What all loops share.
+   *
+   * @param hold how long a datagram of an unknown sender waits
+   */
+  record Shared(
+      LoadBalancer balancer,
+      ReplayWindowStore windows,
+      PathProber prober,
+      PathTable firstPaths,
+      Duration hold) {}
 
   DataLoop(
       IoEventLoop eventLoop,
       UnderlaySender sender,
-      PathTable paths,
-      LoadBalancer balancer,
+      UnderlayReceiver receiver,
+      Shared shared,
       LoopCounters counters) {
+    this.receiver = receiver;
     this.eventLoop = eventLoop;
     this.counters = counters;
-    firstPaths = paths;
     CpuSet processors = new CpuSet();
     affinity = new CpuAffinity(binding(processors));
     busyPause = new BusyPause(eventLoop);
     producer = processors.count() > 1 ? producer() : null;
     priority = new RealtimePriority(this::applyPriority, this::later, WAKES);
     eventLoop.execute(priority::makeRealtime);
-    virtualSwitch = new VirtualSwitch(ForwardingTables.EMPTY, balancer, counters);
+    virtualSwitch = new VirtualSwitch(ForwardingTables.EMPTY, shared.balancer, counters);
     ports = new PortWriter(counters);
-    framesOut = new FramesOut(virtualSwitch, ports, sender, paths, sealer, counters);
-  }
-
-  /**
-   * Makes this loop the underlay's receiver, not reading yet. Called at most once, and first.
-   *
-   * @param windows used by this loop only from here on, as is the prober
-   */
-  UnderlayHandle underlay(
-      UnderlayReceiver receiver,
-      ReplayWindowStore windows,
-      PathProber prober,
-      EarlyDatagrams early) {
-    Opener opening = new Opener(windows);
-    opener = opening;
-    FramesIn in =
+    sealed = new SealedFrames(sender, counters);
+    framesOut = new FramesOut(virtualSwitch, ports, sender, shared.firstPaths, sealed, counters);
+    opener = new Opener(shared.windows);
+    early = new EarlyDatagrams(shared.hold);
+    framesIn =
         new FramesIn(
             receiver,
             virtualSwitch,
             ports,
             framesOut,
-            opening,
-            prober,
+            opener,
+            shared.prober,
             early,
-            firstPaths,
+            shared.firstPaths,
             counters);
-    framesIn = in;
-    return new UnderlayHandle(
-        eventLoop,
-        priority,
-        affinity,
-        busyPause,
-        receiver.descriptor(),
-        in,
-        producer != null && producer.watchSocket(receiver.descriptor()) == 0 ? producer : null);
+    receiving =
+        new UnderlayHandle(
+            eventLoop,
+            priority,
+            affinity,
+            busyPause,
+            receiver.descriptor(),
+            framesIn,
+            producer != null && producer.watchSocket(receiver.descriptor()) == 0 ? producer : null);
   }
 
-  /** Creates the handle of a TAP, not reading yet. */
-  TapHandle tap(TapDevice tap, int slot, Runnable onGone) {
-    ProducerCpu watching = producer != null && producer.watch(tap.fd()) == 0 ? producer : null;
+  /** Reads this loop's socket, once it is registered. */
+  UnderlayHandle receiving() {
+    return receiving;
+  }
+
+  /** Has a TAP report the CPU of its frames here; null if it cannot. A TAP has one such place. */
+  @Nullable ProducerCpu watch(TapDevice tap) {
+    return producer != null && producer.watch(tap.fd()) == 0 ? producer : null;
+  }
+
+  /** Creates the handle of a TAP's queue, not reading yet. */
+  TapHandle tap(TapDevice queue, int slot, @Nullable ProducerCpu watching, Runnable onGone) {
     return new TapHandle(
-        eventLoop, priority, affinity, busyPause, tap, slot, framesOut, watching, onGone);
+        eventLoop, priority, affinity, busyPause, queue, slot, framesOut, watching, onGone);
   }
 
-  /** Replaces tables and TAPs. When the future is done, no frame uses the old ones any more. */
-  Future<?> use(ForwardingTables tables, SealTable seals, @Nullable TapDevice[] taps) {
+  /**
+   * Replaces tables and TAPs for frames from ports. All loops do so before any {@link #use}s them
+   * for the underlay: the answer to a frame of a new sender may come to any loop.
+   */
+  Future<?> useForPorts(ForwardingTables tables, SealTable seals, @Nullable TapDevice[] taps) {
     return eventLoop.submit(
         () -> {
-          sealer.use(seals);
-          if (opener != null) {
-            opener.use(seals);
-          }
-          virtualSwitch.use(tables);
+          sealed.use(seals);
+          virtualSwitch.useForPorts(tables);
           ports.use(taps);
-          retryHeld();
+        });
+  }
+
+  /** When the future is done, no frame uses older tables any more. */
+  Future<?> use(ForwardingTables tables, SealTable seals) {
+    return eventLoop.submit(
+        () -> {
+          opener.use(seals);
+          virtualSwitch.use(tables);
+          guarded(framesIn::retryHeld);
         });
   }
 
   /** A frame that cannot be handled must not make the change of the tables fail. */
-  private void retryHeld() {
-    if (framesIn == null) {
-      return;
-    }
+  private static void guarded(Runnable retry) {
     try {
-      framesIn.retryHeld();
+      retry.run();
     } catch (RuntimeException | Error e) {
       LOG.error("failed to process a frame that was queued until its sender was known", e);
     }
@@ -162,23 +181,31 @@ final class DataLoop {
       eventLoop.execute(
           () -> {
             framesOut.use(paths);
-            if (framesIn != null) {
-              framesIn.use(paths);
-            }
+            framesIn.use(paths);
           });
     } catch (RejectedExecutionException ended) {
       LOG.debug("a data loop stopped before it received the new path table", ended);
     }
   }
 
-  /** Creates the loop's periodic work, not started yet. */
-  LoopTimer timer(LoadBalancer balancer, PathProber prober) {
-    return new LoopTimer(eventLoop, balancer, prober, this::tickFramesIn);
+  /** Creates the periodic work of all loops, which runs on this one; not started yet. */
+  LoopTimer timer(Shared shared, List<DataLoop> all) {
+    return new LoopTimer(
+        eventLoop, shared.balancer, shared.prober, () -> all.forEach(DataLoop::tick));
   }
 
-  private void tickFramesIn() {
-    if (framesIn != null) {
-      framesIn.tick();
+  /**
+   * Drops datagrams that were held too long, and counts those that the kernel has dropped because
+   * this loop did not take them in time. Runs on the timer's loop, and wakes this one only for
+   * work.
+   */
+  void tick() {
+    int lost = receiver.overruns();
+    if (lost != 0) {
+      eventLoop.execute(() -> counters.dropUnread(DropReason.UNDERLAY_OVERRUN, lost));
+    }
+    if (!early.isEmpty()) {
+      eventLoop.execute(() -> guarded(framesIn::dropExpired));
     }
   }
 
@@ -227,10 +254,8 @@ final class DataLoop {
 
   /** Frees ciphers and shared memory; to be called after the loop has ended. */
   void close() {
-    sealer.close();
-    if (opener != null) {
-      opener.close();
-    }
+    sealed.close();
+    opener.close();
     if (producer != null) {
       producer.close();
     }

@@ -46,6 +46,7 @@ final class EarlyDatagrams {
   private final List<Datagram> held = new ArrayList<>();
 
   private final Duration limit;
+  private volatile boolean empty = true;
 
   /** {@code limit}: how long a datagram waits. */
   EarlyDatagrams(Duration limit) {
@@ -74,6 +75,12 @@ final class EarlyDatagrams {
   /** Adds a datagram for which there is room. */
   void add(Datagram datagram) {
     held.add(datagram);
+    empty = false;
+  }
+
+  /** On any thread. */
+  boolean isEmpty() {
+    return empty;
   }
 
   /** Removes and returns all datagrams, oldest first. */
@@ -97,6 +104,7 @@ final class EarlyDatagrams {
     List<Datagram> oldest = held.subList(0, count);
     List<Datagram> taken = List.copyOf(oldest);
     oldest.clear();
+    empty = held.isEmpty();
     return taken;
   }
 }

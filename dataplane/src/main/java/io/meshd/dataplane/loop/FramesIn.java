@@ -19,6 +19,7 @@ import io.meshd.dataplane.wire.Ecn;
 import io.meshd.dataplane.wire.EthernetHeader;
 import io.meshd.dataplane.wire.FrameView;
 import io.meshd.dataplane.wire.Ipv6Header;
+import io.meshd.dataplane.wire.OffloadProbe;
 import io.meshd.dataplane.wire.PathProbe;
 import io.meshd.dataplane.wire.SealedHeader;
 import io.meshd.dataplane.wire.VxlanHeader;
@@ -40,7 +41,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A datagram from an unknown sender waits in {@link EarlyDatagrams}, and takes the way from step
  * 2 again when the tables change or its time is over.
  *
- * <p>Used by the loop that owns the receiving socket.
+ * <p>One per loop. All datagrams with one source port come to the same loop, so flows keep their
+ * order.
  */
 final class FramesIn {
   private static final long NOWHERE = -1;
@@ -111,16 +113,9 @@ final class FramesIn {
     retry(early.takeAll());
   }
 
-  /**
-   * Periodic work: drops datagrams that were held too long, and counts those that the kernel has
-   * dropped because this loop did not take them in time.
-   */
-  void tick() {
+  /** Drops datagrams that were held too long. */
+  void dropExpired() {
     retry(early.takeExpired(System.nanoTime()));
-    int lost = underlay.overruns();
-    if (lost != 0) {
-      counters.dropUnread(DropReason.UNDERLAY_OVERRUN, lost);
-    }
   }
 
   /**
@@ -168,6 +163,11 @@ final class FramesIn {
       return at + length;
     }
     boolean sealed = SealedHeader.isSealed(memory, at);
+    if (VxlanHeader.vni(memory, at) == OffloadProbe.VNI
+        && prober.receivedSegment(
+            vtep, memory, at + VxlanHeader.LENGTH, length - VxlanHeader.LENGTH)) {
+      return at + length;
+    }
     int header = sealed ? SealedHeader.LENGTH : VxlanHeader.LENGTH;
     int frameLength = length - header;
     if (at == openedAt) {

@@ -1,10 +1,10 @@
 package io.meshd.dataplane.loop;
 
+import io.meshd.dataplane.lb.FragmentTable;
 import io.meshd.dataplane.offload.Fragmenter;
 import io.meshd.dataplane.offload.MssClamp;
 import io.meshd.dataplane.offload.Pieces;
 import io.meshd.dataplane.offload.Segmenter;
-import io.meshd.dataplane.seal.Sealer;
 import io.meshd.dataplane.switching.DropReason;
 import io.meshd.dataplane.switching.ForwardingDecision;
 import io.meshd.dataplane.switching.ForwardingTables;
@@ -63,6 +63,7 @@ final class FramesOut {
   private final Segmenter segmenter = new Segmenter();
   private final Fragmenter fragmenter = new Fragmenter();
   private final PacketTooBig tooBig = new PacketTooBig();
+  private final FragmentTable fragmentHashes = new FragmentTable();
   private final LoopCounters counters;
   private PathTable paths;
   private long used;
@@ -72,14 +73,14 @@ final class FramesOut {
       PortWriter ports,
       UnderlaySender underlay,
       PathTable paths,
-      Sealer sealer,
+      SealedFrames sealed,
       LoopCounters counters) {
     this.virtualSwitch = virtualSwitch;
     this.ports = ports;
     this.underlay = underlay;
     this.paths = paths;
     this.counters = counters;
-    sealed = new SealedFrames(sealer, underlay, counters);
+    this.sealed = sealed;
   }
 
   /** Replaces the path table, from the next frame on. */
@@ -287,7 +288,7 @@ final class FramesOut {
       counters.drop(DropReason.FRAME_TOO_BIG);
       return;
     }
-    DropReason refusal = tooBig.refusal(frame, (int) (System.nanoTime() / 1_000_000_000L));
+    DropReason refusal = tooBig.refusal(frame, seconds());
     if (refusal != null) {
       counters.drop(refusal);
       return;
@@ -299,7 +300,7 @@ final class FramesOut {
   }
 
   private void encapsulatePieces(ForwardingDecision decision, Pieces pieces, int count) {
-    int hash = virtualSwitch.frame().flowHash();
+    int hash = flowHash(decision);
     if (decision.sealed()) {
       for (int v = 0; v < decision.vtepCount(); v++) {
         sealed.sendPieces(decision.vni(), decision.vtep(v), hash, pieces, count, slab);
@@ -351,7 +352,7 @@ final class FramesOut {
   }
 
   private void encapsulateWhole(ForwardingDecision decision, long frameAt, int length) {
-    int hash = virtualSwitch.frame().flowHash();
+    int hash = flowHash(decision);
     if (decision.sealed()) {
       for (int v = 0; v < decision.vtepCount(); v++) {
         sealed.send(decision.vni(), decision.vtep(v), hash, slab, frameAt, length);
@@ -366,10 +367,36 @@ final class FramesOut {
     }
   }
 
+  /**
+   * Later fragments have no ports, and get the hash of their first one. So a flow's fragmented and
+   * whole datagrams take one path and reach one loop of the receiver, in their order.
+   */
+  private int flowHash(ForwardingDecision decision) {
+    FrameView frame = virtualSwitch.frame();
+    int hash = frame.flowHash();
+    if (!frame.isFragment()) {
+      return hash;
+    }
+    int id = frame.identification();
+    int addresses = frame.addressHash();
+    int now = seconds();
+    if (frame.isFirstFragment()) {
+      fragmentHashes.remember(decision.vni(), 0, id, addresses, 0, hash, 0, now);
+      return hash;
+    }
+    return fragmentHashes.find(decision.vni(), 0, id, addresses, 0, now)
+        ? fragmentHashes.source()
+        : hash;
+  }
+
   /** Sends the collected batch; the slab is empty afterwards. */
   void flush() {
     underlay.flush();
     sealed.flushed();
     used = 0;
+  }
+
+  private static int seconds() {
+    return (int) (System.nanoTime() / 1_000_000_000L);
   }
 }

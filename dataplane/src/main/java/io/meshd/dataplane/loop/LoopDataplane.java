@@ -24,6 +24,9 @@ import io.meshd.dataplane.seal.SealTable;
 import io.meshd.dataplane.switching.ForwardingTables;
 import io.meshd.dataplane.switching.LoopCounters;
 import io.meshd.dataplane.switching.PolicyState;
+import io.meshd.dataplane.switching.TrafficCounter;
+import io.meshd.dataplane.sys.Libc;
+import io.meshd.dataplane.sys.Links;
 import io.meshd.dataplane.sys.PeriodicCheck;
 import io.meshd.dataplane.tap.TapDevice;
 import io.meshd.dataplane.underlay.PathProber;
@@ -50,6 +53,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -78,13 +82,16 @@ public final class LoopDataplane implements Dataplane {
   private final List<DataLoop> loops;
   private final PathProber prober;
   private final LoopTimer timer;
-  private final UnderlayHandle receiving;
   private final PortExchange portExchange;
   private final PeriodicCheck check;
   private final KeptTaps kept;
   private final LoopCapture capture;
   private final FlowCache flowCache;
   private final PolicyState policies;
+  private final LoopCounters proberCounters;
+
+  /** The program of {@link TapReaders#loadSteering}; -1 if node ports have one queue. */
+  private final int steering;
 
   // Guarded by this.
   private final Map<String, AttachedTap> taps = new HashMap<>();
@@ -112,30 +119,29 @@ public final class LoopDataplane implements Dataplane {
       DataplaneConfig config,
       MultiThreadIoEventLoopGroup group,
       UdpUnderlay underlay,
-      LoadBalancer balancer,
-      ReplayWindowStore replayWindows,
-      PathProber prober,
-      KeptTaps kept,
+      DataLoop.Shared shared,
+      LoopCounters proberCounters,
       FlowCache flowCache,
       List<DataLoop> loops) {
-    this.kept = kept;
+    kept = new KeptTaps(config.keeper());
     this.flowCache = flowCache;
     this.group = group;
     this.underlay = underlay;
-    this.balancer = balancer;
-    this.replayWindows = replayWindows;
+    balancer = shared.balancer();
+    replayWindows = shared.windows();
+    prober = shared.prober();
+    this.proberCounters = proberCounters;
     this.loops = loops;
-    this.prober = prober;
-    timer = loops.getFirst().timer(balancer, prober);
+    steering = loops.size() > 1 ? TapReaders.loadSteering() : -1;
+    timer = loops.getFirst().timer(shared, loops);
     Path flows = config.flowTable();
     policies =
         new PolicyState(
             flows == null ? null : flows.resolveSibling(flows.getFileName() + ".policy"));
     capture = new LoopCapture(loops, this::names, policies);
     sealTables = new SealTable.Compiler(config.vtep());
-    EarlyDatagrams early = new EarlyDatagrams(config.hold());
-    receiving = loops.getFirst().underlay(underlay.receiver(), replayWindows, prober, early);
-    portExchange = new PortExchange(underlay, flowCache, receiving);
+    portExchange =
+        new PortExchange(underlay, flowCache, loops.stream().map(DataLoop::receiving).toList());
     check = PeriodicCheck.startLast(this::everySecond);
   }
 
@@ -176,12 +182,7 @@ public final class LoopDataplane implements Dataplane {
     }
     FlowCache flowCache;
     try {
-      flowCache =
-          FlowCache.open(
-              config.flowCache(),
-              config.local(),
-              config.vxlanPort(),
-              PathTable.unknown(underlay.link()));
+      flowCache = FlowCache.open(config, PathTable.unknown(underlay.link()));
     } catch (IOException e) {
       balancer.close();
       replayWindows.close();
@@ -195,14 +196,8 @@ public final class LoopDataplane implements Dataplane {
             EpollIoHandler.newFactory());
     EventLoopGuard.exitOnDeath("forwarding", group);
     try {
-      PathTable paths = PathTable.unknown(underlay.link());
       List<DataLoop> loops = new ArrayList<>();
-      for (int i = 0; i < config.loops(); i++) {
-        IoEventLoop eventLoop = group.next();
-        IdleLoops.letSleep(eventLoop);
-        LoopCounters counters = new LoopCounters();
-        loops.add(new DataLoop(eventLoop, underlay.sender(counters), paths, balancer, counters));
-      }
+      LoopCounters proberCounters = new LoopCounters();
       PathProber prober =
           underlay.prober(
               config.paths(),
@@ -210,18 +205,22 @@ public final class LoopDataplane implements Dataplane {
                 loops.forEach(loop -> loop.use(table));
                 flowCache.use(table);
               },
-              loops.getFirst().counters());
+              flowCache::probe,
+              proberCounters);
+      DataLoop.Shared shared =
+          new DataLoop.Shared(
+              balancer, replayWindows, prober, PathTable.unknown(underlay.link()), config.hold());
+      for (int i = 0; i < config.loops(); i++) {
+        IoEventLoop eventLoop = group.next();
+        IdleLoops.letSleep(eventLoop);
+        LoopCounters counters = new LoopCounters();
+        loops.add(
+            new DataLoop(
+                eventLoop, underlay.sender(counters), underlay.receiver(i), shared, counters));
+      }
       LoopDataplane dataplane =
           new LoopDataplane(
-              config,
-              group,
-              underlay,
-              balancer,
-              replayWindows,
-              prober,
-              new KeptTaps(config.keeper()),
-              flowCache,
-              List.copyOf(loops));
+              config, group, underlay, shared, proberCounters, flowCache, List.copyOf(loops));
       loops.getFirst().executor().execute(dataplane.timer);
       dataplane.takeOverTaps();
       return dataplane;
@@ -266,19 +265,42 @@ public final class LoopDataplane implements Dataplane {
 
   @Override
   public boolean attachTap(TapAttachment asked) throws IOException {
-    return attach(asked, false);
+    return attach(asked, false, false);
   }
 
   @Override
   public boolean attachEndpoint(TapAttachment endpoint) throws IOException {
-    return attach(endpoint, true);
+    return attach(endpoint, true, false);
+  }
+
+  @Override
+  public synchronized boolean attachNodePort(TapAttachment port) throws IOException {
+    AttachedTap old = taps.get(port.port());
+    if (!closed
+        && (old == null
+            || isOutdated(old.device())
+            || !old.serves(port)
+            || !flowCache.isWhole(port.port()))) {
+      detachTap(port.port());
+      Links.delete(port.netns(), port.device());
+    }
+    return attach(port, true, steering >= 0);
+  }
+
+  /** Whether a new node port would get another kind of device. */
+  private boolean isOutdated(TapDevice device) {
+    boolean veth = FlowCache.isBesideVeth(device.name());
+    return (veth ? flowCache.lease().isZero() : flowCache.mayMake())
+        || (steering >= 0 && !device.isMultiQueue());
   }
 
   /**
    * @param mayBeVeth whether the kernel may forward frames of this port
+   * @param multiQueue whether a new TAP gets a queue for each loop
    * @return whether the device was opened, and not only found in place
    */
-  private synchronized boolean attach(TapAttachment asked, boolean mayBeVeth) throws IOException {
+  private synchronized boolean attach(TapAttachment asked, boolean mayBeVeth, boolean multiQueue)
+      throws IOException {
     if (closed) {
       throw new IOException("the data plane is closed");
     }
@@ -303,7 +325,10 @@ public final class LoopDataplane implements Dataplane {
     if (old != null) {
       release(old);
     }
-    TapDevice device = kept.open(place);
+    TapDevice device =
+        multiQueue
+            ? TapDevice.openMultiQueue(place.netns(), place.device(), steering)
+            : kept.open(place);
     AttachedTap tap = addTap(asked, namespace, device);
     kept.keep(asked, device);
     if (beside != null) {
@@ -311,7 +336,7 @@ public final class LoopDataplane implements Dataplane {
     }
     swapTables();
     if (applied) {
-      tap.handle().register();
+      tap.readers().register();
     }
     return true;
   }
@@ -320,8 +345,10 @@ public final class LoopDataplane implements Dataplane {
   private AttachedTap addTap(TapAttachment asked, String namespace, TapDevice device) {
     int slot = slots.nextClearBit(0);
     slots.set(slot);
-    TapHandle handle = loopOf(slot).tap(device, slot, () -> gone(asked.port(), device));
-    AttachedTap tap = new AttachedTap(asked, namespace, slot, device, handle);
+    Path netns = FlowCache.isBesideVeth(device.name()) ? flowCache.namespace() : asked.netns();
+    TapReaders readers =
+        new TapReaders(loops, netns, device, slot, () -> gone(asked.port(), device));
+    AttachedTap tap = new AttachedTap(asked, namespace, slot, device, readers);
     taps.put(asked.port(), tap);
     namespaceParents = null;
     warmUp();
@@ -337,12 +364,6 @@ public final class LoopDataplane implements Dataplane {
       warmedUp = true;
       Thread.ofPlatform().daemon().name("meshd-jit-warmup").start(JitWarmup::run);
     }
-  }
-
-  /** A TAP's loop. The first loop receives from the underlay; the others share the TAPs. */
-  private DataLoop loopOf(int slot) {
-    int others = loops.size() - 1;
-    return others == 0 ? loops.getFirst() : loops.get(1 + slot % others);
   }
 
   @Override
@@ -391,7 +412,7 @@ public final class LoopDataplane implements Dataplane {
     }
     forgetDeletedNamespaces();
     // Before the first tables the kernel goes on with those of the process before.
-    if (applied && flowCache.isUsed() && flowCache.renew(vteps)) {
+    if (applied && flowCache.isUsed() && flowCache.renew(vteps, prober.corruptPaths())) {
       swapTables();
       confirmPaths(); // the interface may have another MTU
     }
@@ -447,10 +468,10 @@ public final class LoopDataplane implements Dataplane {
     taps.remove(tap.attachment().port());
     namespaceParents = null;
     kept.drop(tap.attachment());
-    tap.handle().unregister();
+    tap.readers().unregister();
     swapTables();
     slots.clear(tap.slot());
-    tap.device().close();
+    tap.close();
   }
 
   @Override
@@ -476,8 +497,7 @@ public final class LoopDataplane implements Dataplane {
     balancer.use(tables::has);
     if (first) {
       portExchange.begin();
-      receiving.register();
-      taps.values().forEach(tap -> tap.handle().register());
+      taps.values().forEach(tap -> tap.readers().register());
     }
   }
 
@@ -499,19 +519,19 @@ public final class LoopDataplane implements Dataplane {
     seals = sealTables.compile(spec);
     @Nullable TapDevice[] devices = new TapDevice[slots.length()];
     taps.values().forEach(tap -> devices[tap.slot()] = tap.device());
-    List<Future<?>> done = new ArrayList<>();
-    for (DataLoop loop : loops.subList(1, loops.size())) {
-      done.add(loop.use(tables, seals, devices));
-    }
-    done.forEach(DrainingHandle::await);
-    // Last, because it then delivers the held frames, and the other loops get their answers.
-    DrainingHandle.await(loops.getFirst().use(tables, seals, devices));
+    onAllLoops(loop -> loop.useForPorts(tables, seals, devices));
+    onAllLoops(loop -> loop.use(tables, seals));
+    replayWindows.keepOnly(seals);
     if (applied) {
       policies.keepOnly(tables);
       moveFlowsToKernel();
     }
     Set<IpAddress> probed = vteps;
     loops.getFirst().executor().execute(() -> timer.use(probed));
+  }
+
+  private void onAllLoops(Function<DataLoop, Future<?>> task) {
+    loops.stream().map(task).toList().forEach(DrainingHandle::await);
   }
 
   /** Not before the first {@link #apply}: until then the kernel uses the last process's tables. */
@@ -522,7 +542,7 @@ public final class LoopDataplane implements Dataplane {
         reportsFlows = true;
         policies.reportServerPorts(flowCache::serverPort);
         balancer.report(flows);
-        loops.stream().map(DataLoop::finishFrame).toList().forEach(DrainingHandle::await);
+        onAllLoops(DataLoop::finishFrame);
         balancer.reportRemovals();
       }
       flowCache.learn();
@@ -644,9 +664,22 @@ public final class LoopDataplane implements Dataplane {
   }
 
   @Override
+  public List<LoopLoad> loopLoads() {
+    return loops.stream()
+        .map(DataLoop::counters)
+        .map(
+            each ->
+                new LoopLoad(
+                    each.counted(TrafficCounter.TAP_RX_FRAMES),
+                    each.counted(TrafficCounter.VXLAN_RX_DATAGRAMS)))
+        .toList();
+  }
+
+  @Override
   public Map<String, Long> counters() {
     Map<String, Long> totals = new TreeMap<>();
     loops.forEach(loop -> loop.counters().addTo(totals));
+    proberCounters.addTo(totals);
     flowCache.addTo(totals);
     balancer.addTo(totals);
     policies.addTo(totals);
@@ -661,9 +694,13 @@ public final class LoopDataplane implements Dataplane {
     }
     closed = true;
     check.close();
+    portExchange.unshare();
     stop(group);
     loops.forEach(DataLoop::close);
-    taps.values().forEach(tap -> tap.device().close());
+    taps.values().forEach(AttachedTap::close);
+    if (steering >= 0) {
+      Libc.close(steering);
+    }
     taps.clear();
     flowCache.close();
     balancer.close();

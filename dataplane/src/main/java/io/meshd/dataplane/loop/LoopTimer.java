@@ -13,8 +13,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs the periodic work of the first loop: it removes idle flows, probes what paths carry, and
- * runs {@link FramesIn#tick}. The loop wakes only when something is due, about once a second while
- * there are no flows.
+ * runs {@link DataLoop#tick} of each loop. The loop wakes only when something is due, about once a
+ * second while there are no flows.
  *
  * <p>Used by its loop only.
  */
@@ -30,14 +30,14 @@ final class LoopTimer implements Runnable {
   private final EventLoop loop;
   private final LoadBalancer balancer;
   private final PathProber prober;
-  private final Runnable framesInTick;
+  private final Runnable loopsTick;
   private @Nullable Future<?> next;
 
-  LoopTimer(EventLoop loop, LoadBalancer balancer, PathProber prober, Runnable framesInTick) {
+  LoopTimer(EventLoop loop, LoadBalancer balancer, PathProber prober, Runnable loopsTick) {
     this.loop = loop;
     this.balancer = balancer;
     this.prober = prober;
-    this.framesInTick = framesInTick;
+    this.loopsTick = loopsTick;
   }
 
   @Override
@@ -45,7 +45,7 @@ final class LoopTimer implements Runnable {
     try {
       balancer.tick();
       prober.tick(System.nanoTime());
-      framesInTick.run();
+      loopsTick.run();
     } catch (RuntimeException | Error e) {
       LOG.error("periodic work of a data loop failed", e);
     }

@@ -5,6 +5,7 @@ import io.meshd.dataplane.sys.Netns;
 import io.meshd.dataplane.underlay.UdpUnderlay;
 import java.io.IOException;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -12,7 +13,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Gives VXLAN's port to the kernel while it unwraps datagrams, which is then faster, and takes it
  * back for the switch's socket. No datagram is lost: the socket that takes over is open before the
- * other one has been read to its end. Callers hold the data plane's lock.
+ * other one has been read to its end. Before and after, all loops share the datagrams. Callers hold
+ * the data plane's lock.
  */
 final class PortExchange {
   private static final Logger LOG = LoggerFactory.getLogger(PortExchange.class);
@@ -29,7 +31,7 @@ final class PortExchange {
 
   private final UdpUnderlay underlay;
   private final FlowCache flowCache;
-  private final UnderlayHandle receiving;
+  private final List<UnderlayHandle> handles;
 
   /** Causes of refusals that the log has. */
   private final Set<String> reported = new HashSet<>();
@@ -39,17 +41,63 @@ final class PortExchange {
 
   private int unused;
 
-  PortExchange(UdpUnderlay underlay, FlowCache flowCache, UnderlayHandle receiving) {
+  private boolean shared;
+
+  /** {@code handles}: of all loops. */
+  PortExchange(UdpUnderlay underlay, FlowCache flowCache, List<UnderlayHandle> handles) {
     this.underlay = underlay;
     this.flowCache = flowCache;
-    this.receiving = receiving;
+    this.handles = handles;
   }
 
-  /** Receives on VXLAN's port, after what has waited for this process on another one. */
+  /** Starts to receive on VXLAN's port, after what has waited for this process. */
   void begin() {
     if (underlay.isBeside()) {
-      underlay.exchange(receiving::exchangeSocket);
+      underlay.exchange(handles.getFirst()::exchangeSocket);
     }
+    handles.getFirst().exchangeSocket(() -> {}); // reads the backlog, which nothing may overtake
+    handles.forEach(UnderlayHandle::register);
+    share();
+  }
+
+  private void share() {
+    try {
+      List<Integer> ports = Netns.callIo(flowCache.namespace(), () -> underlay.share(this::unread));
+      flowCache.leadAlsoTo(underlay.isBeside() ? ports : List.of());
+      shared = true;
+    } catch (IOException e) {
+      LOG.warn("one data loop receives all VXLAN: {}", e.getMessage());
+    }
+  }
+
+  /** Leads all datagrams to the first socket, which is the one that outlives this process. */
+  void unshare() {
+    if (!shared) {
+      return;
+    }
+    shared = false;
+    flowCache.leadAlsoTo(List.of());
+    try {
+      var _ =
+          Netns.callIo(
+              flowCache.namespace(),
+              () -> {
+                underlay.unshare(this::unread);
+                return true;
+              });
+    } catch (IOException e) {
+      LOG.warn("cannot close the VXLAN sockets of the data loops: {}", e.getMessage());
+    }
+  }
+
+  private void unread(Runnable exchange, int loop) {
+    handles.get(loop).exchangeSocket(exchange);
+  }
+
+  private void exchange() {
+    unshare();
+    underlay.exchange(handles.getFirst()::exchangeSocket);
+    share();
   }
 
   /** To be called every second, after {@link #begin}. */
@@ -86,7 +134,7 @@ final class PortExchange {
       }
       return;
     }
-    underlay.exchange(receiving::exchangeSocket);
+    exchange();
     flowCache.takePort();
   }
 
@@ -100,7 +148,8 @@ final class PortExchange {
           e.getMessage()); // frames arrive by the other port meanwhile
       return;
     }
+    unshare();
     flowCache.leadBack();
-    underlay.exchange(receiving::exchangeSocket);
+    exchange();
   }
 }

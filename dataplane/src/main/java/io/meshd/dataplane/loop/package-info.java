@@ -8,6 +8,9 @@
  * (RealtimePriority). A loop with little to do runs on the processor that its frames come from
  * (CpuAffinity), which a BPF program on the TAPs and the underlay's socket reports.
  *
+ * <p>Every loop has a socket on VXLAN's port and a queue of each node port. A flow keeps to one
+ * loop in each direction, so it keeps its order, and tables of fragments need no lock.
+ *
  * <p>These change too little to be worth their code: a nice value or a shorter slice in place of
  * SCHED_RR, a shorter queue at the TAP, sending after each large frame. With one loop for all TAPs,
  * instead of one for each processor, a stream is a quarter slower and no round trip is shorter.

@@ -16,7 +16,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens frames that other nodes sealed. Used only by the loop that receives from the underlay.
+ * Opens frames that other nodes sealed. One per loop.
  *
  * <p>The first authentic datagram of an epoch begins a {@link Session}, which has the derived key
  * and the window of the numbers received. A datagram of an unknown epoch is opened in a copy, so
@@ -24,11 +24,11 @@ import org.jspecify.annotations.Nullable;
  * if the node is not in the tables for a while: its datagrams could be replayed.
  */
 public final class Opener implements AutoCloseable {
-  /** Epochs of one node on one network: more than its loops times its restarts in a key's life. */
-  private static final int MOST_SESSIONS = 4096;
+  /** Epochs of one node on one network: more than its lanes times its restarts in a key's life. */
+  private static final int MOST_SESSIONS = 16_384;
 
   /** Sessions of a node that keep their cipher; the others derive it again when needed. */
-  private static final int MOST_CIPHERS = 16;
+  private static final int MOST_CIPHERS = 64;
 
   private static final int LARGEST = 65_536;
 
@@ -77,7 +77,7 @@ public final class Opener implements AutoCloseable {
     final Map<Long, Session> sessions = new HashMap<>();
 
     /** Sessions that have a cipher; the last one used is first. */
-    final List<Session> ready = new ArrayList<>(MOST_CIPHERS);
+    final List<Session> ready = new ArrayList<>();
 
     Peer(long id, IpAddress vtep) {
       this.id = id;
@@ -151,7 +151,6 @@ public final class Opener implements AutoCloseable {
             }
           }
         });
-    windows.keepOnly(newTable.ring());
     peers = all;
     present = new LongTable<>(here);
   }
@@ -185,9 +184,6 @@ public final class Opener implements AutoCloseable {
       }
     }
     long number = SealedHeader.number(memory, at);
-    if (!session.window.isNew(number)) {
-      return refused(DropReason.REPLAYED);
-    }
     AesGcm cipher = session.cipher;
     if (cipher == null) {
       return refused(DropReason.NO_KEY);
@@ -195,8 +191,7 @@ public final class Opener implements AutoCloseable {
     if (!open(cipher, number, memory, at, frame)) {
       return refused(DropReason.BAD_TAG);
     }
-    session.window.add(number);
-    return frame;
+    return session.window.add(number) ? frame : refused(DropReason.REPLAYED);
   }
 
   /** Why the last datagram was refused. */
@@ -253,11 +248,11 @@ public final class Opener implements AutoCloseable {
           peer.sessions.put(tag, session);
           probe = null;
           peer.makeReady(session, cipher);
-          if (!window.isNew(number)) {
-            return refused(DropReason.REPLAYED); // came before this daemon started
+          if (!window.add(number)) {
+            return refused(
+                DropReason.REPLAYED); // came to another loop, or before this daemon started
           }
           MemorySegment.copy(aside, 0, memory, at, length);
-          window.add(number);
           return frame;
         }
         why = DropReason.BAD_TAG;

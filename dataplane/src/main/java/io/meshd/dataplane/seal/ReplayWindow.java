@@ -13,7 +13,8 @@ import java.lang.foreign.MemorySegment;
  *  8  bits, number n at bit n modulo 8192            1024 bytes
  * </pre>
  *
- * <p>The caller provides the memory; a new window is all zeros.
+ * <p>The caller provides the memory; a new window is all zeros. All loops share a window, because
+ * the source port that chooses the loop is not authenticated.
  */
 final class ReplayWindow {
   static final int BYTES = 8 + 1024;
@@ -33,14 +34,17 @@ final class ReplayWindow {
   }
 
   /** Whether a number is inside the window, or ahead of it, and has not come yet. */
-  boolean isNew(long number) {
+  private boolean isNew(long number) {
     long next = memory.get(JAVA_LONG, at);
     return number >= next
         || (next - number <= WIDTH && (memory.get(JAVA_LONG, word(number)) & bit(number)) == 0);
   }
 
-  /** Marks the number of an authentic datagram as one that came. */
-  void add(long number) {
+  /** Marks the number of an authentic datagram as one that came; false if it is not new. */
+  synchronized boolean add(long number) {
+    if (!isNew(number)) {
+      return false;
+    }
     long next = memory.get(JAVA_LONG, at);
     if (number >= next) {
       long newest = number >> 6;
@@ -52,6 +56,7 @@ final class ReplayWindow {
     }
     long word = word(number);
     memory.set(JAVA_LONG, word, memory.get(JAVA_LONG, word) | bit(number));
+    return true;
   }
 
   private long word(long number) {

@@ -13,8 +13,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,11 +30,11 @@ import org.jspecify.annotations.Nullable;
  *          24  the window ({@link ReplayWindow})
  * </pre>
  *
- * <p>A slot has disk space from its first use on; most nodes have no encrypted network. Used by one
- * thread at a time.
+ * <p>A slot has disk space from its first use on; most nodes have no encrypted network.
+ * Thread-safe.
  */
 public final class ReplayWindowStore implements AutoCloseable {
-  private static final int SLOTS = 8192;
+  private static final int SLOTS = 32_768;
   private static final long MAGIC = 0x6d65736872706c79L;
 
   /** Changes with every change of the layout above. */
@@ -46,6 +47,10 @@ public final class ReplayWindowStore implements AutoCloseable {
   private static final long WINDOW = 24;
   private static final long SLOT = WINDOW + ReplayWindow.BYTES + 8;
   private static final long SIZE = FIRST + SLOTS * SLOT;
+
+  /** The size that earlier versions gave the file. */
+  private static final long LEAST_SIZE = FIRST + 8192 * SLOT;
+
   private static final int KEY_ID_SHIFT = 56;
 
   /** Slots whose disk space is allocated at once: 66 KiB. */
@@ -55,6 +60,7 @@ public final class ReplayWindowStore implements AutoCloseable {
   private final @Nullable PreallocatedFile room;
   private final @Nullable MemorySegment file;
   private final Map<Epoch, Integer> slots = new HashMap<>();
+  private final Map<Epoch, ReplayWindow> windows = new HashMap<>();
   private final BitSet used = new BitSet();
 
   /** Number of slots that may be touched, because their disk space is allocated. */
@@ -75,8 +81,8 @@ public final class ReplayWindowStore implements AutoCloseable {
   }
 
   /**
-   * Opens a file, with the windows in it if it has this layout. If less than twice the file's size
-   * is free on the disk, the store is in memory instead.
+   * Opens a file, with the windows in it if it has this layout. If less than 17 MiB is free on the
+   * disk, the store is in memory instead.
    */
   public static ReplayWindowStore map(Path path) throws IOException {
     PreallocatedFile room = null;
@@ -99,7 +105,7 @@ public final class ReplayWindowStore implements AutoCloseable {
     boolean known = hasThisLayout(room);
     if (!known) {
       room.truncate();
-      if (Files.getFileStore(path).getUsableSpace() < 2 * SIZE) {
+      if (Files.getFileStore(path).getUsableSpace() < 2 * LEAST_SIZE) {
         return anonymous();
       }
     }
@@ -121,7 +127,7 @@ public final class ReplayWindowStore implements AutoCloseable {
   private static boolean hasThisLayout(PreallocatedFile room) throws IOException {
     ByteBuffer head = ByteBuffer.allocate(16).order(ByteOrder.nativeOrder());
     room.read(head, 0);
-    return room.size() == SIZE
+    return room.size() >= LEAST_SIZE
         && head.getLong(0) == MAGIC
         && head.getInt((int) VERSION_AT) == VERSION;
   }
@@ -159,7 +165,11 @@ public final class ReplayWindowStore implements AutoCloseable {
    * @param peer as {@link SealTable#peer}
    * @param tag epoch, and the key ID above it
    */
-  ReplayWindow window(long peer, long tag) {
+  synchronized ReplayWindow window(long peer, long tag) {
+    return windows.computeIfAbsent(new Epoch(peer, tag), _ -> place(peer, tag));
+  }
+
+  private ReplayWindow place(long peer, long tag) {
     MemorySegment m = file;
     Integer known = slots.get(new Epoch(peer, tag));
     int slot = known == null ? used.nextClearBit(0) : known;
@@ -178,24 +188,19 @@ public final class ReplayWindowStore implements AutoCloseable {
     return new ReplayWindow(m, at + WINDOW);
   }
 
-  /** Forgets the epochs of keys that are not in the ring any more. */
-  void keepOnly(List<KeySchedule> ring) {
-    MemorySegment m = file;
-    if (m == null || ring.isEmpty()) {
+  /** Forgets the epochs of keys that are not in this table; when no loop uses an older one. */
+  public synchronized void keepOnly(SealTable table) {
+    if (table.ring().isEmpty()) {
       return;
     }
-    slots
-        .entrySet()
-        .removeIf(
-            entry -> {
-              int id = (int) (entry.getKey().tag >>> KEY_ID_SHIFT);
-              boolean gone = ring.stream().noneMatch(schedule -> schedule.id() == id);
-              if (gone) {
-                m.set(JAVA_LONG, at(entry.getValue()), 0);
-                used.clear(entry.getValue());
-              }
-              return gone;
-            });
+    Predicate<Epoch> gone =
+        epoch -> table.ring().stream().noneMatch(key -> key.id() == epoch.tag >>> KEY_ID_SHIFT);
+    windows.keySet().removeIf(gone);
+    for (Epoch epoch : slots.keySet().stream().filter(gone).toList()) {
+      int slot = Objects.requireNonNull(slots.remove(epoch));
+      Objects.requireNonNull(file).set(JAVA_LONG, at(slot), 0);
+      used.clear(slot);
+    }
   }
 
   private static long at(int slot) {

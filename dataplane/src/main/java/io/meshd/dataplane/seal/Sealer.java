@@ -12,9 +12,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Seals frames for other nodes. One per loop, used by its thread only.
+ * Seals frames for other nodes. Used by one thread.
  *
- * <p>No nonce is used twice. A loop derives a key, with an epoch of 56 random bits, when it first
+ * <p>No nonce is used twice. A sealer derives a key, with an epoch of 56 random bits, when it first
  * seals for a node on a network, and again when the cluster's key changed, after 2^32 frames, and
  * in every run of the daemon. Frames under a key are numbered from 0. For a node that returns to
  * the tables the numbers continue, because receivers accept only so many epochs of a sender. Two

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Balances frames to virtual IPs and rewrites their replies. The client's node balances: it puts a
  * backend's address into the client's frames, and the virtual IP as source into the replies. A
- * client's frames come from one TAP, and so to one loop; replies may come to any loop.
+ * flow's requests come to one loop; replies may come to any loop.
  *
  * <p>{@link #request} handles a frame from a local port to a virtual IP:
  *

@@ -44,7 +44,12 @@ public final class VirtualSwitch {
   private final NeighborDiscovery discovery;
   private final PolicyFilter policyFilter;
   private FrameView frame = ownFrame;
+
+  /** For the current frame: one of the next two. */
   private ForwardingTables tables;
+
+  private ForwardingTables portTables;
+  private ForwardingTables underlayTables;
 
   /** Whether the frame's source address is in a subnet behind its sender. */
   private boolean routed;
@@ -54,6 +59,8 @@ public final class VirtualSwitch {
    */
   public VirtualSwitch(ForwardingTables tables, LoadBalancer balancer, LoopCounters counters) {
     this.tables = tables;
+    portTables = tables;
+    underlayTables = tables;
     this.counters = counters;
     log = counters.frames();
     this.balancer = new FlowBalancer(balancer, counters);
@@ -78,7 +85,13 @@ public final class VirtualSwitch {
 
   /** Replaces the tables, from the next frame on. */
   public void use(ForwardingTables tables) {
-    this.tables = tables;
+    portTables = tables;
+    underlayTables = tables;
+  }
+
+  /** Replaces the tables for frames from ports only. */
+  public void useForPorts(ForwardingTables tables) {
+    portTables = tables;
   }
 
   /**
@@ -99,6 +112,7 @@ public final class VirtualSwitch {
    */
   public ForwardingDecision fromPort(
       int slot, MemorySegment memory, long at, int length, boolean partial) {
+    tables = portTables;
     decideFromPort(slot, memory, at, length, partial);
     return reportDecision();
   }
@@ -388,6 +402,7 @@ public final class VirtualSwitch {
    */
   public ForwardingDecision fromUnderlay(
       int vtep, int vni, boolean sealed, MemorySegment memory, long at, int length) {
+    tables = underlayTables;
     decideFromUnderlay(vtep, vni, sealed, memory, at, length);
     return reportDecision();
   }
@@ -466,13 +481,13 @@ public final class VirtualSwitch {
 
   /** Whether this node has the network, but its tables lack this source MAC behind this VTEP. */
   public boolean lacksSender(int vtep, int vni, long mac) {
-    NetworkTable network = tables.network(vni);
+    NetworkTable network = underlayTables.network(vni);
     return network != null && SourceCheck.behindVtep(network, vtep, mac) == null;
   }
 
   /** Why an encrypted frame from this VTEP need not be decrypted at all; null if it must be. */
   public @Nullable DropReason sealedRefusal(int vtep, int vni) {
-    NetworkTable network = tables.network(vni);
+    NetworkTable network = underlayTables.network(vni);
     return network == null ? DropReason.UNKNOWN_VNI : SourceCheck.outerRefusal(network, vtep, true);
   }
 

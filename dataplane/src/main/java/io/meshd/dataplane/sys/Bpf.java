@@ -22,9 +22,9 @@ public final class Bpf {
 
   private static final int HASH = 1;
   private static final int ARRAY = 2;
-  private static final int RECENT_HASH = 9;
   private static final int NO_PREALLOCATION = 1;
   private static final int MMAPABLE = 1 << 10;
+  private static final int SOCKET_FILTER = 1;
   private static final int CLASSIFIER = 3;
 
   private static final int LOG_BYTES = 1 << 20;
@@ -39,12 +39,6 @@ public final class Bpf {
   public static int hashMap(String name, int keyBytes, int valueBytes, int most)
       throws IOException {
     return map(name, HASH, keyBytes, valueBytes, most, NO_PREALLOCATION);
-  }
-
-  /** Makes a hash table that replaces the entries that were not used lately. */
-  public static int recentMap(String name, int keyBytes, int valueBytes, int most)
-      throws IOException {
-    return map(name, RECENT_HASH, keyBytes, valueBytes, most, 0);
   }
 
   /** Makes a map with one value, which {@link #share} makes readable and writable here. */
@@ -129,7 +123,7 @@ public final class Bpf {
    * @throws IOException with the last lines of the verifier's log, if it refused
    */
   public static int classifier(String name, MemorySegment code) throws IOException {
-    int program = load(name, code, MemorySegment.NULL);
+    int program = load(CLASSIFIER, name, code, MemorySegment.NULL);
     if (program >= 0) {
       return program;
     }
@@ -137,7 +131,7 @@ public final class Bpf {
     try (Arena arena = Arena.ofConfined()) {
       // The log costs time, so only a program that was refused is loaded with one.
       MemorySegment log = arena.allocate(LOG_BYTES);
-      int again = load(name, code, log);
+      int again = load(CLASSIFIER, name, code, log);
       if (again >= 0) {
         return again;
       }
@@ -154,11 +148,21 @@ public final class Bpf {
     }
   }
 
+  /** Loads a program of the type that sockets and TAPs run. */
+  public static int socketFilter(String name, long... instructions) throws IOException {
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment code = arena.allocateFrom(JAVA_LONG, instructions);
+      return Errno.check(
+          load(SOCKET_FILTER, name, code, MemorySegment.NULL),
+          "cannot load the BPF program " + name);
+    }
+  }
+
   /** Attributes: type, instructions, code, licence, log, its size, its level, version, name. */
-  private static int load(String name, MemorySegment code, MemorySegment log) {
+  private static int load(int type, String name, MemorySegment code, MemorySegment log) {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment attributes = arena.allocate(72, 8);
-      attributes.set(JAVA_INT, 0, CLASSIFIER);
+      attributes.set(JAVA_INT, 0, type);
       attributes.set(JAVA_INT, 4, (int) (code.byteSize() / Long.BYTES));
       attributes.set(JAVA_LONG, 8, code.address());
       attributes.set(JAVA_LONG, 16, arena.allocateFrom("Apache-2.0").address());

@@ -22,6 +22,7 @@ public final class NetlinkSocket implements AutoCloseable {
   public static final int ROUTE = 0;
 
   public static final int SOCK_DIAG = 4;
+  public static final int XFRM = 6;
   public static final int NETFILTER = 12;
 
   // Flags of a request.
@@ -86,6 +87,15 @@ public final class NetlinkSocket implements AutoCloseable {
     }
   }
 
+  /** The kernel was built without a netlink family. */
+  public static final class Unsupported extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    Unsupported(String message) {
+      super(message);
+    }
+  }
+
   /**
    * Opens a socket in a network namespace, and runs the work with it on a thread in there.
    *
@@ -103,10 +113,11 @@ public final class NetlinkSocket implements AutoCloseable {
   }
 
   private static <T> T call(int family, Requests<T> requests) throws IOException {
-    int socket =
-        Errno.check(
-            Libc.socket(AF_NETLINK, SOCK_RAW | Libc.SOCK_CLOEXEC, family),
-            "cannot open a netlink socket");
+    int socket = Libc.socket(AF_NETLINK, SOCK_RAW | Libc.SOCK_CLOEXEC, family);
+    if (socket == -Errno.EPROTONOSUPPORT) {
+      throw new Unsupported("cannot open a netlink socket: " + Libc.strerror(-socket));
+    }
+    Errno.check(socket, "cannot open a netlink socket");
     try (NetlinkSocket open = new NetlinkSocket(socket)) {
       // Errors then carry an explanation, and do not repeat the whole request.
       Libc.setsockopt(socket, SOL_NETLINK, CAP_ACK, 1);

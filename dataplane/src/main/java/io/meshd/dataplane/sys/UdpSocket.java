@@ -13,6 +13,9 @@ import java.nio.ByteOrder;
  * Its descriptor is for {@link Libc#sendmmsg}, {@link Libc#recvmmsg} and epoll.
  */
 public final class UdpSocket implements AutoCloseable {
+  private static final int SOL_SOCKET = 1;
+  private static final int SO_REUSEPORT = 15;
+  private static final int SO_ATTACH_REUSEPORT_CBPF = 51;
   private static final int IPPROTO_IP = 0;
   private static final int IP_MTU_DISCOVER = 10;
   private static final int IP_RECVERR = 11;
@@ -54,6 +57,43 @@ public final class UdpSocket implements AutoCloseable {
     } catch (IOException e) {
       Libc.close(fd);
       throw e;
+    }
+  }
+
+  /**
+   * Opens another socket on this one's port. The first socket was bound without SO_REUSEPORT, so
+   * that it fails if another process has the port.
+   */
+  public UdpSocket share(InetAddress address) throws IOException {
+    SocketAddress name = new SocketAddress(address, port());
+    UdpSocket other = new UdpSocket(open(name.family()), ipv6);
+    try {
+      Errno.check(Libc.setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, 1), "cannot set SO_REUSEPORT");
+      Errno.check(
+          Libc.setsockopt(other.fd, SOL_SOCKET, SO_REUSEPORT, 1), "cannot set SO_REUSEPORT");
+      Errno.check(Libc.bind(other.fd, name.address(), name.length()), "cannot share a UDP port");
+      return other;
+    } catch (IOException e) {
+      other.close();
+      throw e;
+    }
+  }
+
+  /**
+   * Spreads datagrams over the first sockets that {@link #share} this port, by the remainder of
+   * their source port. The kernel's own hash would spread few ports unevenly.
+   */
+  public void steer(int sockets) throws IOException {
+    int networkHeader = -0x10_0000; // SKF_NET_OFF of linux/filter.h
+    long load = 0x28 | (long) (networkHeader + (ipv6 ? 40 : 20)) << 32;
+    long remainder = 0x94 | (long) sockets << 32;
+    long exit = 0x16;
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment code = arena.allocateFrom(ValueLayout.JAVA_LONG, load, remainder, exit);
+      MemorySegment program = arena.allocateFrom(ValueLayout.JAVA_LONG, 3, code.address());
+      Errno.check(
+          Libc.setsockopt(fd, SOL_SOCKET, SO_ATTACH_REUSEPORT_CBPF, program.address(), 16),
+          "cannot steer datagrams to sockets");
     }
   }
 

@@ -5,6 +5,7 @@ import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
+import io.meshd.dataplane.sys.Links;
 import io.meshd.dataplane.sys.Netns;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -18,18 +19,21 @@ import java.nio.file.Path;
  * since Linux 6.2, of UDP. Its descriptor is non-blocking.
  *
  * <p>A closed device stays in its namespace, without carrier. A later {@link #open} attaches to it
- * again, with its addresses and routes unchanged.
+ * again, with its addresses and routes unchanged. A device from {@link #openMultiQueue} ends with
+ * its last descriptor instead.
  */
 public final class TapDevice implements AutoCloseable {
   private static final int IFNAMSIZ = 16;
   private static final int IFREQ_SIZE = 40;
   private static final int IFF_TAP = 0x0002;
+  private static final int IFF_MULTI_QUEUE = 0x0100;
   private static final int IFF_NO_PI = 0x1000;
   private static final int IFF_VNET_HDR = 0x4000;
   private static final long TUNSETIFF = 0x400454caL;
   private static final long TUNSETPERSIST = 0x400454cbL;
   private static final long TUNSETOFFLOAD = 0x400454d0L;
   private static final long TUNGETIFF = 0x800454d2L;
+  private static final long TUNSETSTEERINGEBPF = 0x800454e0L;
   private static final long TUNSETVNETHDRSZ = 0x400454d8L;
 
   /** Opens a descriptor of the device's namespace; since Linux 5.2. */
@@ -61,12 +65,41 @@ public final class TapDevice implements AutoCloseable {
    * @throws IOException if /dev/net/tun or the namespace is missing, or the device is in use
    */
   public static TapDevice open(Path netns, String name) throws IOException {
+    return open(netns, name, 0);
+  }
+
+  /**
+   * Creates a device that can have several queues, with its first.
+   *
+   * @param steering BPF program whose result chooses a frame's queue
+   */
+  public static TapDevice openMultiQueue(Path netns, String name, int steering) throws IOException {
+    TapDevice first = openQueue(netns, name);
+    try (Arena arena = Arena.ofConfined()) {
+      Errno.check(
+          Libc.ioctl(first.fd, TUNSETSTEERINGEBPF, arena.allocateFrom(JAVA_INT, steering)),
+          "cannot steer frames to the queues of " + name);
+      // Otherwise the kernel makes 256 qdiscs, which take megabytes.
+      Links.removeQdisc(netns, name);
+      return first;
+    } catch (IOException e) {
+      first.close();
+      throw e;
+    }
+  }
+
+  /** Adds a queue to a device of {@link #openMultiQueue}, until the result is closed. */
+  public static TapDevice openQueue(Path netns, String name) throws IOException {
+    return open(netns, name, IFF_MULTI_QUEUE);
+  }
+
+  private static TapDevice open(Path netns, String name, int flags) throws IOException {
     byte[] bytes = name.getBytes(StandardCharsets.US_ASCII);
     if (bytes.length == 0 || bytes.length >= IFNAMSIZ) {
       throw new IOException("a device name must be 1 to 15 bytes: " + name);
     }
     try {
-      return Netns.call(netns, () -> openHere(name, "device " + name + " in " + netns));
+      return Netns.call(netns, () -> openHere(name, flags, "device " + name + " in " + netns));
     } catch (IOException | RuntimeException e) {
       throw e;
     } catch (Exception e) {
@@ -108,13 +141,13 @@ public final class TapDevice implements AutoCloseable {
     }
   }
 
-  private static TapDevice openHere(String name, String what) throws IOException {
+  private static TapDevice openHere(String name, int flags, String what) throws IOException {
     int fd =
         Errno.check(
             Libc.open("/dev/net/tun", Libc.O_RDWR | Libc.O_NONBLOCK | Libc.O_CLOEXEC),
             "cannot open /dev/net/tun");
     try {
-      boolean segmentsUdp = setUp(fd, name, what);
+      boolean segmentsUdp = setUp(fd, name, flags, what);
       return new TapDevice(name, fd, segmentsUdp);
     } catch (IOException e) {
       Libc.close(fd);
@@ -125,11 +158,11 @@ public final class TapDevice implements AutoCloseable {
   /**
    * @return whether the kernel segments UDP
    */
-  private static boolean setUp(int fd, String name, String what) throws IOException {
+  private static boolean setUp(int fd, String name, int flags, String what) throws IOException {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment request = arena.allocate(IFREQ_SIZE, 8);
       request.setString(0, name, StandardCharsets.US_ASCII);
-      request.set(JAVA_SHORT, IFNAMSIZ, (short) (IFF_TAP | IFF_NO_PI | IFF_VNET_HDR));
+      request.set(JAVA_SHORT, IFNAMSIZ, (short) (IFF_TAP | IFF_NO_PI | IFF_VNET_HDR | flags));
       int result = Libc.ioctl(fd, TUNSETIFF, request);
       if (result == -Errno.EBUSY) {
         throw new BusyException(what + " is in use by another process");
@@ -144,7 +177,9 @@ public final class TapDevice implements AutoCloseable {
           "cannot set the virtio-net header size of " + what);
     }
     boolean segmentsUdp = setOffloads(fd, what);
-    Errno.check(Libc.ioctl(fd, TUNSETPERSIST, 1L), "cannot make " + what + " persistent");
+    if (flags != IFF_MULTI_QUEUE) {
+      Errno.check(Libc.ioctl(fd, TUNSETPERSIST, 1L), "cannot make " + what + " persistent");
+    }
     return segmentsUdp;
   }
 
@@ -174,6 +209,15 @@ public final class TapDevice implements AutoCloseable {
   public boolean exists() {
     try (Arena arena = Arena.ofConfined()) {
       return Libc.ioctl(fd, TUNGETIFF, arena.allocate(IFREQ_SIZE, 8)) >= 0;
+    }
+  }
+
+  /** Whether the device is from {@link #openMultiQueue}. */
+  public boolean isMultiQueue() {
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment request = arena.allocate(IFREQ_SIZE, 8);
+      return Libc.ioctl(fd, TUNGETIFF, request) >= 0
+          && (request.get(JAVA_SHORT, IFNAMSIZ) & IFF_MULTI_QUEUE) != 0;
     }
   }
 

@@ -12,10 +12,13 @@ import io.meshd.dataplane.sys.Iovecs;
 import io.meshd.dataplane.sys.Libc;
 import io.meshd.dataplane.sys.MessageHeaders;
 import io.meshd.dataplane.sys.UdpSocket;
+import io.meshd.dataplane.vxlan.OffloadCheck;
 import io.meshd.dataplane.vxlan.PathQualityMeter;
 import io.meshd.dataplane.vxlan.PathSearch;
 import io.meshd.dataplane.vxlan.PathTable;
 import io.meshd.dataplane.vxlan.VxlanOverhead;
+import io.meshd.dataplane.wire.FrameView;
+import io.meshd.dataplane.wire.OffloadProbe;
 import io.meshd.dataplane.wire.PathProbe;
 import io.meshd.dataplane.wire.VxlanHeader;
 import java.lang.foreign.Arena;
@@ -27,9 +30,11 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,8 +46,8 @@ import org.slf4j.LoggerFactory;
  * port, so that they pass wherever VXLAN does. An answer must have the nonce that only the probed
  * VTEP has seen. Only VTEPs of the tables are answered.
  *
- * <p>Belongs to the loop that receives from the underlay; only {@link #paths} may be called
- * elsewhere.
+ * <p>It also exchanges the messages of each path's {@link OffloadCheck}. Thread-safe: the first
+ * loop sends probes, and any loop may receive one.
  */
 public final class PathProber {
   private static final Logger LOG = LoggerFactory.getLogger(PathProber.class);
@@ -80,7 +85,9 @@ public final class PathProber {
 
   private final PathTiming timing;
   private final Consumer<PathTable> changed;
+  private final FastPath fastPath;
   private final LoopCounters counters;
+  private final FrameView segment = new FrameView();
   private final RandomGenerator random = new SplittableRandom(new SecureRandom().nextLong());
   private final MemorySegment datagram = Arena.ofAuto().allocate(PathSearch.MOST, 8);
   private final Iovecs iovecs = new Iovecs(1);
@@ -89,6 +96,13 @@ public final class PathProber {
   private volatile Path[] paths = new Path[0];
   private int answers;
   private long answersSince;
+
+  /** Sends an {@link OffloadProbe} by the eBPF fast path. */
+  @FunctionalInterface
+  public interface FastPath {
+    /** Returns its bytes of data, or 0 if the fast path does not send to this VTEP now. */
+    int probe(int vtep, int nonce);
+  }
 
   /** The state of the path to one VTEP. */
   private static final class Path {
@@ -99,6 +113,15 @@ public final class PathProber {
 
     final PathSearch search;
     final PathQualityMeter meter;
+    final OffloadCheck offloads = new OffloadCheck(System.nanoTime());
+
+    /** Whether the peer checks offload probes; an older one would count them as drops. */
+    boolean checksOffloads;
+
+    // The peer's last offload probe.
+    int peerNonce;
+    int peerBytes;
+
     long nonce;
     int nonceSize;
     int logged;
@@ -118,7 +141,7 @@ public final class PathProber {
   /**
    * @param socket bound to this node's VTEP and {@link UdpSocket#probing}; the caller closes it
    * @param port VXLAN's UDP port
-   * @param changed called on the loop with a new table whenever a path's MTU has changed
+   * @param changed called on a loop with a new table whenever a path's MTU has changed
    */
   PathProber(
       UdpSocket socket,
@@ -127,7 +150,9 @@ public final class PathProber {
       OuterAddresses addresses,
       PathTiming timing,
       Consumer<PathTable> changed,
+      FastPath fastPath,
       LoopCounters counters) {
+    this.fastPath = fastPath;
     fd = socket.fd();
     this.port = port;
     this.link = link;
@@ -142,7 +167,7 @@ public final class PathProber {
   }
 
   /** Sets the VTEPs to probe; known ones keep their state. */
-  public void use(Collection<IpAddress> vteps, long now) {
+  public synchronized void use(Collection<IpAddress> vteps, long now) {
     Path[] old = paths;
     Path[] renewed =
         vteps.stream()
@@ -181,7 +206,7 @@ public final class PathProber {
   }
 
   /** Sends the probes that are due; to be called again at the time that {@link #next} returns. */
-  public void tick(long now) {
+  public synchronized void tick(long now) {
     Path[] all = paths;
     boolean waits = false;
     for (Path path : all) {
@@ -195,11 +220,49 @@ public final class PathProber {
       if (path.meter.isDue(now)) {
         sendQualityProbe(path, all.length);
       }
+      checkOffloads(path, now);
     }
   }
 
+  private void checkOffloads(Path path, long now) {
+    OffloadCheck check = path.offloads;
+    switch (path.checksOffloads ? check.next(now) : OffloadCheck.Step.NOTHING) {
+      case NOTHING -> {}
+      case PROBE -> {
+        int nonce = random.nextInt();
+        check.probed(nonce, fastPath.probe(path.vtep, nonce), now);
+      }
+      case QUESTION -> {
+        readErrors(now);
+        send(path.vtep, PathProbe.OFFLOAD_QUESTION, 0, check.nonce(), PathProbe.LENGTH);
+      }
+    }
+  }
+
+  /** Counts a received segment of an {@link OffloadProbe}; false if its sender is unknown. */
+  public synchronized boolean receivedSegment(int vtep, MemorySegment m, long frame, int length) {
+    Path path = find(paths, vtep);
+    if (path != null && segment.parse(m, frame, length) == FrameView.Verdict.OK) {
+      int bytes = OffloadProbe.intactBytes(segment);
+      if (bytes > 0) {
+        int before = segment.ports() == path.peerNonce ? path.peerBytes : 0;
+        path.peerNonce = segment.ports();
+        path.peerBytes = Math.min(before + bytes, 0xffff);
+      }
+    }
+    return path != null;
+  }
+
+  /** The VTEPs at which packets of the eBPF fast path arrive corrupt, or not at all. */
+  public synchronized Set<IpAddress> corruptPaths() {
+    return Arrays.stream(paths)
+        .filter(path -> path.checksOffloads && path.offloads.corrupts())
+        .map(path -> path.address)
+        .collect(Collectors.toSet());
+  }
+
   /** When {@link #tick} is due next, unless {@link #use} or {@link #hurry} is called before. */
-  public long next(long now) {
+  public synchronized long next(long now) {
     long soonest = now + MIN_QUALITY_PAUSE;
     for (Path path : paths) {
       long due = path.search.waits() ? now + WAITING_TICK : path.search.next();
@@ -222,9 +285,10 @@ public final class PathProber {
   }
 
   /** Probes now instead of at the next interval. */
-  public void hurry(long now) {
+  public synchronized void hurry(long now) {
     for (Path path : paths) {
       path.search.hurry(now);
+      path.offloads.hurry(now);
     }
     tick(now);
   }
@@ -313,32 +377,45 @@ public final class PathProber {
    * @param length of the datagram
    * @return false if it is stray: unknown VTEP, corrupt, over the limit, or never asked for
    */
-  public boolean received(int vtep, MemorySegment m, long at, int length, long now) {
+  public synchronized boolean received(int vtep, MemorySegment m, long at, int length, long now) {
     Path path = find(paths, vtep);
     if (path == null) {
       return false;
     }
     int size = PathProbe.size(m, at);
     long nonce = PathProbe.nonce(m, at);
-    if (PathProbe.kind(m, at) == PathProbe.QUESTION) {
+    int kind = PathProbe.kind(m, at);
+    if (kind == PathProbe.OFFLOAD_QUESTION && mayAnswer(now)) {
+      int intact = (int) nonce == path.peerNonce ? path.peerBytes : 0;
+      readErrors(now);
+      send(vtep, PathProbe.OFFLOAD_ANSWER, intact, nonce, PathProbe.LENGTH);
+      return true;
+    }
+    if (kind == PathProbe.OFFLOAD_ANSWER) {
+      path.offloads.answered((int) nonce, size, now);
+      checkOffloads(path, now);
+      return true;
+    }
+    if (kind == PathProbe.QUESTION) {
       if (length + headers != size || !mayAnswer(now)) {
         return false;
       }
       counters.count(TrafficCounter.PATH_ANSWERS, 1);
       readErrors(now);
-      send(vtep, PathProbe.ANSWER, size, nonce, PathProbe.LENGTH);
+      send(vtep, PathProbe.ANSWER, size, nonce, PathProbe.LENGTH + 1);
       return true;
     }
-    if (size == qualityProbeSize && PathProbe.kind(m, at) == PathProbe.ANSWER) {
+    if (size == qualityProbeSize && kind == PathProbe.ANSWER) {
       path.meter.answered(nonce, now); // ignored if late: that probe counts as lost
       return true;
     }
-    if (PathProbe.kind(m, at) != PathProbe.ANSWER
+    if (kind != PathProbe.ANSWER
         || nonce != path.nonce
         || size != path.nonceSize
         || size != path.search.size()) {
       return false;
     }
+    path.checksOffloads = length > PathProbe.LENGTH;
     path.search.answered(now);
     path.nonceSize = 0;
     advance(path, now);

@@ -6,6 +6,7 @@ import io.meshd.dataplane.PathTiming;
 import io.meshd.dataplane.Underlay;
 import io.meshd.dataplane.switching.LoopCounters;
 import io.meshd.dataplane.sys.DescriptorKeeper;
+import io.meshd.dataplane.sys.Libc;
 import io.meshd.dataplane.sys.UdpSocket;
 import io.meshd.dataplane.vxlan.PathTable;
 import java.io.IOException;
@@ -17,11 +18,13 @@ import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sockets of a VTEP: one receives on the node's address and VXLAN's port; each loop has a few
- * to send. A sending socket is chosen by the hash of the inner flow, so that routers and receive
+ * The sockets of a VTEP: each loop has one to receive on the node's address and VXLAN's port, and a
+ * few to send. Only the first loop's receiving socket outlives the process, and then gets all
+ * datagrams. A sending socket is chosen by the hash of the inner flow, so that routers and receive
  * queues spread flows by its source port (RFC 7348 section 5). All sockets are in the network
  * namespace of the thread that opened them. Outer DF is not set, as in the kernel's VXLAN.
  */
@@ -61,6 +64,10 @@ public final class UdpUnderlay implements AutoCloseable {
   private final List<UdpSocket> sockets = new ArrayList<>();
   private final DescriptorKeeper keeper;
   private final UdpSocket receiving;
+
+  /** The receiving sockets of the other loops; not bound unless they {@link #share} the work. */
+  private final List<UdpSocket> others = new ArrayList<>();
+
   private final IpAddress local;
   private final int port;
   private final Underlay link;
@@ -175,6 +182,7 @@ public final class UdpUnderlay implements AutoCloseable {
     if (joining != join) {
       joining = join;
       receiving.joinDatagrams(join);
+      others.forEach(other -> other.joinDatagrams(join));
     }
   }
 
@@ -197,7 +205,7 @@ public final class UdpUnderlay implements AutoCloseable {
       opened =
           beside
               ? UdpSocket.bind(local.toInetAddress(), port, name(local, port))
-              : bindToSourcePort();
+              : bindToSourcePort(local.toInetAddress());
       next = opened;
       prepare(opened, joining);
     }
@@ -255,14 +263,13 @@ public final class UdpUnderlay implements AutoCloseable {
 
   /** Opens a socket to send from. */
   private UdpSocket socket() throws IOException {
-    UdpSocket socket = bindToSourcePort();
+    UdpSocket socket = bindToSourcePort(local.toInetAddress());
     sockets.add(socket);
     return socket;
   }
 
-  private UdpSocket bindToSourcePort() throws IOException {
-    InetAddress address = local.toInetAddress();
-    String name = local + "/udp";
+  private UdpSocket bindToSourcePort(InetAddress address) throws IOException {
+    String name = address.getHostAddress() + "/udp";
     while (nextSourcePort >= LOWEST_SOURCE_PORT) {
       try {
         return UdpSocket.bind(address, nextSourcePort--, name);
@@ -273,9 +280,70 @@ public final class UdpUnderlay implements AutoCloseable {
     return UdpSocket.bind(address, 0, name);
   }
 
-  /** The receiver, for the one loop that receives. */
-  public UnderlayReceiver receiver() {
-    return new UnderlayReceiver(receiving, addresses);
+  /** Creates the receiver of a loop, for each in turn; in the namespace of {@link #open}. */
+  public UnderlayReceiver receiver(int loop) throws IOException {
+    UdpSocket socket = receiving;
+    if (loop > 0) {
+      socket = unbound();
+      others.add(socket);
+      sockets.add(socket);
+    }
+    return new UnderlayReceiver(socket, addresses);
+  }
+
+  private UdpSocket unbound() throws IOException {
+    int family = receiving.ipv6() ? Libc.AF_INET6 : Libc.AF_INET;
+    return UdpSocket.of(UdpSocket.open(family), local.toInetAddress());
+  }
+
+  /**
+   * Gives the other loops sockets that can receive; to be called in the namespace of {@link #open}.
+   * On VXLAN's port they get their share from now on. If {@link #isBeside}, they are on loopback,
+   * where only a BPF program can send them datagrams from other nodes. A port of their own works on
+   * any kernel; bpf_sk_assign accepts SO_REUSEPORT sockets only since Linux 6.6.
+   *
+   * @param unread runs an exchange while the loop with this number does not read
+   * @return the sockets' ports
+   */
+  public List<Integer> share(ObjIntConsumer<Runnable> unread) throws IOException {
+    List<Integer> ports = new ArrayList<>();
+    for (int i = 0; i < others.size(); i++) {
+      UdpSocket opened =
+          beside
+              ? bindToSourcePort(InetAddress.ofLiteral("127.0.0.1"))
+              : receiving.share(local.toInetAddress());
+      try {
+        if (!beside) {
+          receiving.steer(1);
+        }
+        prepare(opened, joining);
+        ports.add(opened.port());
+      } catch (IOException e) {
+        opened.close();
+        throw e;
+      }
+      replace(i, opened, unread);
+    }
+    steer(1 + others.size());
+    return ports;
+  }
+
+  /** Ends {@link #share}: the other loops read what they have, and close their sockets. */
+  public void unshare(ObjIntConsumer<Runnable> unread) throws IOException {
+    steer(1);
+    for (int i = 0; i < others.size(); i++) {
+      replace(i, unbound(), unread);
+    }
+  }
+
+  private void steer(int count) throws IOException {
+    if (!beside && !others.isEmpty()) {
+      receiving.steer(count);
+    }
+  }
+
+  private void replace(int other, UdpSocket by, ObjIntConsumer<Runnable> unread) {
+    unread.accept(() -> others.get(other).become(by), 1 + other);
   }
 
   /** Adds VTEPs that may be sent to; to be called before forwarding tables contain them. */
@@ -288,12 +356,16 @@ public final class UdpUnderlay implements AutoCloseable {
    *
    * @param changed called with each new path table, on the thread that uses the prober
    */
-  public PathProber prober(PathTiming timing, Consumer<PathTable> changed, LoopCounters counters)
+  public PathProber prober(
+      PathTiming timing,
+      Consumer<PathTable> changed,
+      PathProber.FastPath fastPath,
+      LoopCounters counters)
       throws IOException {
     UdpSocket socket = socket();
     socket.probing();
     socket.receiveBuffer(UNREAD_BUFFER);
-    return new PathProber(socket, port, link, addresses, timing, changed, counters);
+    return new PathProber(socket, port, link, addresses, timing, changed, fastPath, counters);
   }
 
   /** The underlay's interface as it was at the start. */

@@ -91,7 +91,10 @@ public final class UnderlayReceiver {
     return addresses.key(sender);
   }
 
-  /** Messages that the kernel has dropped since the last call, because the socket was full. */
+  /**
+   * Messages that the kernel has dropped since the last call, because the socket was full. For one
+   * thread, which need not be the owner.
+   */
   public int overruns() {
     return overruns.next();
   }

@@ -325,25 +325,28 @@ public final class FrameView {
   }
 
   /**
-   * Hash of addresses, protocol and, for unfragmented packets, ports: the same for every frame of a
-   * flow, and well spread over flows. It decides the outer source port (RFC 7348 section 5).
+   * Hash of addresses, protocol and ports: the same for every frame of a flow but later fragments,
+   * and well spread over flows. It decides the outer source port (RFC 7348 section 5).
    */
   public int flowHash() {
     if (arp) {
       return (int) EthernetHeader.source(memory, at);
     }
-    long ip = network();
-    int h =
-        ipv6
-            ? hashOfAddresses(ip)
-            : Ipv4Header.source(memory, ip) * 0x9e3779b1 + Ipv4Header.destination(memory, ip);
-    h = h * 0x85ebca6b + protocol;
-    if (!fragment && (hasTcpHeader() || protocol == Ipv4Header.PROTOCOL_UDP)) {
-      h = h * 0xc2b2ae35 + NetworkOrder.i32(memory, transport());
+    int h = addressHash() * 0x85ebca6b + protocol;
+    if (hasPorts()) {
+      h = h * 0xc2b2ae35 + ports();
     }
     h ^= h >>> 15;
     h *= 0x2c1b3c6d;
     return h ^ h >>> 13;
+  }
+
+  /** Hash of an IP packet's two addresses. */
+  public int addressHash() {
+    long ip = network();
+    return ipv6
+        ? hashOfAddresses(ip)
+        : Ipv4Header.source(memory, ip) * 0x9e3779b1 + Ipv4Header.destination(memory, ip);
   }
 
   private int hashOfAddresses(long ip) {

@@ -12,7 +12,7 @@ import java.lang.foreign.MemorySegment;
  *  0                   1                   2                   3
  *  0 1 2 3 4 5 6 7 8 9 0 1 2 3 4 5 6 7 8 9 0 1 2 3 4 5 6 7 8 9 0 1
  * +---------------+---------------+-------------------------------+
- * |       0       | Kind: 1 or 2  |    Size of the IP packet      |
+ * |       0       | Kind: 1 to 4  |    Size of the IP packet      |
  * +---------------+---------------+-------------------------------+
  * |                     0x6d705031, "mpP1"                        |
  * +---------------------------------------------------------------+
@@ -21,11 +21,16 @@ import java.lang.foreign.MemorySegment;
  * +---------------------------------------------------------------+
  * |           In a question: zeros up to the tested size          |
  * </pre>
+ *
+ * <p>An answer with one more byte says that its sender checks {@link OffloadProbe}s. An offload
+ * question has the nonce of such a probe; the size in its answer is the number of intact bytes.
  */
 public final class PathProbe {
   public static final int LENGTH = 16;
   public static final int QUESTION = 1;
   public static final int ANSWER = 2;
+  public static final int OFFLOAD_QUESTION = 3;
+  public static final int OFFLOAD_ANSWER = 4;
 
   private static final int KIND_OFFSET = 1;
   private static final int SIZE_OFFSET = 2;

@@ -4,6 +4,7 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.dataplane.DataplaneConfig;
 import io.meshd.dataplane.flowcache.Fields.FlowKey;
 import io.meshd.dataplane.lb.BalancedFlow;
 import io.meshd.dataplane.lb.FlowState;
@@ -25,7 +26,7 @@ class BalancedFlowsTest {
   void kernelForgetsAnIdleFlowWithTheSwitch() throws Exception {
     BalancedFlow flow = new BalancedFlow();
     flow.begin(4097, 17, CLIENT, VIP, 0x9c40_0035, FlowState.REPLIED);
-    try (Programs programs = new Programs();
+    try (Programs programs = new Programs(16);
         Arena arena = Arena.ofConfined()) {
       MemorySegment request = arena.allocate(FlowKey.BYTES, 8);
       request.set(JAVA_INT, FlowKey.VNI.offset(), Wire.order(4097 << Byte.SIZE));
@@ -41,12 +42,28 @@ class BalancedFlowsTest {
     }
   }
 
+  @Test
+  void kernelHoldsAsManyFlowsAsTheSwitch() throws Exception {
+    int capacity = Boolean.getBoolean("meshd.long") ? DataplaneConfig.DEFAULT_FLOWS : 50_000;
+    BalancedFlow flow = new BalancedFlow();
+    try (Programs programs = new Programs(capacity)) {
+      for (int i = 0; i < capacity; i++) {
+        flow.begin(4097, 17, CLIENT + i, VIP, 0x9c40_0035, FlowState.REPLIED);
+        programs.flows.seen(flow, 1, 2);
+      }
+      for (int i = 0; i < capacity; i += 97) {
+        flow.begin(4097, 17, CLIENT + i, VIP, 0x9c40_0035, FlowState.REPLIED);
+        assertTrue(programs.flows.carriedNanos(flow) > 0, "flow " + i);
+      }
+    }
+  }
+
   /** While one thread lists flows, the loops need the lock for each new connection. */
   @Test
   void flowsAreListedWithoutLockOfLoops() throws Exception {
     BalancedFlow flow = new BalancedFlow();
     flow.begin(4097, 17, CLIENT, VIP, 0x9c40_0035, FlowState.REPLIED);
-    try (Programs programs = new Programs()) {
+    try (Programs programs = new Programs(16)) {
       programs.flows.seen(flow, 1, 2);
       synchronized (programs.flows) {
         CompletableFuture<Long> listed =

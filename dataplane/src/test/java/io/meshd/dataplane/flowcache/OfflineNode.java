@@ -64,7 +64,7 @@ final class OfflineNode implements AutoCloseable {
 
   OfflineNode(int vtep, boolean kernel) throws IOException {
     this.vtep = vtep;
-    programs = kernel ? new Programs() : null;
+    programs = kernel ? new Programs(1 << 14) : null;
     if (programs != null) {
       programs.port(LOOPBACK, LOOPBACK, VNI);
       programs.shared.underlay(LOOPBACK, vtep, 4789);

@@ -30,9 +30,8 @@ class ReplayWindowTest {
       boolean isNew =
           number > highest
               || (highest + 1 - number <= ReplayWindow.WIDTH && !came.contains(number));
-      assertEquals(isNew, window.isNew(number), "number " + number + " after " + highest);
+      assertEquals(isNew, window.add(number), "number " + number + " after " + highest);
       if (isNew) {
-        window.add(number);
         came.add(number);
         highest = Math.max(highest, number);
       }
@@ -42,17 +41,16 @@ class ReplayWindowTest {
   @Test
   void acceptsHighestNumber() {
     long last = (1L << 48) - 1;
-    assertTrue(window.isNew(last));
-    window.add(last);
-    assertFalse(window.isNew(last));
-    assertTrue(window.isNew(last - 1));
-    assertFalse(window.isNew(0));
+    assertTrue(window.add(last));
+    assertFalse(window.add(last));
+    assertTrue(window.add(last - 1));
+    assertFalse(window.add(0));
   }
 
   @Test
   void isAsWideAsIpsecRequires() {
-    window.add(5000);
-    assertTrue(window.isNew(5000 - 1024));
+    assertTrue(window.add(5000));
+    assertTrue(window.add(5000 - 1024));
     assertTrue(ReplayWindow.WIDTH >= 1024);
   }
 }

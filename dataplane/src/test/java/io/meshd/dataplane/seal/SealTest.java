@@ -18,9 +18,11 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.lang.management.ManagementFactory;
+import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -302,7 +304,7 @@ class SealTest {
     for (int run = 0; run < 3; run++) {
       try (ReplayWindowStore windows = ReplayWindowStore.map(file);
           Opener opener = new Opener(windows)) {
-        opener.use(tablesOfB.compile(spec(VNI, List.of())));
+        windows.keepOnly(tablesOfB.compile(spec(VNI, List.of())));
         opener.use(tablesOfB.compile(spec(VNI, List.of(A), OLD)));
         for (byte[] datagram : came) {
           assertEquals(-1, opened(opener, A, datagram));
@@ -314,10 +316,13 @@ class SealTest {
           assertEquals(frame.length, opened(opener, A, datagram));
         }
       }
+      try (FileChannel earlier = FileChannel.open(file, StandardOpenOption.WRITE)) {
+        earlier.truncate(4096 + 8192 * 1064); // as earlier versions leave it
+      }
     }
     try (ReplayWindowStore windows = ReplayWindowStore.map(file);
         Opener opener = new Opener(windows)) {
-      opener.use(tablesOfB.compile(spec(VNI, List.of(A), NEW)));
+      windows.keepOnly(tablesOfB.compile(spec(VNI, List.of(A), NEW)));
       opener.use(tablesOfB.compile(spec(VNI, List.of(A), NEW, OLD)));
       assertEquals(frame.length, opened(opener, A, came.getFirst()), "the key had left the ring");
     }
@@ -329,11 +334,28 @@ class SealTest {
     }
   }
 
+  /** An attacker chooses the source port, and with it the loop. */
+  @Test
+  void rejectsReplayToAnotherLoop() {
+    ReplayWindowStore windows = ReplayWindowStore.anonymous();
+    try (Opener one = new Opener(windows);
+        Opener other = new Opener(windows)) {
+      one.use(tablesOfB.compile(spec(VNI, List.of(A), OLD)));
+      other.use(tablesOfB.compile(spec(VNI, List.of(A), OLD)));
+      for (int i = 0; i < 2; i++) { // the first datagram of an epoch takes another way
+        byte[] datagram = sealed(frame(60));
+        assertEquals(60, opened(one, A, datagram));
+        assertEquals(-1, opened(other, A, datagram));
+        assertEquals(DropReason.REPLAYED, other.reason());
+      }
+    }
+  }
+
   @Test
   void opensMoreEpochsThanItKeepsCiphers() {
     List<Sealer> runs = new ArrayList<>();
     byte[] frame = frame(60);
-    for (int i = 0; i < 50; i++) {
+    for (int i = 0; i < 100; i++) {
       Sealer run = new Sealer();
       run.use(tablesOfA.compile(spec(VNI, List.of(B), OLD)));
       runs.add(run);
@@ -353,7 +375,7 @@ class SealTest {
     byte[] frame = frame(20);
     byte[] kept = sealed(frame);
     taken(frame, kept);
-    for (int i = 1; i < 4096; i++) {
+    for (int i = 1; i < 16_384; i++) {
       try (Sealer run = new Sealer()) {
         run.use(tablesOfA.compile(spec(VNI, List.of(B), OLD)));
         taken(frame, sealed(run, VNI, B, frame));

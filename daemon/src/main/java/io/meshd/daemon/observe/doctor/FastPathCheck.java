@@ -1,6 +1,7 @@
 package io.meshd.daemon.observe.doctor;
 
 import io.meshd.dataplane.FastPathStatus;
+import io.meshd.dataplane.IpAddress;
 import java.io.IOException;
 
 /** Checks that the kernel has the qdiscs, tc filters and devices of the eBPF fast path. */
@@ -22,6 +23,17 @@ final class FastPathCheck implements Check {
       } else {
         notes.error(fault.text() + ": " + fault.port() + " loses its frames", FIX);
       }
+    }
+    for (IpAddress vtep : status.corruptPaths()) {
+      notes.warning(
+          "TCP packets of the eBPF fast path do not arrive intact at %s: meshd forwards that node's traffic, which is slower"
+              .formatted(vtep),
+          "turn off the interface's tunnel offloads (`ethtool -K DEVICE tx-udp_tnl-segmentation off"
+              + " tx-udp_tnl-csum-segmentation off`, and `tx off` if that is not enough), or allow"
+              + " UDP without a checksum between the nodes; meshd probes again every minute");
+    }
+    if (status.underIpsec()) {
+      notes.ok("an IPsec policy covers VXLAN, so meshd forwards the traffic between nodes");
     }
     String device = status.underlayDevice();
     if (device != null) {

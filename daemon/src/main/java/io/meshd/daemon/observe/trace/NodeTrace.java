@@ -67,7 +67,9 @@ public final class NodeTrace {
       }
       case Traces.Send send -> {
         ProbeStep step = dataplane.tryFromPort(port(send), probe(send));
-        yield frame(step, port(send), step.destination(), step.balanced() != null);
+        // A preserved client's address decides who forwards the flow.
+        Ipv4Address other = send.source().equals(send.own()) ? step.destination() : step.source();
+        yield frame(step, port(send), other, step.balanced() != null);
       }
       case Traces.Receive receive -> {
         ProbeStep step =
