@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reads a descriptor on an event loop, edge-triggered: after one event it reads until nothing is
- * left. When it has read {@link #BUDGET} frames, the loop's other descriptors get their turns
+ * left. When it has read {@link #BUDGET} frames or {@link #BUDGET_BYTES}, the loop's other descriptors get their turns
  * before it continues. It continues by another event, not by a task, since Netty runs tasks for up
  * to a second before it looks at descriptors again. The owner closes the descriptor, after {@link
  * #unregister}.
@@ -25,6 +25,9 @@ import org.slf4j.LoggerFactory;
 abstract class DrainingHandle implements EpollIoHandle {
   /** Frames read before other descriptors get their turns. Each has up to 64 KiB, joined or not. */
   static final int BUDGET = 128;
+
+  /** Ends a turn of large frames, so that a stream delays other flows by less than a millisecond. */
+  static final int BUDGET_BYTES = 256 * 1024;
 
   /** Turns after which {@link #exchange} goes on; no socket's buffer has so many frames. */
   private static final int MOST_TURNS = 1000;
@@ -63,7 +66,7 @@ abstract class DrainingHandle implements EpollIoHandle {
   /**
    * Reads until nothing is left or the {@link #BUDGET} is used up. Runs on the loop.
    *
-   * @return frames read; fewer than the budget mean that nothing is left
+   * @return frames read if nothing is left; otherwise at least {@link #BUDGET}
    */
   abstract int drain();
 

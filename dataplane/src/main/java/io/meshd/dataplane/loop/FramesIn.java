@@ -65,6 +65,8 @@ final class FramesIn {
   /** The number of the current message in its batch. */
   private int message;
 
+  private int receivedBytes;
+
   /** The held datagram that is being forwarded instead of a message; otherwise null. */
   private EarlyDatagrams.@Nullable Datagram retried;
 
@@ -125,12 +127,14 @@ final class FramesIn {
    */
   int receive() {
     int received = underlay.receive();
+    receivedBytes = 0;
     for (int i = 0; i < received; i++) {
       message = i;
       openedAt = NOWHERE;
       ecn = underlay.ecn(i);
       long at = underlay.at(i);
       long end = at + underlay.length(i);
+      receivedBytes += underlay.length(i);
       int datagram = underlay.datagramLength(i);
       counters.count(TrafficCounter.VXLAN_RX_BATCHES, 1);
       if (at == end) {
@@ -143,6 +147,11 @@ final class FramesIn {
       }
     }
     return received;
+  }
+
+  /** Bytes of the last batch. */
+  int receivedBytes() {
+    return receivedBytes;
   }
 
   /**

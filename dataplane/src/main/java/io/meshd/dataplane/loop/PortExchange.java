@@ -61,10 +61,10 @@ final class PortExchange {
   }
 
   private void share() {
+    shared = true; // also after a failure, which may leave some sockets open
     try {
       List<Integer> ports = Netns.callIo(flowCache.namespace(), () -> underlay.share(this::unread));
       flowCache.leadAlsoTo(underlay.isBeside() ? ports : List.of());
-      shared = true;
     } catch (IOException e) {
       LOG.warn("one data loop receives all VXLAN: {}", e.getMessage());
     }

@@ -44,7 +44,8 @@ final class TapHandle extends DrainingHandle {
 
   @Override
   int drain() {
-    for (int i = 0; i < BUDGET; i++) {
+    long bytes = 0;
+    for (int i = 0; i < BUDGET && bytes < BUDGET_BYTES; i++) {
       long read = frames.read(tap, slot);
       // After EINVAL the kernel has dropped one frame, and the next can be read.
       if (read <= 0 && read != -Errno.EINTR && read != -Errno.EINVAL) {
@@ -55,6 +56,7 @@ final class TapHandle extends DrainingHandle {
         }
         return i;
       }
+      bytes += Math.max(read, 0);
     }
     frames.flush();
     return BUDGET;

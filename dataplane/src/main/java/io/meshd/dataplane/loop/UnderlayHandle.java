@@ -43,11 +43,15 @@ final class UnderlayHandle extends DrainingHandle {
   @Override
   int drain() {
     int found = 0;
-    int received;
-    do {
-      received = Math.max(0, frames.receive());
+    long bytes = 0;
+    while (found < BUDGET && bytes < BUDGET_BYTES) {
+      int received = Math.max(0, frames.receive());
       found += received;
-    } while (received == UnderlayReceiver.MESSAGES && found < BUDGET);
-    return found;
+      if (received < UnderlayReceiver.MESSAGES) {
+        return found;
+      }
+      bytes += frames.receivedBytes();
+    }
+    return BUDGET;
   }
 }

@@ -683,12 +683,7 @@ class ContainerTasksTest {
               assertEquals(0, left.size(), left.toString());
               for (String node : NODES) {
                 String links = cluster.sh(node, "ip -o link");
-                assertFalse(links.contains(": mt"), links);
-                String own = cluster.sh(node, "nsenter --net=/run/meshd/netns/meshd ip -o link");
-                assertEquals(
-                    own.lines().filter(line -> line.contains("@if")).count(),
-                    links.lines().filter(line -> line.contains(": mfcv")).count(),
-                    "only the node's own veths stay: " + links);
+                assertFalse(links.contains(": mt") || links.contains(": mfc"), links);
               }
             });
   }
