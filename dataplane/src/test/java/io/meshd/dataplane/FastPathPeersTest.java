@@ -143,18 +143,13 @@ class FastPathPeersTest {
   void fallsBackWhileThePathCorruptsItsPackets(String fault) throws Exception {
     nft("add table bridge t; add chain bridge t c { type filter hook forward priority 0; };");
     nft("add rule bridge t c iifname pa " + FAST + " " + fault);
-    await().until(() -> carrier() == FlowCarrier.CORRUPT);
+    awaitVerdict(FlowCarrier.CORRUPT);
     assertEquals(List.of(other.vtep), entry.dataplane().fastPath().corruptPaths());
     assertEquals(List.of(), other.dataplane().fastPath().corruptPaths());
     Transfer.check(node, task, TASK, 2_000_000);
     if (fault.endsWith("drop")) {
       nft("flush ruleset");
-      await()
-          .until(
-              () -> {
-                entry.dataplane().confirmPaths();
-                return carrier() == FlowCarrier.KERNEL;
-              });
+      awaitVerdict(FlowCarrier.KERNEL);
       assertEquals(0, other.counter("dropped.unknown_vni") + other.counter("dropped.stray_probe"));
     }
   }
@@ -169,7 +164,7 @@ class FastPathPeersTest {
     nft(
         "add rule bridge t c iifname pa %s udp length 270 @th,528,16 set %d"
             .formatted(FAST, pseudoHeader));
-    await().until(() -> carrier() == FlowCarrier.CORRUPT);
+    awaitVerdict(FlowCarrier.CORRUPT);
   }
 
   @Test
@@ -195,6 +190,16 @@ class FastPathPeersTest {
       await().until(() -> carrier() == FlowCarrier.KERNEL);
       assertTrue(FlowCacheTest.arrives(here, remote));
     }
+  }
+
+  /** Probes without the pause of a minute that follows a confirmed verdict. */
+  private void awaitVerdict(FlowCarrier verdict) {
+    await()
+        .until(
+            () -> {
+              entry.dataplane().confirmPaths();
+              return carrier() == verdict;
+            });
   }
 
   private String nft(String commands) {

@@ -1,5 +1,8 @@
 package io.meshd.dataplane;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import java.net.NetworkInterface;
+import java.net.MulticastSocket;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -54,6 +57,38 @@ class OverlayTest {
     a.close();
     b.close();
     namespaces.close();
+  }
+
+  @InBothSettings
+  void multicastAndBroadcastReachTasksOnBothNodes() throws Exception {
+    String beside = a.task("cC", "10.0.1.5");
+    a.apply();
+    try (MulticastSocket sender = member(taskA);
+        MulticastSocket near = member(beside);
+        MulticastSocket far = member(taskB)) {
+      for (String address : List.of("239.1.2.3", "10.0.1.255")) {
+        byte[] data = address.getBytes(StandardCharsets.US_ASCII);
+        sender.send(new DatagramPacket(data, data.length, new InetSocketAddress(address, 5000)));
+        for (MulticastSocket receiver : List.of(near, far)) {
+          DatagramPacket packet = new DatagramPacket(new byte[data.length], data.length);
+          receiver.receive(packet);
+          assertArrayEquals(data, packet.getData());
+        }
+      }
+    }
+  }
+
+  private static MulticastSocket member(String task) throws Exception {
+    return Netns.call(
+        TestNamespaces.path(task),
+        () -> {
+          MulticastSocket socket = new MulticastSocket(5000);
+          NetworkInterface eth0 = NetworkInterface.getByName("eth0");
+          socket.setNetworkInterface(eth0);
+          socket.joinGroup(new InetSocketAddress("239.1.2.3", 0), eth0);
+          socket.setSoTimeout(60_000);
+          return socket;
+        });
   }
 
   @Test
