@@ -300,6 +300,21 @@ class TaskViewTest {
     await().until(() -> !cluster.run("n2", "ip", "-n", "mine", "link", "show", "eth0").ok());
   }
 
+  /** n3 has {@code flow-cache: kernel}. */
+  @Test
+  void nodeItselfJoinsTheOverlayByItsFirstProcess() {
+    String address = services.address(Task.on("n1", services.awaitRunning("onnet", 2)), "eth0");
+    String routes = cluster.sh("n3", "ip route show default");
+    cluster.meshctl("n3", List.of("endpoint attach --network net --name host --pid 1".split(" ", -1)));
+    try {
+      await().until(() -> cluster.run("n3", "curl", "-fsm", "5", address).ok());
+      assertEquals(routes, cluster.sh("n3", "ip route show default"));
+    } finally {
+      cluster.meshctl("n3", List.of("endpoint", "detach", "host"));
+    }
+    await().until(() -> !cluster.sh("n3", "ip route").contains("10.0.1.0/24"));
+  }
+
   @Test
   void attachReturnsWithInterfaceAndEndpointGoesWithItsNamespace() {
     cluster.sh("n2", "ip netns add busy && ip -n busy link add eth0 type bridge");
