@@ -1,16 +1,27 @@
 # Sourced by bench-overlay: other overlays in userspace, between the same two nodes, each with its own
 # addresses on the cable's n1 and n2. A peer is up for its own figures only.
 
-peer_packages() {
-  local p
+# Installs the PEERS, and prints their versions. wireguard-go and nebula are those of Debian unstable.
+need_peers() {
+  local p packages=() current=$CACHE/peers-sid
   for p in $PEERS; do
     case $p in
-      ovs) echo openvswitch-switch ;;
-      wireguard) echo wireguard-go wireguard-tools ;;
-      nebula | tinc) echo "$p" ;;
+      ovs) packages+=(openvswitch-switch) ;;
+      wireguard) packages+=(wireguard-tools) ;;
+      tinc) packages+=(tinc) ;;
+      nebula) ;;
       *) die "no such overlay: $p (there are: ovs wireguard nebula tinc)" ;;
     esac
   done
+  need_packages "${packages[@]}"
+  if [ ! -d "$current" ]; then
+    mkdir -p "$CACHE"
+    rm -rf "$current.new"
+    "$TC/lib/debian-unpack" sid "$current.new" wireguard-go nebula
+    mv "$current.new" "$current"
+  fi
+  CURRENT=$current/usr/bin
+  echo "peers: $({ cat "$current/versions"; [ ${#packages[@]} = 0 ] || dpkg-query --show "${packages[@]}"; } | xargs)"
 }
 
 on() { "$TC/exec" "$@"; }
@@ -27,7 +38,7 @@ up_wireguard() {
     wg pubkey <"$d/key" >"$d/public"
   done
   for i in 1 2; do
-    on n$i env LOG_LEVEL=error wireguard-go wgpeer >/dev/null 2>&1
+    on n$i env LOG_LEVEL=error "$CURRENT/wireguard-go" wgpeer >/dev/null 2>&1
     on n$i wg set wgpeer listen-port 51820 private-key "$(folder n$i wireguard)/key" \
       peer "$(cat "$(folder n$((3 - i)) wireguard)/public")" endpoint "$(ip_of n$((3 - i))):51820" allowed-ips "10.251.0.$((3 - i))/32"
     on n$i sh -c "ip addr add 10.251.0.$i/24 dev wgpeer && ip link set wgpeer mtu 1420 up"
@@ -39,7 +50,7 @@ up_nebula() {
   local i d=$RUN/peer-nebula
   nebulas=()
   mkdir -p "$d"
-  [ -e "$d/ca.crt" ] || (cd "$d" && nebula-cert ca -name bench && for i in 1 2; do nebula-cert sign -name n$i -ip 10.251.0.$i/24; done) >/dev/null
+  [ -e "$d/ca.crt" ] || (cd "$d" && "$CURRENT/nebula-cert" ca -name bench && for i in 1 2; do "$CURRENT/nebula-cert" sign -name n$i -ip 10.251.0.$i/24; done) >/dev/null
   for i in 1 2; do
     cat >"$d/n$i.yml" <<EOF
 pki: {ca: $d/ca.crt, cert: $d/n$i.crt, key: $d/n$i.key}
@@ -50,7 +61,7 @@ tun: {dev: nebpeer, mtu: 1300}
 logging: {level: error, format: text}
 firewall: {outbound: [{port: any, proto: any, host: any}], inbound: [{port: any, proto: any, host: any}]}
 EOF
-    (exec "$TC/exec" n$i nebula -config "$d/n$i.yml") >/dev/null 2>&1 &
+    (exec "$TC/exec" n$i "$CURRENT/nebula" -config "$d/n$i.yml") >/dev/null 2>&1 &
     nebulas+=($!)
   done
 }
