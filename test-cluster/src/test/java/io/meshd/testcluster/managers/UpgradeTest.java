@@ -1,5 +1,6 @@
 package io.meshd.testcluster.managers;
 
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -32,9 +33,10 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(value = 60, unit = TimeUnit.MINUTES)
 class UpgradeTest {
-  /** The releases; test-cluster/verify builds them ahead of this test. */
+  /** Without the long form, GoldenFormatTest reads its files. */
   private static final String FIRST_RELEASE = "4670397";
 
+  /** test-cluster/verify builds it ahead of this test. */
   private static final String PREVIOUS_RELEASE = "cbce2524";
 
   private static final boolean LONG = Boolean.getBoolean("meshd.long");
@@ -47,6 +49,7 @@ class UpgradeTest {
   @TempDir Path folder;
 
   @Test
+  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
   void opensDataOfFirstRelease() throws Exception {
     try (ReleasedCluster nodes = new ReleasedCluster(FIRST_RELEASE, 1, 1, false)) {
       UpgradeWorkload workload = new UpgradeWorkload(nodes);
