@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * copy.
  */
 class BuildVersionTest {
-  private static final String SNAPSHOT = "0.1.0-SNAPSHOT";
+  private static final String VERSION = "0.3.0";
 
   /** Times of the first two commits. */
   private static final long FIRST = 1798145400; // 2026-12-24T20:50:00Z
@@ -49,13 +49,12 @@ class BuildVersionTest {
   @Test
   void laterCommitIsNewerForDpkg() throws Exception {
     String before = versionIn("first");
-    assertTrue(
-        Pattern.matches("0\\.1\\.0-SNAPSHOT\\+20261224205000\\.[0-9a-f]{10}", before), before);
+    assertTrue(Pattern.matches("0\\.3\\.0\\+20261224205000\\.[0-9a-f]{10}", before), before);
     commit(SECOND);
     String after = versionIn("first");
-    assertOlder("0.1.0~snapshot", debian(before));
-    assertOlder(debian(before), debian(after));
-    assertOlder(debian(after), version("first", "", "0.1.0"));
+    assertOlder("0.1.0~snapshot+20991231000000.ffffffffff", before);
+    assertOlder(before, after);
+    assertOlder(after, version("first", "", "0.3.1"));
   }
 
   @Test
@@ -70,27 +69,23 @@ class BuildVersionTest {
     String committed = versionIn("first");
     sh("echo more >>first/file");
     assertEquals(committed + ".modified", versionIn("first"));
-    assertOlder(debian(committed), debian(versionIn("first")));
+    assertOlder(committed, versionIn("first"));
   }
 
   @Test
   void sourcesWithoutCommitUseSourceDateEpoch() throws Exception {
     sh("rm -rf first/.git");
-    assertEquals(SNAPSHOT, versionIn("first"));
+    assertEquals(VERSION, versionIn("first"));
     assertEquals(
-        SNAPSHOT + "+20261224210000", version("first", "SOURCE_DATE_EPOCH=" + SECOND, SNAPSHOT));
+        VERSION + "+20261224210000", version("first", "SOURCE_DATE_EPOCH=" + SECOND, VERSION));
   }
 
   private String versionIn(String checkout) throws Exception {
-    return version(checkout, "", SNAPSHOT);
+    return version(checkout, "", VERSION);
   }
 
   private String version(String checkout, String variable, String project) throws Exception {
     return sh("%s %s/daemon/package/build-version %s".formatted(variable, checkout, project));
-  }
-
-  private static String debian(String version) {
-    return version.replace("-SNAPSHOT", "~snapshot");
   }
 
   private void assertOlder(String older, String newer) throws Exception {

@@ -17,16 +17,18 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reads a descriptor on an event loop, edge-triggered: after one event it reads until nothing is
- * left. When it has read {@link #BUDGET} frames or {@link #BUDGET_BYTES}, the loop's other descriptors get their turns
- * before it continues. It continues by another event, not by a task, since Netty runs tasks for up
- * to a second before it looks at descriptors again. The owner closes the descriptor, after {@link
- * #unregister}.
+ * left. When it has read {@link #BUDGET} frames or {@link #BUDGET_BYTES}, the loop's other
+ * descriptors get their turns before it continues. It continues by another event, not by a task,
+ * since Netty runs tasks for up to a second before it looks at descriptors again. The owner closes
+ * the descriptor, after {@link #unregister}.
  */
 abstract class DrainingHandle implements EpollIoHandle {
   /** Frames read before other descriptors get their turns. Each has up to 64 KiB, joined or not. */
   static final int BUDGET = 128;
 
-  /** Ends a turn of large frames, so that a stream delays other flows by less than a millisecond. */
+  /**
+   * Ends a turn of large frames, so that a stream delays other flows by less than a millisecond.
+   */
   static final int BUDGET_BYTES = 256 * 1024;
 
   /** Turns after which {@link #exchange} goes on; no socket's buffer has so many frames. */

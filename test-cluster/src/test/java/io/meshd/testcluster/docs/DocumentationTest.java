@@ -36,8 +36,11 @@ class DocumentationTest {
       Map.ofEntries(
           Map.entry("test-cluster/demo", "DemoTest: runs the same script"),
           Map.entry(
-              "./mvnw -B package",
-              "PackageTest: makes the package as -Ppackage does, and installs it by dpkg"),
+              "daemon/package/release",
+              "PackageTest: makes the package as that script does, and installs it by dpkg"),
+          Map.entry(
+              "n1# meshctl service create --name cache",
+              "ContainerTasksTest, StackPolicyTest: have images"),
           Map.entry(
               "n1# meshctl swarm init --advertise-addr 192.0.2.1",
               "DocSessionsTest: makes the same cluster with the commands of the tour"),

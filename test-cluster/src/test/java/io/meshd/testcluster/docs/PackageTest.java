@@ -156,15 +156,32 @@ class PackageTest {
   @Order(3)
   void aptUpgradesToLaterBuild() {
     String version = run("dpkg-query -W -f '${Version}' meshd");
-    assertEquals(Version.TEXT.replace("-SNAPSHOT", "~snapshot"), version);
+    assertEquals(Version.TEXT, version);
     run("dpkg --compare-versions 0.1.0~snapshot le " + version);
-    String later = "0.1.0~snapshot+99991231235959.0123456789";
+    String later = version.replaceFirst("\\+.*", "+99991231235959.0123456789");
     run(
         "mkdir -p /root/later/DEBIAN && dpkg-deb -f /root/meshd.deb | sed 's/^Version:.*/Version: "
             + later
             + "/' > /root/later/DEBIAN/control && dpkg-deb -b /root/later /root/later.deb");
     String plan = run("apt-get install --simulate /root/later.deb");
     assertTrue(plan.contains("Inst meshd [" + version + "] (" + later), plan);
+  }
+
+  @Test
+  @Order(3)
+  void packageHasLicensesAndSbomOfItsLibraries() throws IOException {
+    String docs = "cd /usr/share/doc/meshd && ";
+    String sbom = run(docs + "cat sbom.cdx.json");
+    String index = run(docs + "cat licenses/README");
+    for (String jar : run("ls /usr/lib/meshd/lib | grep -v ^meshd-").lines().toList()) {
+      String name = jar.replaceFirst("-[0-9].*", "");
+      assertTrue(sbom.contains("/" + name + "@") && index.contains(":" + name + " "), jar);
+    }
+    assertTrue(sbom.contains("\"openjdk\""));
+    run(
+        docs
+            + "grep -q INRIA licenses/org.ow2.asm/LICENSE && test -s licenses/io.netty/NOTICE.txt");
+    assertEquals(2, Files.readAllLines(deb.resolveSibling("SHA256SUMS")).size());
   }
 
   /** docs/SECURITY.md has the score and the reasons why it is not lower. */

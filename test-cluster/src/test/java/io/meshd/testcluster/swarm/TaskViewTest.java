@@ -305,7 +305,8 @@ class TaskViewTest {
   void nodeItselfJoinsTheOverlayByItsFirstProcess() {
     String address = services.address(Task.on("n1", services.awaitRunning("onnet", 2)), "eth0");
     String routes = cluster.sh("n3", "ip route show default");
-    cluster.meshctl("n3", List.of("endpoint attach --network net --name host --pid 1".split(" ", -1)));
+    cluster.meshctl(
+        "n3", List.of("endpoint attach --network net --name host --pid 1".split(" ", -1)));
     try {
       await().until(() -> cluster.run("n3", "curl", "-fsm", "5", address).ok());
       assertEquals(routes, cluster.sh("n3", "ip route show default"));
