@@ -60,13 +60,8 @@
             <phase>prepare-package</phase>
             <goals><goal>exec</goal></goals>
             <configuration>
-              <executable>java</executable>
+              <executable>${project.basedir}/collect-licenses</executable>
               <arguments>
-                <argument>-classpath</argument>
-                <classpath/>
-                <argument>io.meshd.packaging.Licenses</argument>
-                <argument>${project.basedir}</argument>
-                <argument>${java.home}</argument>
                 <argument>${project.build.directory}/legal</argument>
               </arguments>
             </configuration>
