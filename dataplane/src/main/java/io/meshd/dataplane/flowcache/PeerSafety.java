@@ -48,6 +48,8 @@ final class PeerSafety implements AutoCloseable {
       ipsec = local instanceof Ipv4Address && IpsecPolicies.cover(host, local, port, vteps);
     } catch (IOException e) {
       warnOnce(e);
+      ipsec = true; // unread policies must not be bypassed
+      return !before;
     }
     if (ipsec != before) {
       LOG.info(
