@@ -1,8 +1,6 @@
 package io.meshd.dataplane.sys;
 
 import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
-import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -22,10 +20,8 @@ public final class ProducerCpu implements AutoCloseable {
   public static final int UNKNOWN = -1;
 
   private static final int BPF_MAP_CREATE = 0;
-  private static final int BPF_PROG_LOAD = 5;
   private static final int BPF_MAP_TYPE_ARRAY = 2;
   private static final int BPF_F_MMAPABLE = 1 << 10;
-  private static final int BPF_PROG_TYPE_SOCKET_FILTER = 1;
   private static final int BPF_FUNC_GET_SMP_PROCESSOR_ID = 8;
   private static final int BPF_PSEUDO_MAP_VALUE = 2;
   private static final long TUNSETFILTEREBPF = 0x800454e1L;
@@ -52,7 +48,7 @@ public final class ProducerCpu implements AutoCloseable {
     int map = Errno.check(makeMap(), "cannot create a BPF map");
     int program = -1;
     try {
-      program = Errno.check(load(map), "cannot load a BPF program");
+      program = load(map);
       long address = Libc.mmap(PAGE, Libc.PROT_READ | Libc.PROT_WRITE, Libc.MAP_SHARED, map);
       if (address < 0) {
         throw Errno.failure(address, "cannot mmap a BPF map");
@@ -93,33 +89,23 @@ public final class ProducerCpu implements AutoCloseable {
    * exit
    * </pre>
    */
-  private static int load(int map) {
-    try (Arena arena = Arena.ofConfined()) {
-      MemorySegment code = arena.allocate(7 * 8, 8);
-      instruction(code, 0, 0xbf, 0x16, 0);
-      instruction(code, 1, 0x85, 0, BPF_FUNC_GET_SMP_PROCESSOR_ID);
-      instruction(code, 2, 0x18, BPF_PSEUDO_MAP_VALUE << 4 | 1, map);
-      instruction(code, 3, 0, 0, 0);
-      instruction(code, 4, 0x63, 0x01, 0);
-      instruction(code, 5, 0x61, 0x60, 0);
-      instruction(code, 6, 0x95, 0, 0);
-      MemorySegment attributes = arena.allocate(48, 8);
-      attributes.set(JAVA_INT, 0, BPF_PROG_TYPE_SOCKET_FILTER);
-      attributes.set(JAVA_INT, 4, 7);
-      attributes.set(JAVA_LONG, 8, code.address());
-      attributes.set(JAVA_LONG, 16, arena.allocateFrom("Apache-2.0").address());
-      return Libc.bpf(BPF_PROG_LOAD, attributes);
-    }
+  private static int load(int map) throws IOException {
+    return Bpf.socketFilter(
+        "meshd_cpu",
+        instruction(0xbf, 0x16, 0),
+        instruction(0x85, 0, BPF_FUNC_GET_SMP_PROCESSOR_ID),
+        instruction(0x18, BPF_PSEUDO_MAP_VALUE << 4 | 1, map),
+        instruction(0, 0, 0),
+        instruction(0x63, 0x01, 0),
+        instruction(0x61, 0x60, 0),
+        instruction(0x95, 0, 0));
   }
 
   /**
    * @param registers destination in the low four bits, source in the high ones
    */
-  private static void instruction(
-      MemorySegment code, int index, int opcode, int registers, int immediate) {
-    long at = index * 8L;
-    code.set(JAVA_SHORT, at, (short) (opcode | registers << 8));
-    code.set(JAVA_INT, at + 4, immediate);
+  private static long instruction(int opcode, int registers, int immediate) {
+    return opcode | (long) registers << 8 | (long) immediate << 32;
   }
 
   /**
