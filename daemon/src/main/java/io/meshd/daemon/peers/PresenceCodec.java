@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * key "endpoint/ID":  version 1 | IPv4 address, 4 bytes | MAC, 6 bytes
  * key "backend/ID":   version 1 | answers: 1 new flows, 2 old flows | since, 8 bytes of
- * milliseconds
+ * milliseconds since 1970
  * </pre>
  *
  * An endpoint without a backend record takes no connections. Further bytes come from newer versions

@@ -17,7 +17,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes record messages: the type, then the fields in the order of the record classes. A number
- * that may be -1 is written plus one.
+ * that may be -1 is written plus one. Numbers are LEB128, strings follow their length, and hashes
+ * are 8 bytes, big-endian. New types may be added; a receiver ignores those that it does not know.
+ *
+ * <pre>
+ * 1 delta      topic, owner, epoch, number, number before it, key, kind of value: 0 withdrawn,
+ *              1 value (length, bytes), 2 too large for a packet, so it must be pulled
+ * 2 snapshots  count; each: topic, owner, epoch, up to, since, kept numbers,
+ *              entries (key, number, kind, value)
+ * 3 digests    from, topics, count; each: topic index, owner, epoch, up to, count, hash, whole
+ * 4 pull       from, count; each: topic, owner, epoch, since
+ * 5 summary    from, hash of all topics that both follow
+ * </pre>
  */
 final class RecordCodec {
   /** Longest topic, owner or key. */
