@@ -17,16 +17,20 @@
 #socket: /run/meshd/meshd.sock
 
 # Listen address for cluster management traffic from other nodes, opened once this node is in a cluster.
-# An IP address (not a hostname) and a port, such as 10.0.0.5:2377 or "[::]:2377".
+# An IP address (not a hostname) and a port, such as 10.0.0.5:2377 or "[::]:2377". The flag
+# --listen-addr of `swarm init` and `swarm join` takes precedence.
 #listen-addr: 0.0.0.0:2377
 
 # UDP and TCP port for gossip between the nodes, from 1 to 65535. It must be the same on every node.
 #gossip-port: 7946
 
 # Number of threads that forward overlay traffic, from 1 to 64. Default: one per CPU, at most 4.
+# Use fewer to leave CPUs to tasks, and more on large machines. The threads share received traffic and
+# published ports by flow; one thread forwards everything that one task sends.
 #data-loops: 4
 
 # Number of threads that proxy connections to published ports, from 1 to 64. Default: same as data-loops.
+# Use more if published ports are most of this node's work and CPUs are idle.
 #ingress-loops: 4
 
 # Log level: error, warn, info, debug or trace.
@@ -60,7 +64,8 @@
 
 # The eBPF fast path. With "off", meshd forwards all overlay traffic in userspace. With "kernel", the kernel
 # forwards traffic between tasks, and from published ports to tasks, where it can. That is faster, and
-# continues while meshd restarts. A change applies to new tasks only; see /usr/share/doc/meshd/docs/NETWORKING.md.
+# continues while meshd restarts. A change applies to published ports and to new tasks, but not to running
+# tasks; see /usr/share/doc/meshd/docs/NETWORKING.md.
 #flow-cache: off
 
 # If meshd has to enable IP forwarding, it sets the policy of the iptables FORWARD chain to DROP, as Docker
