@@ -3,6 +3,7 @@ package io.meshd.testcluster.managers;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.meshd.testcluster.faults.Writers;
 import io.meshd.testcluster.harness.Cluster;
@@ -32,7 +33,8 @@ import org.junit.jupiter.api.Timeout;
  * and a majority of them is lost. Acknowledged writes stay, and no request to a service fails.
  *
  * <p>With {@code -Dmeshd.long=true} ten rounds of promotions, demotions and restarts are run, and
- * every manager is killed in each; otherwise one round, in which only the leader is killed.
+ * every manager is killed in each; otherwise one round, in which only the leader is killed. Only
+ * the long form removes managers that do not know it.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(OrderAnnotation.class)
@@ -381,6 +383,7 @@ class ManagersTest {
   @Test
   @Order(9)
   void removedManagersThatReturnTogetherElectNoLeader() {
+    assumeTrue(LONG, "restarts two managers, and watches them for ten seconds");
     List<String> lost = List.of("n2", "n4");
     changeRole("n1", "promote", "n2");
     awaitManagers("n2", "n1", "n2", "n4");
@@ -409,6 +412,7 @@ class ManagersTest {
   @Test
   @Order(10)
   void managerThatIsDemotedAndRemovedAtOnceEndsItsTasks() {
+    assumeTrue(LONG, "continues from the test before");
     String task = "nginx: master";
     changeRole("n1", "promote", "n5");
     awaitManagers("n5", "n1", "n5");
