@@ -2,6 +2,7 @@
 # Sourced by test-cluster/guests: what is done on a guest, and what must hold afterwards.
 
 scenario() {
+  step prepare
   if [ "$GUEST" = arm64 ]; then
     step boot_guest cortex-a76
     step install_package

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Sourced by test-cluster/guests: runs one QEMU guest on the underlay of a test cluster.
 #
-# The guest is 10.99.0.3. The cluster's client is its DHCP server, DNS server and Internet: it serves the name
+# The guest has GUEST_IP. The cluster's client is its DHCP server, DNS server and Internet: it serves the name
 # outside.example and a web page there. QEMU and SSH run inside the cluster's nodes, so test-cluster/down ends them.
 #
 # With -icount the guest's clock counts instructions, so its timeouts hold however slow the emulation is. The clock
@@ -49,7 +49,7 @@ start_outside() {
 
 # dhcp on|off: whether the guest gets its address.
 dhcp() {
-  echo "$GUEST_MAC,$([ "$1" = on ] && echo $GUEST_IP || echo ignore)" >"$RUN/dhcp-hosts"
+  echo "$GUEST_MAC,$([ "$1" = on ] && echo "$GUEST_IP" || echo ignore)" >"$RUN/dhcp-hosts"
   eventually grep -q 'dnsmasq-dhcp.* read ' "$RUN/client/dnsmasq.log" # SIGHUP would stop it before that
   kill -HUP "$(host_pid client dnsmasq)"
 }
@@ -91,13 +91,10 @@ cut_power() {
   close_ssh
 }
 
-# make_files PACKAGE: creates the second disk, with the package, a busybox image and AOT caches if CACHES is set.
-make_files() {
-  mkdir "$RUN/files"
-  cp "$1" "$RUN/files/meshd.deb"
-  cp "$("$TC/lib/docker-image" busybox)" "$RUN/files/busybox.tar"
+# Creates the second disk from $RUN/files, with AOT caches if CACHES is set.
+make_files_disk() {
   [ -z "$CACHES" ] || cp -a "$CACHES/meshd" "$RUN/files/caches"
-  mke2fs -q -t ext4 -O ^has_journal -d "$RUN/files" "$RUN/files.img" 400M
+  mke2fs -q -t ext4 -O ^has_journal -d "$RUN/files" "$RUN/files.img" 500M
 }
 
 # host_caches TREE: runs the make-caches of an unpacked package on this machine, and prints the directory that

@@ -1,0 +1,182 @@
+# shellcheck shell=bash disable=SC2016,SC2034,SC2153 # variables are shared with guest.sh and lib.sh
+# Sourced by test-cluster/guests: types the README's commands as they stand there. The guest is its n1; n2 and n3 are
+# nodes in namespaces. There is no registry, so each Engine gets the images nginx and redis beforehand.
+
+PREVIOUS_RELEASE=cbce2524
+
+readme_scenario() {
+  step prepare_readme
+  step boot_guest Westmere
+  step prepare_guest
+  step open_firewall
+  step type_install_command
+  step type_cluster_commands
+  step check_readme_services
+  step check_client_address
+}
+
+upgrade_scenario() {
+  step prepare_readme
+  step boot_guest EPYC-Milan
+  step prepare_guest
+  step install_previous_release
+  step type_cluster_commands
+  step check_readme_services
+  step upgrade_nodes
+  step check_readme_services
+  step apply_stored_label
+  step check_client_address
+}
+
+# --- helpers -------------------------------------------------------------------------------------
+
+# readme_blocks KINDS: the lines of the section "Install it" in code blocks whose kind matches the expression.
+readme_blocks() {
+  awk -v kinds="^($1)\$" '/^## / { section = $0 } section != "## Install it" { next }
+    /^```/ { inside = !inside; wanted = inside && substr($0, 4) ~ kinds; next } wanted' "$TC/../README.md"
+}
+
+# Prints the package of the previous release, which is built once from the history, without the linter.
+previous_package() {
+  local source=$CACHE/package-$PREVIOUS_RELEASE
+  if [ ! -e "$source/meshd.deb" ]; then
+    {
+      rm -rf "$source" &&
+        git clone -q --no-checkout "$TC/.." "$source" &&
+        (
+          cd "$source" && git checkout -q $PREVIOUS_RELEASE &&
+            git update-index --assume-unchanged pom.xml && sed -i '/-Xplugin:ErrorProne/d' pom.xml &&
+            ./mvnw -B -q package -Dmaven.test.skip=true -Dspotless.check.skip -pl daemon/package -am &&
+            cp "$(daemon/package/assemble | grep '\.deb$')" meshd.deb
+        )
+    } >&2 || return 1
+  fi
+  echo "$source/meshd.deb"
+}
+
+# The README's images, made of this machine's programs. Like the official one, nginx logs requests to its output.
+make_images() {
+  local config='events {} http { access_log /dev/stdout; server { listen 80; return 200 nginx; } }'
+  cp "$("$TC/lib/docker-image" --cmd "mkdir -p /var/lib/nginx; echo '$config' >/nginx.conf; \
+    exec nginx -e stderr -c /nginx.conf -g 'daemon off;'" nginx nginx)" "$RUN/files/nginx.tar"
+  cp "$("$TC/lib/docker-image" --cmd 'exec redis-server --dir /run' redis redis-server)" "$RUN/files/redis.tar"
+}
+
+running_tasks() {
+  local services
+  mapfile -t services < <(manager service ls -q)
+  manager service ps --filter desired-state=running --format '{{.ID}} {{.Name}} {{.Node}}' "${services[@]}" | sort
+}
+
+services_have_replicas() {
+  prints 'cache 1/1 shop_web 2/2 web 2/2' sh -c 'echo "$0" | sort | xargs' \
+    "$(manager service ls --format '{{.Name}} {{.Replicas}}')"
+}
+
+# --- steps ---------------------------------------------------------------------------------------
+
+prepare_readme() {
+  local release=daemon/package/target/release node
+  # shellcheck disable=SC2086
+  need_packages $DOCKER_PACKAGES nginx-light redis-server python3
+  DISK=$("$TC/lib/guest-disk" "$GUEST")
+  "$TC/up" --nodes 3 --bare --docker
+  "$TC/stop" --power n1 # the guest takes its address
+  GUEST_IP=$(ip_of n1)
+  cp --reflink=auto --sparse=always "$DISK/disk.img" "$RUN/disk.img"
+
+  mkdir -p "$RUN/files/$release"
+  (cd "$TC/.." && exec 9>"$TC/target/release.lock" && flock 9 &&
+    eval "$(readme_blocks sh | head -n 1)" && cp "$release"/* "$RUN/files/$release")
+  readme_blocks yaml >"$RUN/files/stack.yml"
+  make_images
+  CACHES=
+  if [ "$SCENARIO" = upgrade ]; then cp "$(previous_package)" "$RUN/files/previous.deb"; fi
+  if wants_host_caches; then CACHES=$(host_caches "$TC/../daemon/package/target/dist/tree"); fi
+  make_files_disk
+
+  start_outside
+  for node in n2 n3; do
+    on $node docker load --input "$RUN/files/nginx.tar"
+    on $node docker load --input "$RUN/files/redis.tar"
+    if [ "$SCENARIO" = upgrade ]; then "$TC/lib/released" $PREVIOUS_RELEASE $node; else "$TC/start" $node; fi
+  done
+}
+
+prepare_guest() {
+  guest 'mount -r /dev/vdb /mnt && docker load --input /mnt/nginx.tar && docker load --input /mnt/redis.tar'
+  # Neither Docker nor 0.2 works while networkd manages every Ethernet device.
+  [ "$GUEST" != debian12 ] || guest 'sed -i s/Type=ether/Name=en*/ /etc/systemd/network/80-wired.network && networkctl reload'
+}
+
+type_install_command() {
+  if [ -n "$CACHES" ]; then
+    skip_make_caches
+    guest 'mkdir -p /var/cache/meshd && cp -a /mnt/caches/. /var/cache/meshd'
+  fi
+  guest "cd /mnt && $(readme_blocks sh | grep '^apt ')"
+  guest systemctl is-active meshd
+}
+
+install_previous_release() {
+  skip_make_caches
+  guest apt install /mnt/previous.deb
+  runs_previous_release
+}
+runs_previous_release() { prints 0.1.0 manager version; } # as 0.2 calls itself
+runs_current_release() { manager version && ! runs_previous_release; }
+
+type_cluster_commands() {
+  local line lines command token
+  mapfile -t lines < <(readme_blocks 'sh|' | grep -E '^[a-z0-9]+# ')
+  for line in "${lines[@]}"; do
+    echo "$line"
+    command=${line#*# }
+    case $line in
+      n1#*) guest "cd /mnt && $command" | tee -a "$RUN/typed" ;;
+      *)
+        token=$(grep -om 1 'SWMTKN-[-0-9a-z]*' "$RUN/typed")
+        # While the guest is busy, TLS handshakes with it time out, and a stack's tasks start later.
+        eventually on "${line%%#*}" sh -c "${command/SWMTKN-1-…/$token}"
+        ;;
+    esac
+  done
+}
+
+check_readme_services() {
+  local node
+  eventually services_have_replicas
+  prints ' guest' running_tasks
+  for node in n1 n2 n3; do
+    eventually prints 'Directory listing' on client curl -s -m 120 "http://$(ip_of $node):8080/"
+    eventually prints nginx on client curl -s -m 120 "http://$(ip_of $node):8081/"
+  done
+}
+
+check_client_address() {
+  local node
+  for node in n1 n2 n3; do eventually logs_client_address $node; done
+}
+logs_client_address() { # NODE
+  on client curl -fs -m 120 "http://$(ip_of "$1"):8081/through-$1" &&
+    manager service logs --raw shop_web | grep "^$CLIENT_IP .*/through-$1 "
+}
+
+upgrade_nodes() {
+  local before node
+  before=$(running_tasks)
+  type_install_command
+  eventually runs_current_release
+  check_readme_services # with two nodes of the previous release
+  for node in n2 n3; do
+    "$TC/stop" --replaced $node
+    "$TC/start" $node
+  done
+  eventually services_have_replicas
+  [ "$(running_tasks)" = "$before" ] || die "the upgrade replaced tasks:"$'\n'"$before"$'\nbecame\n'"$(running_tasks)"
+}
+
+# The previous release has stored the stack file's label without knowing it.
+apply_stored_label() {
+  guest 'cd /mnt && docker -H unix:///run/meshd/meshd.sock stack deploy -c stack.yml shop'
+}
