@@ -1,5 +1,6 @@
 package io.meshd.testcluster.bench;
 
+import java.io.PrintStream;
 import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.DataplaneConfig;
 import io.meshd.dataplane.ForwardingSpec;
@@ -64,17 +65,19 @@ public final class GrowthNode {
   }
 
   public static void main(String[] arguments) throws IOException {
+    PrintStream responses = System.out;
+    System.setOut(System.err); // Logback's default is to write to System.out
     DataplaneConfig config =
         new DataplaneConfig(Ipv4Address.parse(arguments[0]), VXLAN_PORT, LOOPS);
     try (Dataplane dataplane = LoopDataplane.open(config)) {
       dataplane.attachTap(new TapAttachment("task", Path.of(arguments[2]), "eth0"));
       GrowthNode node = new GrowthNode(dataplane, arguments);
       node.setSize(1, 1);
-      System.out.println("ready");
+      responses.println("ready");
       BufferedReader commands =
           new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
       for (String line = commands.readLine(); line != null; line = commands.readLine()) {
-        System.out.println(node.answer(line.split(" ", -1)));
+        responses.println(node.answer(line.split(" ", -1)));
       }
       dataplane.detachTap("task");
     }
