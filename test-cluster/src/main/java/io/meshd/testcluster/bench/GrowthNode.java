@@ -1,6 +1,5 @@
 package io.meshd.testcluster.bench;
 
-import java.io.PrintStream;
 import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.DataplaneConfig;
 import io.meshd.dataplane.ForwardingSpec;
@@ -15,6 +14,7 @@ import io.meshd.dataplane.loop.LoopDataplane;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
