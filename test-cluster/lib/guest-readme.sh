@@ -8,8 +8,8 @@ readme_scenario() {
   step prepare_readme
   step boot_guest Westmere
   step prepare_guest
-  step open_firewall
   step type_install_command
+  step open_firewall
   step type_cluster_commands
   step check_readme_services
   step check_client_address
@@ -120,6 +120,8 @@ type_install_command() {
 
 install_previous_release() {
   skip_make_caches
+  # 0.2 fails `docker info`, and with it `stack deploy`, unless the Engine has a warning.
+  guest sysctl net.bridge.bridge-nf-call-ip6tables=0
   guest apt install /mnt/previous.deb
   runs_previous_release
 }
