@@ -50,16 +50,24 @@ public final class SocketKeeper implements DescriptorKeeper {
   /** How long it waits when the next meshd was announced; on a busy machine that starts slowly. */
   static final int FOLLOWED_LINGER_SECONDS = 30;
 
-  /** The holder's script; $1 is {@link #ENDED}, $2 {@link #FOLLOWED}. */
-  private static final String HOLDER_SCRIPT =
-      "read end <&3; read up idle </proc/uptime; echo $up >\"$1\"; linger=%d; [ ! -e \"$2\" ] ||"
-              .formatted(LINGER_SECONDS)
-          + " linger=%d; exec sleep $linger".formatted(FOLLOWED_LINGER_SECONDS);
+  /**
+   * How every holder waits for the end of meshd; $1 is {@link #ENDED}, $3 the file that names the
+   * holder. A meshd that is killed while it changes holders leaves two. The one that the file does
+   * not name exits: nobody would find it, and its sockets would block their ports.
+   */
+  private static final String AWAIT_END =
+      "read end <&3; case $(head -c 32 \"$3\") in *'\"Pid\":'$$,*) ;; *) exit ;; esac;"
+          + " read up idle </proc/uptime; echo $up >\"$1\";";
 
-  /** The script of {@link #openLasting}; $3 is the file that names the holder. */
+  /** The holder's script; $2 is {@link #FOLLOWED}. */
+  private static final String HOLDER_SCRIPT =
+      AWAIT_END
+          + " linger=%d; [ ! -e \"$2\" ] || linger=%d; exec sleep $linger"
+              .formatted(LINGER_SECONDS, FOLLOWED_LINGER_SECONDS);
+
+  /** The script of {@link #openLasting}. */
   private static final String LASTING_HOLDER_SCRIPT =
-      "read end <&3; read up idle </proc/uptime; echo $up >\"$1\";"
-          + " while [ -e \"$3\" ]; do sleep 60; done";
+      AWAIT_END + " while [ -e \"$3\" ]; do sleep 60; done";
 
   private static final Logger LOG = LoggerFactory.getLogger(SocketKeeper.class);
 

@@ -8,7 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.meshd.api.Json;
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -63,6 +66,53 @@ class SocketKeeperTest {
     } finally {
       next.release();
     }
+  }
+
+  /** As when meshd is killed after it has started a holder, and before it has written the file. */
+  @ParameterizedTest
+  @CsvSource({"true", "false"})
+  void onlyTheHolderThatTheFileNamesOutlivesMeshd(boolean named, @TempDir Path folder)
+      throws Exception {
+    Path file = folder.resolve("sockets.json");
+    SocketKeeper keeper = SocketKeeper.openLasting(file);
+    keeper.keep("8080/tcp", Errno.check(Libc.eventfd(0, 0), "eventfd"));
+    keeper.settle();
+    int holder = Json.MAPPER.readTree(file.toFile()).path("Pid").asInt();
+    if (!named) {
+      Files.writeString(file, Files.readString(file).replace(":" + holder, ":" + holder + "0"));
+    }
+    try {
+      closePipeOf(holder);
+      Path ended = folder.resolve("ended");
+      await().until(() -> Files.exists(ended) || hasExited(holder));
+      assertEquals(named, Files.exists(ended));
+      assertEquals(named, !hasExited(holder));
+    } finally {
+      Libc.kill(-holder, Libc.SIGKILL);
+      Libc.waitpid(holder);
+    }
+  }
+
+  /** Closes this process's end of a holder's pipe, as the end of meshd does. */
+  private static void closePipeOf(int holder) throws IOException {
+    Path pipe = Path.of("/proc/" + holder + "/fd/3");
+    try (DirectoryStream<Path> descriptors = Files.newDirectoryStream(Path.of("/proc/self/fd"))) {
+      for (Path descriptor : descriptors) {
+        try {
+          if (Files.isSameFile(descriptor, pipe)) {
+            Libc.close(Integer.parseInt(descriptor.getFileName().toString()));
+            return;
+          }
+        } catch (NoSuchFileException _) {
+          // another thread has closed it
+        }
+      }
+    }
+    throw new AssertionError("this process does not have " + pipe);
+  }
+
+  private static boolean hasExited(int child) throws IOException {
+    return Files.readString(Path.of("/proc/" + child + "/stat")).contains(") Z ");
   }
 
   /** As the kernel does when memory is short. */
