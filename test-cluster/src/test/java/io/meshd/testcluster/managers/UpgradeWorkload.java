@@ -41,7 +41,8 @@ final class UpgradeWorkload {
     this.nodes = nodes;
     this.cluster = nodes.cluster();
     this.services = new ServiceCommands(cluster);
-    released("node update --label-add rack=a n2");
+    // 0.1 refuses an update if the node's status has changed since it was read.
+    await().untilAsserted(() -> released("node update --label-add rack=a n2"));
     released("network create --driver overlay --subnet 10.77.0.0/24 --label team=red plain");
     released("network create --driver overlay --opt encrypted secret");
     released("network create --driver overlay --ipv6 --attachable six");
