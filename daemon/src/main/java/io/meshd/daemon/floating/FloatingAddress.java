@@ -42,6 +42,9 @@ final class FloatingAddress {
   /** The address as the kernel has it; null if it does not. */
   private @Nullable HostAddress present;
 
+  /** When the last renewal runs out, by {@link System#nanoTime}; null before the first one. */
+  private @Nullable Long expiry;
+
   /** Why this node cannot hold the address; read only then. */
   private String obstacle = "";
 
@@ -150,11 +153,9 @@ final class FloatingAddress {
     if (!election.role().hasAddress()) {
       remove();
     } else if (!had || node.addresses != null) {
-      HostAddress held = HostAddress.floating(place.device().index(), address);
-      held.renew(LIFETIME);
-      present = held;
+      renew(HostAddress.floating(place.device().index(), address), LIFETIME);
     }
-    if (election.announces()) {
+    if (present != null && election.announces()) {
       link.announce();
     }
     if (election.probes()) {
@@ -162,6 +163,22 @@ final class FloatingAddress {
     }
     if (election.role() != before) {
       changed(before, had, place, node);
+    }
+  }
+
+  /**
+   * Adds or renews the address, but gives it up if the renewal was too late: another node may have
+   * it by now. Linux cannot renew an address without adding it, and the daemon can stall just
+   * before the call, so the check comes after it.
+   */
+  private void renew(HostAddress held, Duration lifetime) throws IOException {
+    long begun = System.nanoTime();
+    held.renew(lifetime);
+    present = held;
+    if (expiry != null && System.nanoTime() - expiry > 0) {
+      remove();
+    } else {
+      expiry = begun + lifetime.toNanos();
     }
   }
 
@@ -248,7 +265,7 @@ final class FloatingAddress {
   void keepFor(Duration time) {
     try {
       if (present != null && election.role() != Role.LEAVING) {
-        present.renew(time);
+        renew(present, time);
         present = null;
       }
     } catch (IOException e) {
@@ -275,6 +292,7 @@ final class FloatingAddress {
       LOG.warn("{}; it expires within seconds", e.getMessage());
     }
     present = null;
+    expiry = null;
   }
 
   private void closeSocket() {
