@@ -12,7 +12,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 
 /**
@@ -97,7 +96,16 @@ public final class TestNamespaces implements AutoCloseable {
     return runWith("", command);
   }
 
+  /** Runs a command that may need more than the usual minute. */
+  static String run(Duration limit, String... command) {
+    return runWith(limit, "", command);
+  }
+
   private static String runWith(String input, String... command) {
+    return runWith(Duration.ofMinutes(1), input, command);
+  }
+
+  private static String runWith(Duration limit, String input, String... command) {
     try {
       Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
       try (OutputStream in = process.getOutputStream()) {
@@ -108,7 +116,7 @@ public final class TestNamespaces implements AutoCloseable {
               .start(
                   () -> {
                     try {
-                      if (!process.waitFor(60, TimeUnit.SECONDS)) {
+                      if (!process.waitFor(limit)) {
                         process.destroyForcibly();
                       }
                     } catch (InterruptedException e) {

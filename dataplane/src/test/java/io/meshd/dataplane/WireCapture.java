@@ -6,11 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
 /** Captures an interface with tcpdump and reads the VXLAN frames with tshark. */
 final class WireCapture {
+  /** The long form of {@link KernelVxlanMatrixTest} captures hundreds of megabytes. */
+  private static final Duration TSHARK_LIMIT = Duration.ofMinutes(15);
+
   private final Path file;
   private final Process tcpdump;
 
@@ -68,7 +72,7 @@ final class WireCapture {
     for (String field : fields) {
       command.addAll(List.of("-e", field));
     }
-    return TestNamespaces.run(command.toArray(String[]::new))
+    return TestNamespaces.run(TSHARK_LIMIT, command.toArray(String[]::new))
         .lines()
         .filter(line -> line.contains("\t"))
         .toList();

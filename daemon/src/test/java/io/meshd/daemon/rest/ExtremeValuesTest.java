@@ -29,6 +29,7 @@ import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /**
  * Puts null and extreme numbers into every field of a service's spec. The API refuses the spec with
@@ -107,6 +108,7 @@ class ExtremeValuesTest extends ApiOnSocket {
   }
 
   @Test
+  @Timeout(3600) // for the long form
   void randomCombinationsOfNumbers() throws IOException {
     long seed = Long.getLong("meshd.seed", 1);
     Random random = new Random(seed);

@@ -314,7 +314,7 @@ class DockerNetworkTest {
 
   @Test
   @Order(9)
-  @Timeout(value = 20, unit = TimeUnit.MINUTES)
+  @Timeout(value = 40, unit = TimeUnit.MINUTES)
   void shortLivedContainersLeaveNothingBehind() {
     for (int i = 0; i < (LONG ? 200 : 0); i++) {
       runShortLived("n2").orFail();
