@@ -126,7 +126,7 @@ class FlowCacheTest {
     node.dataplane().detachTap("cA");
     node.dataplane().detachTap("cB");
     await().until(() -> !nftTables().contains("meshd"));
-    assertFalse(kernelHasPort());
+    await().untilAsserted(() -> assertFalse(kernelHasPort()));
   }
 
   /** Sends datagrams that the kernel's VXLAN wraps and then cuts. */
