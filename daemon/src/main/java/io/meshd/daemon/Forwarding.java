@@ -30,8 +30,10 @@ import org.slf4j.LoggerFactory;
  * tasks would answer for one slot.
  *
  * @param keeper holds the sockets that outlive this process
+ * @param localAddress the address of this machine from which VXLAN is sent
  */
-record Forwarding(SocketKeeper keeper, Dataplane dataplane) implements AutoCloseable {
+record Forwarding(SocketKeeper keeper, Dataplane dataplane, String localAddress)
+    implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Forwarding.class);
 
   /**
@@ -83,7 +85,7 @@ record Forwarding(SocketKeeper keeper, Dataplane dataplane) implements AutoClose
       dataplane.apply(ForwardingCompiler.compile(state, identity.nodeId(), TaskRecord::reachable));
       LOG.info("forwarding resumed from the cached cluster state, version {}", state.version());
     }
-    return new Forwarding(keeper, dataplane);
+    return new Forwarding(keeper, dataplane, local);
   }
 
   private static Dataplane openDataplane(MeshdConfig config, int port, DataplaneConfig settings)

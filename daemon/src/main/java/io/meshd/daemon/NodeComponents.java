@@ -19,6 +19,7 @@ import io.meshd.daemon.host.linux.NodePlumbing;
 import io.meshd.daemon.host.linux.PortConflict;
 import io.meshd.daemon.host.linux.SocketKeeper;
 import io.meshd.daemon.host.linux.Sysctls;
+import io.meshd.daemon.host.linux.VxlanGuard;
 import io.meshd.daemon.host.systemd.Watchdog;
 import io.meshd.daemon.ingress.BindError;
 import io.meshd.daemon.ingress.Ingress;
@@ -132,6 +133,7 @@ final class NodeComponents implements AutoCloseable {
           NodePlumbing.ensure(
               config.runDir().resolve("netns"), null, config.dataDir(), config.ipForwardNoDrop());
       firewall = closeLater(plumbing.bridges().firewall().watch());
+      firewall.guard(new VxlanGuard(forwarding.localAddress(), dataPort));
       subnets = plumbing.subnets();
       TaskReports reports = closeLater(new TaskReports(sink));
       processes =

@@ -8,6 +8,7 @@ import static io.meshd.dataplane.sys.NetlinkSocket.request;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -34,6 +35,9 @@ public final class NftTable {
   public static final int DESTINATION_NAT = -100;
   public static final int SOURCE_NAT = 100;
   public static final int AFTER_FIREWALLS = 1000;
+
+  /** The mark of a datagram whose port {@link #setUdpPort} has changed. */
+  static final int REDIRECTED = 0x4789;
 
   // Message types; the high byte is the subsystem, 10 for nftables.
   private static final int BEGIN = 0x10;
@@ -81,6 +85,7 @@ public final class NftTable {
   private static final int IP_DESTINATION = 16;
   private static final int DESTINATION_PORT = 2;
   private static final int UDP_CHECKSUM = 6;
+  private static final int MARK = 3;
   private static final int DEVICE = 6;
   private static final int PROTOCOL = 16;
   private static final int DEVICE_BYTES = 16;
@@ -287,11 +292,15 @@ public final class NftTable {
 
   /**
    * Gives a UDP datagram to another port of this host. No connection is tracked for that, and the
-   * datagram has no checksum afterwards.
+   * datagram has no checksum afterwards, and the mark {@link #REDIRECTED}.
    */
   public static byte[] setUdpPort(int port) {
+    ByteBuffer mark = ByteBuffer.allocate(Integer.BYTES).order(ByteOrder.nativeOrder());
     return join(
-        store(DESTINATION_PORT, portBytes(port)), store(UDP_CHECKSUM, new byte[Short.BYTES]));
+        store(DESTINATION_PORT, portBytes(port)),
+        store(UDP_CHECKSUM, new byte[Short.BYTES]),
+        immediate(REGISTER, mark.putInt(REDIRECTED).array()),
+        expression("meta", number(2, MARK), number(3, REGISTER)));
   }
 
   private static byte[] store(int offset, byte[] value) {

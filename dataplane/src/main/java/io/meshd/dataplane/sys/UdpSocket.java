@@ -15,6 +15,7 @@ import java.nio.ByteOrder;
 public final class UdpSocket implements AutoCloseable {
   private static final int SOL_SOCKET = 1;
   private static final int SO_REUSEPORT = 15;
+  private static final int SO_ATTACH_FILTER = 26;
   private static final int SO_ATTACH_REUSEPORT_CBPF = 51;
   private static final int IPPROTO_IP = 0;
   private static final int IP_MTU_DISCOVER = 10;
@@ -88,12 +89,31 @@ public final class UdpSocket implements AutoCloseable {
     long load = 0x28 | (long) (networkHeader + (ipv6 ? 40 : 20)) << 32;
     long remainder = 0x94 | (long) sockets << 32;
     long exit = 0x16;
+    attach(SO_ATTACH_REUSEPORT_CBPF, "cannot steer datagrams to sockets", load, remainder, exit);
+  }
+
+  /**
+   * Accepts only datagrams that were sent to another port, and redirected here by a BPF program or
+   * by {@link NftTable#setUdpPort}. The filter lasts as long as the socket.
+   */
+  public void acceptOnlyRedirectedFrom(int port) throws IOException {
+    long loadPort = 0x28 | 2L << 32;
+    long acceptPort = 0x15 | 3 << 16 | (long) port << 32;
+    long loadMark = 0x20 | (-0x1000L + 20) << 32; // SKF_AD_OFF + SKF_AD_MARK of linux/filter.h
+    long acceptMark = 0x15 | 1 << 16 | (long) NftTable.REDIRECTED << 32;
+    long drop = 0x06;
+    long accept = 0x06 | -1L << 32;
+    long[] filter = {loadPort, acceptPort, loadMark, acceptMark, drop, accept};
+    attach(SO_ATTACH_FILTER, "cannot filter a UDP socket", filter);
+  }
+
+  /** {@code instructions}: classic BPF, each a struct sock_filter. */
+  private void attach(int option, String failure, long... instructions) throws IOException {
     try (Arena arena = Arena.ofConfined()) {
-      MemorySegment code = arena.allocateFrom(ValueLayout.JAVA_LONG, load, remainder, exit);
-      MemorySegment program = arena.allocateFrom(ValueLayout.JAVA_LONG, 3, code.address());
-      Errno.check(
-          Libc.setsockopt(fd, SOL_SOCKET, SO_ATTACH_REUSEPORT_CBPF, program.address(), 16),
-          "cannot steer datagrams to sockets");
+      MemorySegment code = arena.allocateFrom(ValueLayout.JAVA_LONG, instructions);
+      MemorySegment program =
+          arena.allocateFrom(ValueLayout.JAVA_LONG, instructions.length, code.address());
+      Errno.check(Libc.setsockopt(fd, SOL_SOCKET, option, program.address(), 16), failure);
     }
   }
 

@@ -207,6 +207,11 @@ public final class UdpUnderlay implements AutoCloseable {
               ? UdpSocket.bind(local.toInetAddress(), port, name(local, port))
               : bindToSourcePort(local.toInetAddress());
       next = opened;
+      if (!beside) {
+        // The nodes' firewalls keep tasks only from VXLAN's port. This socket outlives the process,
+        // and with it the nftables rule that closes the socket's own port.
+        opened.acceptOnlyRedirectedFrom(port);
+      }
       prepare(opened, joining);
     }
     return opened.port();
@@ -313,7 +318,9 @@ public final class UdpUnderlay implements AutoCloseable {
               ? bindToSourcePort(InetAddress.ofLiteral("127.0.0.1"))
               : receiving.share(local.toInetAddress());
       try {
-        if (!beside) {
+        if (beside) {
+          opened.acceptOnlyRedirectedFrom(port);
+        } else {
           receiving.steer(1);
         }
         prepare(opened, joining);

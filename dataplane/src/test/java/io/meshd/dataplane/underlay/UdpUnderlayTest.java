@@ -1,11 +1,15 @@
 package io.meshd.dataplane.underlay;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.switching.LoopCounters;
 import io.meshd.dataplane.sys.DescriptorKeeper;
 import java.io.IOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -29,6 +33,21 @@ class UdpUnderlayTest {
       assertEquals(2 * (1 + UdpUnderlay.PORTS), ports.size(), ports.toString());
       assertEquals(
           List.of(), ports.stream().filter(port -> port >= 32_768 && port <= 60_999).toList());
+    }
+  }
+
+  @Test
+  void socketBesideVxlanPortDropsDatagramsSentToItsOwnPort() throws IOException {
+    try (UdpUnderlay underlay = UdpUnderlay.open(LOCAL, 14_789, DescriptorKeeper.NONE, true);
+        DatagramSocket sender = new DatagramSocket()) {
+      UnderlayReceiver receiver = underlay.receiver(0);
+      int port = underlay.openNext();
+      underlay.exchange(Runnable::run);
+
+      sender.send(new DatagramPacket(new byte[64], 64, LOCAL.toInetAddress(), port));
+
+      await().until(() -> receiver.overruns() > 0);
+      assertTrue(receiver.receive() <= 0);
     }
   }
 

@@ -111,7 +111,7 @@ final class ForwardFilter {
             .orElseThrow();
   }
 
-  private static Set<String> dockerBridges(FilterTable table) throws IOException {
+  static Set<String> dockerBridges(FilterTable table) throws IOException {
     Set<String> bridges = new TreeSet<>();
     for (String chain : DOCKER_CHAINS) {
       for (String rule : table.rules(chain)) {

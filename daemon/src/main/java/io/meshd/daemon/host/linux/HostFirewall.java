@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +20,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps meshd's rules in the host's firewall: {@link ForwardPolicy}, {@link ForwardFilter}, {@link
- * IngressFilter}, {@link Firewalld} and the tables of {@link HostTables}.
+ * IngressFilter}, {@link VxlanGuard}, {@link Firewalld} and the tables of {@link HostTables}.
  *
  * <p>Administrators, Docker and firewall reloads change the same chains. So a thread asks the
  * kernel every second whether any rule has changed, which starts no program. If one has, it lists
@@ -65,6 +66,8 @@ public final class HostFirewall implements AutoCloseable {
   // Guarded by this.
   private boolean active;
   private @Nullable Set<ListeningPort> filtered;
+  private @Nullable VxlanGuard vxlanGuard;
+  private Set<String> dockerBridges = Set.of();
 
   /** {@code program}: the host's default iptables for IPv4. */
   HostFirewall(@Nullable Path netns, HostTables tables, IpForwarding forwarding, String program) {
@@ -83,6 +86,12 @@ public final class HostFirewall implements AutoCloseable {
     update(iptables);
     attempt(iptables::throwIfAny); // the node works without; the watcher retries
     forwarding.enable();
+  }
+
+  /** Adds the guard's rules, and keeps them. Call it before any task starts. */
+  public synchronized void guard(VxlanGuard guard) throws IOException {
+    vxlanGuard = guard;
+    tables.ensure("inet", VxlanGuard.TABLE, guard.rules(dockerBridges));
   }
 
   /** Starts the thread that follows changes, until {@link #close}. */
@@ -215,7 +224,23 @@ public final class HostFirewall implements AutoCloseable {
     }
     policy.finish(byIptables);
     errors.attempt(() -> filterIngress(all, errors));
+    errors.attempt(() -> guardDockerBridges(all));
     errors.attempt(() -> Firewalld.admitBridges(netns, all));
+  }
+
+  private void guardDockerBridges(List<FilterTable> all) throws IOException {
+    // A reload of the firewall removes the Engine's rules, but not its bridges.
+    Set<String> bridges = new TreeSet<>(dockerBridges);
+    if (!bridges.isEmpty()) {
+      bridges.retainAll(Link.list(netns).stream().map(Link::name).toList());
+    }
+    for (FilterTable table : all) {
+      bridges.addAll(ForwardFilter.dockerBridges(table));
+    }
+    dockerBridges = bridges;
+    if (vxlanGuard != null) {
+      guard(vxlanGuard);
+    }
   }
 
   private void filterIngress(List<FilterTable> all, ErrorList errors) throws IOException {
@@ -305,6 +330,7 @@ public final class HostFirewall implements AutoCloseable {
     checked = null;
     ErrorList errors = new ErrorList();
     errors.attempt(() -> tables.remove("inet", IngressFilter.TABLE));
+    errors.attempt(() -> tables.remove("inet", VxlanGuard.TABLE));
     for (FilterTable table : read(program, netns)) {
       errors.attempt(
           () -> {

@@ -2,9 +2,9 @@ package io.meshd.daemon.host.linux;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -61,19 +61,27 @@ public final class HostTables {
     NftScript.removeTable(family, name).apply(hostNetns);
   }
 
-  /** Makes the tables again that something else has removed. */
+  /**
+   * Makes the tables again that something else has removed. It is one transaction, so that no NAT
+   * rule returns before the filter that limits it.
+   */
   public synchronized void restore() throws IOException {
     if (all.isEmpty()) {
       return;
     }
-    List<String> present = NftScript.tables(hostNetns);
-    for (Map.Entry<String, Table> table : all.entrySet()) {
-      if (!present.contains(table.getKey())) {
-        table.getValue().script.apply(hostNetns);
-        LOG.warn("restoring nftables {}, which another program removed", table.getKey());
-        table.getValue().onRestored.run();
-      }
+    Map<String, Table> missing = new TreeMap<>(all);
+    NftScript.tables(hostNetns).forEach(missing::remove);
+    if (missing.isEmpty()) {
+      return;
     }
+    String script =
+        missing.values().stream().map(table -> table.script.text()).collect(Collectors.joining());
+    new NftScript(script).apply(hostNetns);
+    missing.forEach(
+        (name, table) -> {
+          LOG.warn("restoring nftables {}, which another program removed", name);
+          table.onRestored.run();
+        });
   }
 
   /** A table as {@code nft list tables} shows it. */
