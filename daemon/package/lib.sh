@@ -6,6 +6,13 @@ esac
 
 die() { printf '%s: %s\n' "$(basename "$0")" "$*" >&2; exit 1; }
 
+# Checks for the programs that the archives need, apart from coreutils and the JDK.
+need_tools() {
+  local program missing=
+  for program in awk find flock grep gzip sed tar xargs; do command -v "$program" >/dev/null || missing+=" $program"; done
+  [ -z "$missing" ] || die "these programs are missing:$missing. Install them with your distribution's package manager"
+}
+
 # Exports JAVA_HOME for a JDK 25.
 find_jdk() {
   local javac directory
