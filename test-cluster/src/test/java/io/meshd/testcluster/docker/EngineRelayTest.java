@@ -177,7 +177,7 @@ class EngineRelayTest {
     assertFalse(cli.docker("network", "ls", "-q", "--filter", "name=theirs").contains("theirs"));
   }
 
-  /** Like row S6 of test-cluster/rows, but with the network's ID, and with a task on it. */
+  /** Like "attachable" in test-cluster/rows, but with the network's ID, and a task on it. */
   @Test
   void containerJoinsOverlayByNetworkId() {
     String since = shell("date +%s.%N");
