@@ -58,6 +58,8 @@
     <!-- test-cluster/verify runs the tests of nodes (module test-cluster) beside all others. -->
     <skipUnitTests>false</skipUnitTests>
     <skipClusterTests>false</skipClusterTests>
+    <!-- When the SBOM is made and the licenses are checked. -->
+    <sbom.phase>prepare-package</sbom.phase>
   </properties>
 
   <dependencyManagement>
@@ -159,18 +161,6 @@
         <configuration>
           <showWarnings>true</showWarnings>
           <parameters>true</parameters>
-          <compilerArgs>
-            <arg>-Xlint:all,-processing,-classfile</arg>
-            <arg>-Werror</arg>
-            <arg>-XDcompilePolicy=simple</arg>
-            <arg>--should-stop=ifError=FLOW</arg>
-            <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-            <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</arg>
-          </compilerArgs>
-          <annotationProcessorPaths>
-            <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
-            <path><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>${nullaway.version}</version></path>
-          </annotationProcessorPaths>
         </configuration>
       </plugin>
       <plugin>
@@ -188,6 +178,85 @@
   </build>
 
   <profiles>
+    <profile>
+      <id>lint</id>
+      <activation><property><name>!unchecked</name></property></activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <compilerArgs>
+                <arg>-Xlint:all,-processing,-classfile</arg>
+                <arg>-Werror</arg>
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</arg>
+              </compilerArgs>
+              <annotationProcessorPaths>
+                <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
+                <path><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>${nullaway.version}</version></path>
+              </annotationProcessorPaths>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- -Dunchecked, for the demo and single tests: no linter, formatter, SBOM or license check. -->
+      <id>unchecked</id>
+      <activation><property><name>unchecked</name></property></activation>
+      <properties>
+        <sbom.phase>none</sbom.phase>
+        <!-- Only the tests below this package are compiled. -->
+        <test.sources>io/meshd</test.sources>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <testIncludes><testInclude>${test.sources}/**/*.java</testInclude></testIncludes>
+              <!-- Stays empty, and activates the next profile. -->
+              <generatedSourcesDirectory>${project.build.directory}/unchecked</generatedSourcesDirectory>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- The linter sees only what is compiled, so unchecked classes must not count as up to date. -->
+      <id>discard-unchecked</id>
+      <activation>
+        <property><name>!unchecked</name></property>
+        <file><exists>${basedir}/target/unchecked</exists></file>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-clean-plugin</artifactId>
+            <executions>
+              <execution>
+                <phase>initialize</phase>
+                <goals><goal>clean</goal></goals>
+                <configuration>
+                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
+                  <filesets>
+                    <fileset><directory>${project.build.outputDirectory}</directory></fileset>
+                    <fileset><directory>${project.build.testOutputDirectory}</directory></fileset>
+                    <fileset><directory>${project.build.directory}/unchecked</directory></fileset>
+                  </filesets>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <profile>
       <id>source-date-epoch</id>
       <activation><property><name>env.SOURCE_DATE_EPOCH</name></property></activation>
@@ -225,7 +294,7 @@
     <profile>
       <!-- google-java-format runs inside Maven's own JVM, so only where that is a JDK 25. -->
       <id>format</id>
-      <activation><jdk>[25,)</jdk></activation>
+      <activation><jdk>[25,)</jdk><property><name>!unchecked</name></property></activation>
       <build>
         <plugins>
           <plugin>

@@ -38,7 +38,7 @@
         <version>2.9.1</version>
         <executions>
           <execution>
-            <phase>prepare-package</phase>
+            <phase>${sbom.phase}</phase>
             <goals><goal>makeBom</goal></goals>
             <configuration>
               <outputFormat>json</outputFormat>
@@ -57,7 +57,7 @@
         <executions>
           <execution>
             <id>licenses</id>
-            <phase>prepare-package</phase>
+            <phase>${sbom.phase}</phase>
             <goals><goal>exec</goal></goals>
             <configuration>
               <skip>${settings.offline}</skip>

@@ -53,7 +53,8 @@ public final class Licenses {
   static void write(Path module, Path jdk, Path to) throws IOException {
     Path bom = module.resolve("target/bom.json");
     if (Files.notExists(bom)) {
-      throw new IOException(bom + " is missing: Maven makes it only without --offline");
+      throw new IOException(
+          bom + " is missing: run ./mvnw package -DskipTests, without --offline and -Dunchecked");
     }
     JsonNode sbom = JSON.readTree(bom.toFile());
     ArrayNode components = sbom.withArrayProperty("components");
