@@ -83,73 +83,27 @@ make_userns() {
   await written_by $! "$RUN/userns/holder" || die "no user namespace for you: $(tail -n 3 "$RUN/userns/boot.log")"
 }
 
-# need_packages NAME...: installs those that dpkg does not know as installed, and says which first.
-need_packages() {
-  local missing=() p known
-  known=$(dpkg-query -W -f ' ${Package}=${db:Status-Status} ' "$@" 2>/dev/null) || true # it fails if one is unknown
-  for p in "$@"; do [[ $known == *" $p=installed "* ]] || missing+=("$p"); done
-  [ ${#missing[@]} = 0 ] && return
-  [ "$(id -u)" = 0 ] && [ -z "${MESHD_USERNS:-}" ] ||
-    die "these Debian packages are missing, and only root can install them: ${missing[*]}"
-  command -v apt-get >/dev/null || die "these Debian packages are missing: ${missing[*]}"
-  say "installing Debian packages: ${missing[*]}"
-  # RUNLEVEL=1: servers among them are not to be started (invoke-rc.d).
-  export DEBIAN_FRONTEND=noninteractive RUNLEVEL=1
-  apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null 2>&1 ||
-    { apt-get update -qq && apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null; } ||
-    die "apt-get could not install: ${missing[*]}"
-}
-# What meshd itself calls, what the scripts call, what the demo's pages are served with.
-BASE_PACKAGES="iproute2 nftables iputils-ping procps curl ca-certificates busybox"
-# For --docker. The docker on the PATH is the client, which need not be Debian's.
-DOCKER_PACKAGES="docker.io iptables"
-# Since Debian 13 the client is a package of its own.
-read -r DEBIAN_VERSION 2>/dev/null </etc/debian_version || true
-case ${DEBIAN_VERSION:-} in 1[3-9]* | forky*) DOCKER_PACKAGES+=" docker-cli" ;; esac
-# What the tests and the benchmarks call beside that.
-TEST_PACKAGES="$BASE_PACKAGES $DOCKER_PACKAGES python3-docker docker-compose debootstrap ethtool iperf3 jq tcpdump tshark haproxy strace libfaketime hey nginx-light chromium prometheus redis-server dnsmasq-base bind9-dnsutils conntrack serf docker-registry apache2-utils shellcheck"
+. "$TC/lib/programs.sh"
 
-is_jdk() { # FOLDER: of version 25
-  local line
-  [ -x "$1/bin/javac" ] && [ -r "$1/release" ] || return 1
-  while read -r line; do
-    case $line in JAVA_VERSION=\"25[.\"]*) return 0 ;; esac
-  done <"$1/release"
-  return 1
-}
-
-JDK_PACKAGE=openjdk-25-jdk-headless
-apt_has() { [ -n "$(apt-cache madison "$1" 2>/dev/null)" ]; }
-
-# Exports JAVA_HOME for a JDK 25, so that Maven itself runs on it too. Installs the distribution's if there is none.
-need_jdk() {
-  local d
-  ! is_jdk "${JAVA_HOME:-}" || { export JAVA_HOME; return 0; }
-  for d in "$(readlink -f "$(command -v javac 2>/dev/null)" 2>/dev/null | sed 's,/bin/javac$,,')" \
-    /usr/lib/jvm/* /opt/*jdk* /opt/java/* /usr/local/*jdk* "${HOME:-/root}"/.sdkman/candidates/java/* "${HOME:-/root}"/.jdks/*; do
-    ! is_jdk "$d" || { export JAVA_HOME=$d; return 0; }
-  done
-  # Debian has it since version 13.
-  if [ "$EUID" = 0 ] && [ -z "${MESHD_USERNS:-}" ] && command -v apt-get >/dev/null &&
-    { apt_has "$JDK_PACKAGE" || { apt-get update -qq >&2 && apt_has "$JDK_PACKAGE"; }; }; then
-    need_packages "$JDK_PACKAGE"
-    for d in /usr/lib/jvm/*; do ! is_jdk "$d" || { export JAVA_HOME=$d; return 0; }; done
-  fi
-  die "no JDK 25 found: install one (for example Temurin 25) and set JAVA_HOME to its folder"
-}
-
-build() { # builds what is missing or older than its source; MESHD_BUILT=1 says that it need not look
+# build [MAVEN-ARG...]: compiles what is missing or older than its source, without tests, linters, SBOM and AOT caches
+# (lib/train makes those). MESHD_BUILT=1 says that it need not look.
+build() {
   [ -z "${MESHD_BUILT:-}" ] || return 0
   local stamp=$TC/target/.built
-  if [ -e "$stamp" ] && [ -z "$(find "$TC/.." -newer "$stamp" \( -name '*.java' -o -name pom.xml \) \
-    -not -path '*/target/*' -not -path '*/src/test/*' -print -quit)" ]; then return; fi
+  if [ $# = 0 ] && [ -e "$stamp" ] && [ -z "$(find "$TC/.." -newer "$stamp" -type f \( -path '*/src/main/*' -o -name pom.xml \) \
+    -not -path '*/target/*' -print -quit 2>/dev/null)" ]; then return; fi
   say "building meshd (the first time this downloads Maven and the libraries)"
-  # Not clean, and without the tests: they are what test-cluster/verify is for.
-  (cd "$TC/.." && MAVEN_OPTS="--sun-misc-unsafe-memory-access=allow ${MAVEN_OPTS:-}" ./mvnw -q -B package -Dmaven.test.skip=true -Dspotless.check.skip=true) >&2 || die "the build failed"
+  (cd "$TC/.." && MAVEN_OPTS="--sun-misc-unsafe-memory-access=allow ${MAVEN_OPTS:-}" ./mvnw -q -B -T2 package -Dunchecked -Dmaven.test.skip=true "$@") >&2 || die "the build failed"
   rm -f "$TC"/target/*.aot # made with another JDK, perhaps
-  # What only makes the next start faster must not keep anybody from it.
-  "$TC/lib/train" >"$TC/target/train.log" 2>&1 || say "no AOT cache was made (see $TC/target/train.log): meshd will start slower"
   touch "$stamp"
+}
+
+# build_and_train: also makes the AOT caches. They only make starts faster, so a failure stops nothing.
+build_and_train() {
+  [ -z "${MESHD_BUILT:-}" ] || return 0
+  build
+  [ -s "$TC/target/meshd.aot" ] || say "training the AOT caches"
+  "$TC/lib/train" >"$TC/target/train.log" 2>&1 || say "no AOT cache was made (see $TC/target/train.log): meshd will start slower"
 }
 
 # --- holders -------------------------------------------------------------------------------------

@@ -30,7 +30,10 @@
             <!-- Its image cannot be had without a registry; the Engine ends with the test. -->
             <TESTCONTAINERS_RYUK_DISABLED>true</TESTCONTAINERS_RYUK_DISABLED>
             <TESTCONTAINERS_CHECKS_DISABLE>true</TESTCONTAINERS_CHECKS_DISABLE>
+            <!-- Never the machine's own Engine, whatever ~/.testcontainers.properties remembers. -->
+            <TESTCONTAINERS_DOCKER_CLIENT_STRATEGY>io.meshd.testcluster.docker.NamespaceEngine</TESTCONTAINERS_DOCKER_CLIENT_STRATEGY>
           </environmentVariables>
+          <excludedEnvironmentVariables>DOCKER_HOST</excludedEnvironmentVariables>
         </configuration>
       </plugin>
       <plugin>

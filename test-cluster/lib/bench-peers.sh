@@ -1,19 +1,19 @@
 # Sourced by bench-overlay: other overlays in userspace, between the same two nodes, each with its own
 # addresses on the cable's n1 and n2. A peer is up for its own figures only.
 
-# Installs the PEERS, and prints their versions. wireguard-go and nebula are those of Debian unstable.
+# Provides the PEERS, and prints their versions. wireguard-go and nebula are those of Debian unstable.
 need_peers() {
-  local p packages=() current=$CACHE/peers-sid
+  local p programs=() current=$CACHE/peers-sid
   for p in $PEERS; do
     case $p in
-      ovs) packages+=(openvswitch-switch) ;;
-      wireguard) packages+=(wireguard-tools) ;;
-      tinc) packages+=(tinc) ;;
+      ovs) programs+=(ovs-vswitchd) ;;
+      wireguard) programs+=(wg) ;;
+      tinc) programs+=(tincd) ;;
       nebula) ;;
       *) die "no such overlay: $p (there are: ovs wireguard nebula tinc)" ;;
     esac
   done
-  need_packages "${packages[@]}"
+  need_programs "${programs[@]}"
   if [ ! -d "$current" ]; then
     mkdir -p "$CACHE"
     rm -rf "$current.new"
@@ -21,7 +21,7 @@ need_peers() {
     mv "$current.new" "$current"
   fi
   CURRENT=$current/usr/bin
-  echo "peers: $({ cat "$current/versions"; [ ${#packages[@]} = 0 ] || dpkg-query --show "${packages[@]}"; } | xargs)"
+  echo "peers: $({ cat "$current/versions"; for p in "${programs[@]}"; do "$p" --version | sed -n 1p; done; } | xargs)"
 }
 
 on() { "$TC/exec" "$@"; }

@@ -77,8 +77,6 @@ services_have_replicas() {
 
 prepare_readme() {
   local release=daemon/package/target/release node
-  # shellcheck disable=SC2086
-  need_packages $DOCKER_PACKAGES nginx-light redis-server python3
   DISK=$("$TC/lib/guest-disk" "$GUEST")
   "$TC/up" --nodes 3 --bare --docker
   "$TC/stop" --power n1 # the guest takes its address

@@ -11,12 +11,14 @@ import io.meshd.testcluster.harness.SharesCluster;
 import io.meshd.testcluster.harness.StockCli;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /** Settings that Docker has gained since API 1.45, beside whichever Engine the cluster has. */
 @SharesCluster(SharesCluster.Shape.DOCKER)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("newest-engine")
 class NewerEngineTest {
   private static final String OPTION = ",driver-opt=com.docker.network.endpoint.";
 
@@ -71,7 +73,7 @@ class NewerEngineTest {
 
   @Test
   void containerOnAnOverlayHasItsInterfaceNameAndGatewayPriority() {
-    assumeFalse(ApiVersion.isBefore(api, "1.48"), "needs Engine 28");
+    assumeFalse(ApiVersion.isBefore(api, "1.48"), "needs Engine 28, which verify --long downloads");
     meshctl("network create --attachable --ipv6 --subnet 10.62.0.0/24 named");
     docker(
         "run -d --name renamed --stop-signal KILL --network name=named,gw-priority=7"

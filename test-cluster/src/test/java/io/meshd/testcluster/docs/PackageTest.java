@@ -22,6 +22,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.TestMethodOrder;
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("package")
 class PackageTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final String ASSEMBLE = "../daemon/package/assemble";
@@ -69,7 +71,7 @@ class PackageTest {
   @Test
   @Order(1)
   void packagesAreReproducible() throws IOException {
-    assumeTrue(LONG, "compresses both archives a second time");
+    assumeTrue(LONG, "needs meshd.long: compresses both archives a second time");
     Path tree = deb.resolveSibling("tree");
     Path again = cluster.state().resolve("again");
     cluster.script(ASSEMBLE, "--archive", tree.toString(), again.toString()).orFail();
@@ -260,7 +262,7 @@ class PackageTest {
   @Test
   @Order(6)
   void watchdogRestartsHungDaemon() {
-    assumeTrue(LONG, "ServiceManagerTest has the watchdog without systemd");
+    assumeTrue(LONG, "needs meshd.long: ServiceManagerTest has the watchdog without systemd");
     run(
         "mkdir -p /run/systemd/system/meshd.service.d && printf '[Service]\\nWatchdogSec=4\\n'"
             + " > /run/systemd/system/meshd.service.d/quick.conf && systemctl daemon-reload"

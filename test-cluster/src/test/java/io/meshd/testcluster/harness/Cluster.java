@@ -28,7 +28,7 @@ public final class Cluster implements AutoCloseable {
   private static final boolean FLOW_CACHE = Boolean.getBoolean("meshd.flowCache");
 
   /** Limit for one command; only a hang reaches it. A load generator runs as long as its test. */
-  private static final int COMMAND_SECONDS = Boolean.getBoolean("meshd.long") ? 3600 : 900;
+  private static final int COMMAND_SECONDS = Integer.getInteger("meshd.commandSeconds", 900);
 
   /** Limit for the election of a leader; only a hang reaches it. */
   private static final Duration ELECTION_LIMIT = Duration.ofSeconds(90);

@@ -66,7 +66,9 @@ final class NodeShell {
     var environment = builder.environment();
     String first = SCRIPTS.resolve("bin") + ":" + state.resolve("engine");
     environment.put("PATH", first + ":" + environment.get("PATH") + ":/usr/sbin:/sbin");
-    environment.remove("DOCKER_HOST");
+    // The user's own settings could lead docker to another Engine.
+    environment.keySet().removeIf(name -> name.startsWith("DOCKER_"));
+    environment.put("DOCKER_CONFIG", "/run/docker-client");
     environment.remove("MESHD_HOST");
     if (dockerIsMeshd()) {
       environment.put("DOCKER_HOST", "unix://" + SOCKET);

@@ -383,7 +383,7 @@ class ManagersTest {
   @Test
   @Order(9)
   void removedManagersThatReturnTogetherElectNoLeader() {
-    assumeTrue(LONG, "restarts two managers, and watches them for ten seconds");
+    assumeTrue(LONG, "needs meshd.long: restarts two managers, and watches them for ten seconds");
     List<String> lost = List.of("n2", "n4");
     changeRole("n1", "promote", "n2");
     awaitManagers("n2", "n1", "n2", "n4");
@@ -412,7 +412,7 @@ class ManagersTest {
   @Test
   @Order(10)
   void managerThatIsDemotedAndRemovedAtOnceEndsItsTasks() {
-    assumeTrue(LONG, "continues from the test before");
+    assumeTrue(LONG, "needs meshd.long: continues from the test before");
     String task = "nginx: master";
     changeRole("n1", "promote", "n5");
     awaitManagers("n5", "n1", "n5");

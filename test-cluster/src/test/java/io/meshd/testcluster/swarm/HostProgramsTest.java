@@ -45,11 +45,13 @@ class HostProgramsTest {
         set -e
         mkdir /run/usr /run/usr-work /run/lib /run/lib-work /run/data /run/dbus
         mount --bind /var/lib/meshd /run/data
-        mount -t overlay overlay -o lowerdir=%1$s/usr:/usr,upperdir=/run/usr,workdir=/run/usr-work /usr
+        mount -t overlay overlay -o lowerdir=/usr:%1$s/usr,upperdir=/run/usr,workdir=/run/usr-work /usr
         mount -t tmpfs tmpfs /var/log
         mount -t overlay overlay -o lowerdir=/var/lib,upperdir=/run/lib,workdir=/run/lib-work /var/lib
         mount --bind /run/data /var/lib/meshd
-        cp -r %1$s/etc/firewalld /etc/
+        [ -d /etc/firewalld ] || cp -r %1$s/etc/firewalld /etc/
+        systemd-sysusers
+        dbus-uuidgen --ensure=/etc/machine-id
         dbus-daemon --system --fork
         """
             .formatted(cluster.script("lib/host-programs").orFail().strip()));
