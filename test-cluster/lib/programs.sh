@@ -68,7 +68,7 @@ need_programs() {
     [ "${MESHD_UNPACKED_FOR:-}" != "$$ ${missing[*]}" ] ||
       die "Debian's packages did not provide these programs: ${missing[*]}. Install them, or remove $UNPACKED and try again"
     "$TC/lib/unpack" "$UNPACKED" "${missing[@]}" || exit 1
-  elif sees_unpacked || [ ! -d "$UNPACKED/usr" ] || ! can_use_apt; then
+  elif sees_unpacked || [ ! -e "$UNPACKED/usr/share/meshd-unpacked" ] || ! can_use_apt; then
     return 0
   fi
   MESHD_UNPACKED_FOR="$$ ${missing[*]}" exec "$TC/lib/with-unpacked" "$BASH" "$0" "${ARGUMENTS[@]}"
