@@ -146,7 +146,7 @@ class FlowCacheTest {
                 return true;
               });
     }
-    String joined = TestNamespaces.in(node.namespace, "nstat", "-a", "IpReasmOKs");
+    String joined = TestNamespaces.in(node.namespace, "nstat", "-as", "IpReasmOKs");
     assertTrue(joined.contains("IpReasmOKs"), joined);
     TestNamespaces.in(kernel, "ip", "link", "set", "u0", "mtu", "1500");
   }

@@ -102,7 +102,8 @@ class DocSessionsTest {
   }
 
   private CommandResult run(String node, String command) {
-    if (!MESHCTL_ONLY.matcher(command).matches()) {
+    // The meshctl in this JVM would use the files of this machine, not the node's.
+    if (!MESHCTL_ONLY.matcher(command).matches() || command.contains(" /run/")) {
       return cluster.run(node, "sh", "-c", exports + command);
     }
     return cluster.meshctl(

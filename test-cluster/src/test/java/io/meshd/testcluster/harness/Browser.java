@@ -22,7 +22,8 @@ public final class Browser implements AutoCloseable {
 
   /** Chromium reads the protocol on descriptor 3 and writes it on 4; a zero ends each message. */
   private static final String START =
-      "exec chromium --headless --disable-gpu --disable-quic --no-first-run --no-sandbox"
+      "export HOME=\"$0\" TMPDIR=/run;"
+          + " exec chromium --headless --disable-gpu --disable-quic --no-first-run --no-sandbox"
           + " --disable-background-networking --disable-component-update --disable-sync"
           + " --disable-dev-shm-usage --hide-scrollbars --user-data-dir=\"$0\""
           + " --remote-debugging-pipe 3<&0 4>&1 </dev/null >/dev/null 2>&1";

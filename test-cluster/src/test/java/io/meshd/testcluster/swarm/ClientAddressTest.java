@@ -248,7 +248,7 @@ class ClientAddressTest {
         List.of("--network", "both", "-p", preserved(8071, 80)),
         "sh",
         "-c",
-        "cd $(mktemp -d) && echo here > index.html && exec busybox httpd -f -p 0.0.0.0:80");
+        "cd $(mktemp -d -p /run) && echo here > index.html && exec busybox httpd -f -p 0.0.0.0:80");
     services.awaitConverged("both", "both-echo", "ipv4-alone");
     for (String node : NODES) {
       awaitSeen(node, 8070, CLIENT);

@@ -109,11 +109,11 @@ class SecretsTest {
             "--secret",
             "source=key,target=deep/key,mode=0400",
             "--config",
-            "source=app,target=/tmp/secrets-test.conf",
+            "source=app,target=/etc/secrets-test.conf",
             "sh",
             "-c",
             // The node's disk has the task's output: only upper case escapes assertNotOnDisk.
-            "for f in /run/secrets/deep/key /tmp/secrets-test.conf; do tr a-z A-Z <$f; echo; done;"
+            "for f in /run/secrets/deep/key /etc/secrets-test.conf; do tr a-z A-Z <$f; echo; done;"
                 + " stat -c %a /run/secrets/deep/key; exec sleep 100000"));
     awaitOutput("proc", upperCase("one"), upperCase("conf"), "400");
     assertTrue(
