@@ -33,7 +33,8 @@ import org.junit.jupiter.api.Timeout;
  */
 @Timeout(3600)
 class HostileRecordsTest {
-  private static final int ROUNDS = Integer.getInteger("meshd.fuzz", 5_000);
+  private static final int ROUNDS =
+      Integer.getInteger("meshd.fuzz", Boolean.getBoolean("meshd.long") ? 100_000 : 5_000);
   private static final Bytes VALUE = RecordCluster.bytes("some value");
 
   private static final List<RecordMessage> MESSAGES =

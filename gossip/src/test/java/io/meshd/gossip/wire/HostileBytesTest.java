@@ -19,7 +19,8 @@ import org.junit.jupiter.api.Timeout;
  */
 @Timeout(3600)
 class HostileBytesTest {
-  private static final int ROUNDS = Integer.getInteger("meshd.fuzz", 5_000);
+  private static final int ROUNDS =
+      Integer.getInteger("meshd.fuzz", Boolean.getBoolean("meshd.long") ? 100_000 : 5_000);
 
   private interface Decoder {
     void decode(byte[] bytes) throws IOException;

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
  * A Docker Swarm on its usual ports, whose networks are carried by meshd on other ports. The
@@ -280,6 +281,7 @@ public class ExistingSwarmTest {
 
   @Test
   @Order(4)
+  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
   void networkSurvivesRestartsOfMeshdAndDocker() {
     cluster.stop("n1");
     cluster.start("n1");

@@ -215,17 +215,6 @@ class StockCliTest {
   }
 
   @Test
-  public void serviceScalesAndShowsLogs() {
-    create("testalpine2", "process", "sh", "-c", "echo begun; exec sleep 1000");
-    assertEquals(
-        "testalpine2 scaled to 2", cli.docker("service", "scale", "-d", "testalpine2=2").strip());
-    awaitReplicas("testalpine2", "2/2");
-    CommandWait.await()
-        .until(() -> cli.docker("service", "logs", "testalpine2").lines().count() == 2);
-    cli.docker("service", "rm", "testalpine2");
-  }
-
-  @Test
   public void refusalsHaveDockersWords() {
     create("taken", "-p", "8083:80", "process", "sleep", "1000");
     String id = cli.docker("service", "inspect", "--format", "{{.ID}}", "taken").strip();

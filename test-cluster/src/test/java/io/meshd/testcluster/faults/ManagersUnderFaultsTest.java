@@ -24,7 +24,8 @@ import org.junit.jupiter.api.Timeout;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(value = 2, unit = TimeUnit.HOURS) // a hundred rounds take half an hour
 class ManagersUnderFaultsTest {
-  private static final int ROUNDS = Integer.getInteger("meshd.rounds", 4);
+  private static final int ROUNDS =
+      Integer.getInteger("meshd.rounds", Boolean.getBoolean("meshd.long") ? 16 : 4);
 
   /**
    * The first four faults of this seed: a leader that nobody hears, a full disk, the death of all

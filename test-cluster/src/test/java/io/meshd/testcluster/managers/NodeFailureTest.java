@@ -6,26 +6,36 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.ServiceCommands;
+import io.meshd.testcluster.harness.SharesCluster;
 import io.meshd.testcluster.harness.Task;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /** What happens to the tasks of the worker n2 when it loses its network, port 2377, or power. */
+@SharesCluster
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class NodeFailureTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final Duration POLL = Duration.ofMillis(500);
   private static final String ON_N2 = "node.hostname==n2";
 
-  private final Cluster cluster = Cluster.up(NodeFailureTest.class, "--nodes", "2");
+  private final Cluster cluster = Cluster.shared(NodeFailureTest.class);
   private final ServiceCommands services = new ServiceCommands(cluster);
+
+  @BeforeAll
+  void keepTasksOffN3() {
+    cluster.meshctl(List.of("node", "update", "--availability", "pause", "n3"));
+  }
 
   @AfterAll
   void down() {
-    cluster.close();
+    try (cluster) {
+      heartbeat("5s");
+    }
   }
 
   private void heartbeat(String period) {
@@ -142,5 +152,6 @@ class NodeFailureTest {
     await().atMost(TIMEOUT).until(() -> runsOnN2("sleep 7004"));
     services.awaitConverged("single", "vault");
     services.remove("single", "vault", "elsewhere");
+    cluster.meshctl(List.of("secret", "rm", "key"));
   }
 }

@@ -62,10 +62,11 @@ class OverlayTrafficTest {
   }
 
   @Test
-  void tasksPingEachOther() {
+  void tasksPingEachOtherWithFullFrames() {
     for (int i = 0; i < 3; i++) {
       String other = services.address(tasks.get((i + 1) % 3), "eth0");
-      services.ping(tasks.get(i), 5, other);
+      // 1450 less the IP and ICMP headers, without fragments.
+      services.ping(tasks.get(i), 3, "-M do -s 1422 " + other);
     }
   }
 
@@ -109,13 +110,6 @@ class OverlayTrafficTest {
         .filter(line -> TRAFFIC.contains(line[0]))
         .forEach(line -> all.put(line[0], Long.parseLong(line[1])));
     return all;
-  }
-
-  @Test
-  void fullFramesPassWithoutFragments() {
-    String other = services.address(tasks.get(1), "eth0");
-    // 1450 less the IP and ICMP headers.
-    services.ping(tasks.get(0), 3, "-M do -s 1422 " + other);
   }
 
   @Test

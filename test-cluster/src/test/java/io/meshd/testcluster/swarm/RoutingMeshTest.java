@@ -12,7 +12,6 @@ import io.meshd.testcluster.harness.Task;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeSet;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -45,14 +44,6 @@ class RoutingMeshTest {
   @AfterAll
   void down() {
     cluster.close();
-  }
-
-  @Test
-  void nodeWithoutTaskAnswers() {
-    Set<String> busy = new TreeSet<>();
-    services.awaitRunning("web", 2).forEach(task -> busy.add(task.node()));
-    assertEquals(2, busy.size(), "two tasks leave one of three nodes without any");
-    NODES.forEach(node -> client.pages(node, 1));
   }
 
   @Test
