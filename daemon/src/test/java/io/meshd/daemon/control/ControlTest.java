@@ -22,11 +22,13 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.NodeRecord.NodeState;
 import java.io.BufferedInputStream;
 import java.io.BufferedReader;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.SocketException;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -300,12 +302,37 @@ final class ControlTest extends ManagerAndNodes {
       String key = KeyRotator.newKey();
       long version = Objects.requireNonNull(manager.state().cluster()).keysVersion();
       manager.must(new Command.AdvanceKeyRotation("2026-01-01T00:00:00Z", version, key, key));
-      for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-        assertFalse(line.contains(key), line);
+      String rest = readUntilClosed(lines);
+      assertFalse(rest.contains(key), rest);
+      assertEquals(403, call(client(node), "GET", AgentMessages.WATCH).statusCode());
+      // The search works: a member gets the key in this form.
+      try (InputStream member =
+          call(client(manager.join("w2")), "GET", AgentMessages.WATCH).body()) {
+        String state =
+            new BufferedReader(new InputStreamReader(member, StandardCharsets.UTF_8)).readLine();
+        assertTrue(String.valueOf(state).contains(key), state);
+      }
+    }
+  }
+
+  /** Returns all that arrives, an incomplete last line too, until the manager closes the stream. */
+  private static String readUntilClosed(BufferedReader stream) throws IOException {
+    StringBuilder text = new StringBuilder();
+    try {
+      for (int next = stream.read(); next >= 0; next = stream.read()) {
+        text.append((char) next);
       }
     } catch (IOException e) {
-      assertNotNull(e.getMessage()); // the connection was closed
+      Throwable cause = e;
+      while (cause.getCause() != null) {
+        cause = cause.getCause();
+      }
+      // The manager may close or reset the connection before the response's last chunk.
+      if (!(cause instanceof EOFException || cause instanceof SocketException)) {
+        throw e;
+      }
     }
+    return text.toString();
   }
 
   @Test
