@@ -4,7 +4,11 @@ import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.api.Json;
 import io.meshd.api.Paths;
+import io.meshd.api.settings.LabelKeys;
+import io.meshd.api.settings.ServiceSetting;
 import io.meshd.daemon.config.ConfigKey;
 import io.meshd.daemon.config.ConfigReader;
 import io.meshd.daemon.config.MeshdConfig;
@@ -14,6 +18,7 @@ import io.meshd.daemon.observe.overview.HealthRoutes;
 import io.meshd.daemon.observe.page.PageRoutes;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.reflect.Field;
 import java.lang.reflect.RecordComponent;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -33,8 +38,8 @@ import picocli.CommandLine.Model.OptionSpec;
 
 /**
  * Checks that programs and configurations of earlier releases still work: meshd's flags and keys,
- * the API's calls, and the fields of its JSON must include all that {@code released/*.txt} list. No
- * line there may be changed.
+ * its labels, the API's calls, and the fields of its JSON must include all that {@code
+ * released/*.txt} list. No line there may be changed.
  */
 class ReleasedSurfaceTest {
   /** The names under which the list has the records that were renamed in Java. */
@@ -61,6 +66,34 @@ class ReleasedSurfaceTest {
   @Test
   void everyReleasedFieldExistsWithItsType() throws Exception {
     assertNothingMissing("fields", fields());
+  }
+
+  @Test
+  void everyReleasedLabelSetsItsField() throws Exception {
+    assertNothingMissing("labels", labels());
+  }
+
+  /** Lists the labels of services with the fields that they set, and those of other objects. */
+  static Set<String> labels() throws ReflectiveOperationException {
+    Set<String> lines = new TreeSet<>();
+    for (ServiceSetting setting : ServiceSetting.values()) {
+      ObjectNode owner = Json.MAPPER.createObjectNode();
+      setting.set(owner, owner.textNode("VALUE"));
+      String key = LabelKeys.PREFIX + (setting.ofPort() ? "port.PORT." : "") + setting.word();
+      lines.add("service " + key + " " + owner);
+    }
+    lines.add("network " + LabelKeys.DEFAULT_POLICY);
+    // By these a daemon recognizes what an earlier one has created in the Engine.
+    lines.add("engine " + constant("docker.containers.CreateRequest", "LABEL"));
+    lines.add("engine " + constant("docker.engine.NetworkInstances", "LABEL"));
+    lines.add("engine " + constant("docker.engine.NetworkInstances", "CONFIG_LABEL"));
+    return lines;
+  }
+
+  private static String constant(String type, String name) throws ReflectiveOperationException {
+    Field field = Class.forName("io.meshd.daemon." + type).getDeclaredField(name);
+    field.setAccessible(true);
+    return String.valueOf(field.get(null));
   }
 
   private static void assertNothingMissing(String list, Set<String> today) throws IOException {

@@ -95,6 +95,15 @@ class CounterFamiliesTest {
   /** Dashboards, alerts and scripts read these names: no line of the list may go. */
   @Test
   void everyReleasedMetricAndCounterExists() throws IOException {
+    Set<String> today = metrics();
+    try (InputStream in = CounterFamiliesTest.class.getResourceAsStream("/released/metrics.txt")) {
+      String released =
+          new String(Objects.requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8);
+      assertEquals(List.of(), released.lines().filter(line -> !today.contains(line)).toList());
+    }
+  }
+
+  private static Set<String> metrics() {
     Set<String> today = new TreeSet<>();
     for (CounterFamilies.Family family : CounterFamilies.FAMILIES) {
       today.add(
@@ -108,11 +117,7 @@ class CounterFamiliesTest {
             Arrays.stream(DnsCounter.values()).map(DnsCounter::label))
         .flatMap(labels -> labels)
         .forEach(label -> today.add("name " + label));
-    try (InputStream in = CounterFamiliesTest.class.getResourceAsStream("/released/metrics.txt")) {
-      String released =
-          new String(Objects.requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8);
-      assertEquals(List.of(), released.lines().filter(line -> !today.contains(line)).toList());
-    }
+    return today;
   }
 
   private static String metric(String counter) {
