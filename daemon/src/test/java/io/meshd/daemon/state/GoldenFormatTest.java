@@ -164,8 +164,7 @@ class GoldenFormatTest {
   }
 
   /** Checks that all earlier fields are unchanged; new fields are allowed. */
-  private static void assertContains(JsonNode before, JsonNode after, String where)
-      throws IOException {
+  static void assertContains(JsonNode before, JsonNode after, String where) throws IOException {
     if (before.isObject()) {
       for (Map.Entry<String, JsonNode> field : before.properties()) {
         JsonNode kept = after.get(field.getKey());
