@@ -2,7 +2,8 @@ package io.meshd.packaging;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.junit.jupiter.api.Assertions.fail;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -29,7 +30,10 @@ class BuildVersionTest {
 
   @BeforeEach
   void checkOut() throws Exception {
-    assumeTrue(succeeds("command -v git"), "no git on this machine");
+    if (!succeeds("command -v git")) {
+      assumeFalse(Boolean.getBoolean("meshd.noHistory"), "-Dmeshd.noHistory=true: git is missing");
+      fail("this test needs git: install it, or pass -Dmeshd.noHistory=true to skip the test");
+    }
     Path sources = Files.createDirectories(folder.resolve("first/daemon/package"));
     for (String file : new String[] {"build-version", "commit"}) {
       Files.copy(Path.of(file), sources.resolve(file));

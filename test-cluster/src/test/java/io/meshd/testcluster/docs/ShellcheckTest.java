@@ -3,7 +3,6 @@ package io.meshd.testcluster.docs;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.meshd.testcluster.harness.CommandResult;
 import java.io.BufferedReader;
@@ -14,17 +13,18 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Runs shellcheck on the shell scripts that were added after commit cbce2524. */
+/** Runs shellcheck on all shell scripts except the old ones in a list, which may only shrink. */
 final class ShellcheckTest {
-  private static final String LAST_UNCHECKED = "cbce2524";
+  private static final Path EXEMPT = Path.of("src/test/resources/shellcheck-exempt.txt");
 
   @Test
   void newScriptsPassShellcheck() throws Exception {
-    CommandResult added =
-        run("git diff --name-only --find-renames --diff-filter=A " + LAST_UNCHECKED);
-    assumeTrue(added.ok(), "the git history is needed to tell new scripts: " + added.out());
-    List<String> files = new ArrayList<>(added.out().lines().toList());
-    files.addAll(run("git ls-files --others --exclude-standard").orFail().lines().toList());
+    String find =
+        "find . -type d \\( -name target -o -name .git -o -name .run \\) -prune -o -type f -printf '%P\\n'";
+    List<String> files = new ArrayList<>(run(find).orFail().lines().toList());
+    for (String exempt : Files.readAllLines(EXEMPT)) {
+      assertTrue(files.remove(exempt), exempt + " does not exist: remove it from " + EXEMPT);
+    }
     List<String> scripts = new ArrayList<>();
     for (String file : files) {
       if (isShellScript(DocPages.ROOT.resolve(file))) {
