@@ -127,9 +127,11 @@ class LoopBalanceTest {
   @Test
   void secondDaemonCannotShareThePort() throws Exception {
     connect();
-    assertThrows(
-        IOException.class,
-        () -> TestNode.withoutFlowCache(namespaces, entry.namespace, "10.99.0.1"));
+    IOException refused =
+        assertThrows(
+            IOException.class,
+            () -> TestNode.withoutFlowCache(namespaces, entry.namespace, "10.99.0.1"));
+    assertTrue(String.valueOf(refused.getMessage()).contains("in use"), refused.getMessage());
   }
 
   /** Hashes are random: once in twenty, some loop of three groups gets 26 of 64 flows. */

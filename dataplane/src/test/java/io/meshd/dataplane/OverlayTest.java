@@ -166,8 +166,12 @@ class OverlayTest {
   private static void lost(String from, String to, String... options) {
     List<String> command = new ArrayList<>(List.of("ping", "-c", "1", "-W", "1", to));
     command.addAll(List.of(options));
-    assertThrows(
-        AssertionError.class, () -> TestNamespaces.in(from, command.toArray(String[]::new)));
+    AssertionError failed =
+        assertThrows(
+            AssertionError.class, () -> TestNamespaces.in(from, command.toArray(String[]::new)));
+    assertTrue(
+        String.valueOf(failed.getMessage()).contains("1 packets transmitted, 0 received"),
+        failed.getMessage());
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.meshd.daemon.control;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -289,14 +290,16 @@ final class ControlPortRefusalsTest {
 
   /** The server's refusal comes after the client's part of the handshake. */
   private static void assertRefused(SSLSocket socket) {
-    assertThrows(
-        IOException.class,
-        () -> {
-          socket.startHandshake();
-          if (socket.getInputStream().read() < 0) {
-            throw new IOException("closed");
-          }
-        });
+    IOException refusal =
+        assertThrows(
+            IOException.class,
+            () -> {
+              socket.startHandshake();
+              if (socket.getInputStream().read() < 0) {
+                throw new IOException("closed");
+              }
+            });
+    assertFalse(refusal instanceof java.net.SocketTimeoutException, "the connection stays open");
   }
 
   /** What an unauthenticated peer does on its connection. */

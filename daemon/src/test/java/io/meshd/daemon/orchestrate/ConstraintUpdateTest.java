@@ -132,10 +132,12 @@ class ConstraintUpdateTest {
     zone("n3", "c");
     sim.run(Duration.ofMinutes(1));
     assertEquals(8, sim.running().stream().filter(t -> t.serviceId().equals("s")).count());
-    assertTrue(
+    assertEquals(
+        List.of("n2", "n2"),
         sim.running().stream()
             .filter(t -> t.serviceId().equals("s2"))
-            .allMatch(t -> t.nodeId().equals("n2")));
+            .map(t -> t.nodeId())
+            .toList());
   }
 
   @Test

@@ -94,9 +94,9 @@ class DecisionsTest {
     cluster.status(2, NodeRecord.NodeState.READY);
     sim.settle();
     assertEquals(3, sim.running().size());
-    assertTrue(
-        sim.tasks(t -> t.nodeId().equals("n2")).stream()
-            .allMatch(t -> t.status().state() == TaskState.SHUTDOWN));
+    assertEquals(
+        List.of(TaskState.SHUTDOWN),
+        sim.tasks(t -> t.nodeId().equals("n2")).stream().map(t -> t.status().state()).toList());
   }
 
   @Test

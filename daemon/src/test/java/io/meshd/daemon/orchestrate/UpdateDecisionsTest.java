@@ -250,6 +250,7 @@ class UpdateDecisionsTest {
     assertEquals("rollback_started", updateState());
     sim.run(Duration.ofMinutes(1));
     assertEquals("rollback_completed", updateState());
+    assertEquals(2, sim.running().size());
     assertTrue(
         sim.running().stream()
             .allMatch(t -> List.of("v1").equals(t.spec().containerSpec().command())));

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
@@ -104,11 +105,11 @@ final class DamagedMemberTest {
       String cut = "n1";
       managers.network.isolate(cut);
       // This entry is not replicated, because its leader is isolated.
-      var lost = managers.log(cut).propose(new byte[] {'x'});
+      var _ = managers.log(cut).propose(new byte[] {'x'});
       await().until(() -> !cut.equals(managers.leader()) && managers.leader() != null);
       managers.propose("n2", "b");
       managers.network.heal();
-      assertTrue(lost.isDone() || managers.log("n2").members().size() == 3);
+      assertEquals(3, managers.log("n2").members().size());
       await()
           .atMost(Duration.ofSeconds(60))
           .until(() -> managers.machine(cut).entries().contains("b"));
@@ -116,7 +117,7 @@ final class DamagedMemberTest {
       managers.stop(cut);
       managers.again(cut);
       assertEquals(name, managers.log(cut).member());
-      assertFalse(Files.exists(root.resolve("rejoin")));
+      assertEquals(List.of(), Damage.all(root, cut + ".damaged-*"));
     }
   }
 

@@ -4,12 +4,12 @@ import static io.meshd.daemon.state.TestCluster.createService;
 import static io.meshd.daemon.state.TestCluster.spec;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.meshd.api.Json;
 import io.meshd.api.Services;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -59,7 +59,7 @@ class EndpointSpecCheckTest {
       })
   void refusesInvalidEndpointSpec(String endpoint, String message) throws JsonProcessingException {
     assertEquals(message, cluster.refusal(createService("x", with(spec("web", 1), endpoint))));
-    assertThrows(RuntimeException.class, () -> cluster.service("web"));
+    assertEquals(Map.of(), cluster.state().services());
   }
 
   @Test

@@ -197,6 +197,7 @@ class FlowTableTest {
       assertEquals(List.of(77), gone);
       assertEquals(FlowTable.Insertion.DONE, table.insert(flow, 11));
       for (int i = 0; i < 10_000 && table.evict(new BalancedFlow(), f -> gone.add(f.ports)); i++) {}
+      assertTrue(gone.size() > 1, gone.toString());
       assertTrue(gone.stream().allMatch(ports -> ports % 2 == 1 || ports == 0), gone.toString());
     }
   }

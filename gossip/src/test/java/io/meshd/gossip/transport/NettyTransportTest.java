@@ -17,6 +17,7 @@ import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -161,11 +162,11 @@ class NettyTransportTest {
     out.flush();
   }
 
-  private static int end(Socket socket) {
+  private static int end(Socket socket) throws IOException {
     try {
       return socket.getInputStream().read();
-    } catch (IOException e) {
-      return -1;
+    } catch (SocketException _) {
+      return -1; // a reset; a timeout is not a SocketException
     }
   }
 

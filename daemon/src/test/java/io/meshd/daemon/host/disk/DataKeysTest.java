@@ -30,7 +30,10 @@ final class DataKeysTest {
     for (int bit = 0; bit < sealed.length * 8; bit++) {
       byte[] changed = sealed.clone();
       changed[bit / 8] ^= (byte) (1 << bit % 8);
-      assertThrows(RuntimeException.class, () -> keys.open("text", changed), "bit " + bit);
+      // The first four bytes name the key.
+      Class<? extends RuntimeException> refusal =
+          bit < Integer.SIZE ? DataKeys.UnknownKeyException.class : IllegalArgumentException.class;
+      assertThrows(refusal, () -> keys.open("text", changed), "bit " + bit);
     }
     assertThrows(IllegalArgumentException.class, () -> keys.open("page", sealed));
     for (int length = 0; length < sealed.length; length++) {
