@@ -125,6 +125,7 @@ class SoakTest {
    * it was away, and all have heard the same of each other.
    */
   private void awaitRecovery() {
+    cluster.awaitLeader(SharedCluster.NODES);
     await("the cluster serves as before")
         .untilAsserted(
             () -> {

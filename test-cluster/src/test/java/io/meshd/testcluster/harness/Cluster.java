@@ -30,9 +30,6 @@ public final class Cluster implements AutoCloseable {
   /** Limit for one command; only a hang reaches it. A load generator runs as long as its test. */
   private static final int COMMAND_SECONDS = Integer.getInteger("meshd.commandSeconds", 900);
 
-  /** Limit for the election of a leader; only a hang reaches it. */
-  private static final Duration ELECTION_LIMIT = Duration.ofSeconds(90);
-
   /** The module {@code test-cluster}, with its scripts. */
   private static final Path FOLDER = Path.of("").toAbsolutePath();
 
@@ -174,20 +171,19 @@ public final class Cluster implements AutoCloseable {
     return meshctl("n1", args);
   }
 
-  /**
-   * Runs meshctl on a node, where it must succeed, and returns its output. On a busy machine the
-   * managers may need longer for the election of a leader than a command waits for one. Then this
-   * repeats the command, as a user would.
-   */
+  /** Runs meshctl on a node, where it must succeed, and returns its output. */
   public String meshctl(String node, List<String> args) {
-    String[] line = args.toArray(String[]::new);
-    long begun = System.nanoTime();
-    CommandResult result = meshctl(node, line);
-    while (result.err().contains("The swarm does not have a leader.")
-        && System.nanoTime() - begun < ELECTION_LIMIT.toNanos()) {
-      result = meshctl(node, line);
-    }
-    return result.orFail();
+    return meshctl(node, args.toArray(String[]::new)).orFail();
+  }
+
+  /**
+   * Waits until these managers reach a leader. Only for a test that has just caused an election: at
+   * any other time, a missing leader is a failure.
+   */
+  public void awaitLeader(List<String> managers) {
+    Awaitility.await("a leader for " + managers)
+        .pollDelay(Duration.ZERO)
+        .untilAsserted(() -> managers.forEach(node -> meshctl(node, List.of("node", "ls", "-q"))));
   }
 
   /** Creates an overlay network. */
@@ -293,7 +289,10 @@ public final class Cluster implements AutoCloseable {
   }
 
   public void start(String node) {
-    script("start", node).orFail();
+    CompletableFuture<CommandResult> started =
+        CompletableFuture.supplyAsync(() -> script("start", node), Thread::startVirtualThread);
+    StartPriority.raiseUntil(started, state().resolve(node).resolve("meshd.pid"));
+    started.join().orFail();
   }
 
   public void stop(String node) {

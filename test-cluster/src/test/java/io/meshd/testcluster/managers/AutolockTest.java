@@ -97,6 +97,7 @@ public class AutolockTest {
   private void restart(String node) {
     cluster.kill(node);
     cluster.start(node);
+    cluster.awaitLeader(List.of("n1", "n2")); // the node may have been the leader
   }
 
   private void awaitManaging(String node) {
@@ -259,6 +260,8 @@ public class AutolockTest {
     awaitManaging("n3");
     cluster.meshctl(List.of("node", "demote", "n3"));
     awaitKeysInClear("n3", true);
+    cluster.awaitLeader(List.of("n1")); // n3 may have been the leader
+
     cluster.meshctl(List.of("node", "promote", "n3"));
     awaitKeysInClear("n3", false);
     awaitManaging("n3");

@@ -227,8 +227,8 @@ class ManagersTest {
   }
 
   /**
-   * Promotes or demotes a node. While the managers elect a leader, they may not know whether the
-   * change was made; then this repeats it, as a user would.
+   * Promotes or demotes a node. That changes the quorum or removes the leader, and so can cause an
+   * election. The managers then may not know whether the change was made, and this repeats it.
    */
   private void changeRole(String manager, String verb, String node) {
     List<CommandResult> results = new ArrayList<>();
@@ -239,13 +239,17 @@ class ManagersTest {
           return !results.getLast().err().contains("The swarm does not have a leader.");
         });
     String said = results.getLast().orFail();
-    if (results.size() == 1) {
-      String expected =
-          verb.equals("promote")
-              ? "Node %s promoted to a manager in the swarm."
-              : "Manager %s demoted in the swarm.";
-      assertEquals(expected.formatted(node), said);
+    String changed =
+        verb.equals("promote")
+            ? "Node %s promoted to a manager in the swarm."
+            : "Manager %s demoted in the swarm.";
+    String unchanged =
+        verb.equals("promote") ? "Node %s is already a manager." : "Node %s is already a worker.";
+    if (results.size() > 1) {
+      System.out.printf("%s %s waited for a leader, %d calls%n", verb, node, results.size());
     }
+    boolean doneByEarlierCall = results.size() > 1 && said.startsWith(unchanged.formatted(node));
+    assertTrue(doneByEarlierCall || said.equals(changed.formatted(node)), said);
   }
 
   private void assertWritesContinue(String when) {
