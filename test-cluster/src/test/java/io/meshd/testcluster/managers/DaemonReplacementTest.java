@@ -74,21 +74,12 @@ class DaemonReplacementTest {
 
   private static final Pattern DATAGRAMS = Pattern.compile("(\\d+) datagrams, (\\d+) lost");
 
-  private static final Pattern SILENCE = Pattern.compile("longest silence (\\d+) ms");
-
-  /**
-   * Silence, in milliseconds, after which connections through a virtual IP may break. On a machine
-   * that is busy with other tests a daemon may start so slowly that the other nodes declare its
-   * node down, and then they reset the connections that a virtual IP leads there.
-   */
-  private static final int DECLARED_DOWN_MILLIS = LONG ? Integer.MAX_VALUE : 3_000;
-
   @TempDir Path folder;
 
   private final Cluster cluster = Cluster.shared(DaemonReplacementTest.class);
   private final ServiceCommands services = new ServiceCommands(cluster);
 
-  private final List<Process> talkers = new ArrayList<>();
+  private final List<OpenConnections> opened = new ArrayList<>();
 
   @BeforeAll
   void service() {
@@ -120,10 +111,7 @@ class DaemonReplacementTest {
   @AfterAll
   void down() {
     try (cluster) {
-      for (Process talker : talkers) {
-        talker.descendants().forEach(ProcessHandle::destroy);
-        talker.destroy();
-      }
+      opened.forEach(OpenConnections::kill);
       cluster.sh("n1", UDP_BATCHES + " on");
     }
   }
@@ -152,8 +140,9 @@ class DaemonReplacementTest {
   void replacedDaemonsFailNoRequestAndBreakNoConnection() throws Exception {
     long downBefore = nodesDeclaredDown();
     List<Path> reports = startEchoClients("upgrades");
-    List<Path> published =
-        List.of(talkThrough("n1", PRESERVING_PORT, 10), talkThrough("n3", ECHO_PORT, 10));
+    OpenConnections published = newConnections();
+    published.open("n1", PRESERVING_PORT, 10);
+    published.open("n3", ECHO_PORT, 10);
     Path stopFile = folder.resolve("done");
     Path output = folder.resolve("requests");
     long begin = System.nanoTime();
@@ -173,9 +162,8 @@ class DaemonReplacementTest {
     System.out.println(result + " in " + (System.nanoTime() - begin) / 1_000_000_000 + " s");
     assertTrue(result.endsWith(" requests, 0 failed"), result);
     assertEquals(downBefore, nodesDeclaredDown(), "nodes declared down in the log of n1");
-    stop(published);
+    published.assertNoneBroke();
     assertNoneBroke(reports);
-    assertAllResumed(published);
   }
 
   /** The clients compare every byte that comes back. */
@@ -184,18 +172,17 @@ class DaemonReplacementTest {
   @Timeout(value = 30, unit = TimeUnit.MINUTES)
   void thousandPublishedConnectionsOutlastTwentyReplacements() throws Exception {
     List<String> nodes = List.of("n2", "n3");
-    List<Path> reports = new ArrayList<>();
+    OpenConnections published = newConnections();
     for (String node : nodes) {
-      reports.add(talkThrough(node, ECHO_PORT, 250));
-      reports.add(talkThrough(node, PRESERVING_PORT, 250));
+      published.open(node, ECHO_PORT, 250);
+      published.open(node, PRESERVING_PORT, 250);
     }
     for (int i = 0; i < 20; i++) {
       runOnAll(nodes, "stop", "--replaced");
       runOnAll(nodes, "start");
       nodes.forEach(this::awaitPage);
     }
-    stop(reports);
-    assertAllResumed(reports);
+    published.assertNoneBroke();
   }
 
   /** Runs a script for all nodes concurrently. */
@@ -211,29 +198,9 @@ class DaemonReplacementTest {
     }
   }
 
-  /** Opens connections from outside the cluster; returns the file that will hold the report. */
-  private Path talkThrough(String node, int port, int connections) throws IOException {
-    String address = Cluster.address(node);
-    String listening = "ss -Hltn 'sport = :%d'".formatted(port);
-    await().until(() -> !cluster.sh(node, listening).isBlank());
-    Path file = folder.resolve(node + "-" + port);
-    talkers.add(
-        cluster.background(
-            folder.resolve(file.getFileName() + ".log"),
-            "client",
-            ServiceCommands.program(
-                EchoPeer.class, "talk", address, "" + port, "" + connections, "500", "" + file)));
-    await().atMost(Duration.ofSeconds(90)).until(() -> Files.exists(file));
-    return file;
-  }
-
-  private static void assertAllResumed(List<Path> reports) throws IOException {
-    for (Path file : reports) {
-      await().atMost(Duration.ofMinutes(4)).until(() -> Files.size(file) > 0);
-      List<String> report = Files.readAllLines(file);
-      System.out.println(file.getFileName() + ": " + report);
-      assertTrue(report.get(1).contains(" 0 broken, "), report.toString());
-    }
+  private OpenConnections newConnections() throws IOException {
+    opened.add(new OpenConnections(cluster));
+    return opened.getLast();
   }
 
   private static void stop(List<Path> reports) throws IOException {
@@ -355,13 +322,8 @@ class DaemonReplacementTest {
       await().atMost(Duration.ofMinutes(4)).until(() -> Files.size(file) > 0);
       List<String> report = Files.readAllLines(file);
       System.out.println(report);
-      Matcher silence = SILENCE.matcher(report.getFirst());
-      assertTrue(silence.find(), report.toString());
-      boolean direct = file.equals(reports.getFirst());
-      if (direct || Integer.parseInt(silence.group(1)) < DECLARED_DOWN_MILLIS) {
-        assertTrue(report.getFirst().contains(" 0 errors, "), report.toString());
-        assertTrue(report.get(1).contains(" 0 broken, "), report.toString());
-      }
+      assertTrue(report.getFirst().contains(" 0 errors, "), report.toString());
+      assertTrue(report.get(1).contains(" 0 broken, "), report.toString());
     }
     return reports;
   }
