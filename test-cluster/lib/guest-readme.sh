@@ -2,7 +2,7 @@
 # Sourced by test-cluster/guests: types the README's commands as they stand there. The guest is its n1; n2 and n3 are
 # nodes in namespaces. There is no registry, so each Engine gets the images nginx and redis beforehand.
 
-PREVIOUS_RELEASE=cbce2524
+PREVIOUS_RELEASE=b5c38dbe
 
 readme_scenario() {
   step prepare_readme
@@ -24,7 +24,6 @@ upgrade_scenario() {
   step check_readme_services
   step upgrade_nodes
   step check_readme_services
-  step apply_stored_label
   step check_client_address
 }
 
@@ -103,7 +102,7 @@ prepare_readme() {
 
 prepare_guest() {
   guest 'mount -r /dev/vdb /mnt && docker load --input /mnt/nginx.tar && docker load --input /mnt/redis.tar'
-  # Neither Docker nor 0.2 works while networkd manages every Ethernet device.
+  # Docker does not work while networkd manages every Ethernet device.
   [ "$GUEST" != debian12 ] || guest 'sed -i s/Type=ether/Name=en*/ /etc/systemd/network/80-wired.network && networkctl reload'
 }
 
@@ -118,12 +117,10 @@ type_install_command() {
 
 install_previous_release() {
   skip_make_caches
-  # 0.2 fails `docker info`, and with it `stack deploy`, unless the Engine has a warning.
-  guest sysctl net.bridge.bridge-nf-call-ip6tables=0
   guest apt install /mnt/previous.deb
   runs_previous_release
 }
-runs_previous_release() { prints 0.1.0 manager version; } # as 0.2 calls itself
+runs_previous_release() { prints ".$PREVIOUS_RELEASE" manager version; } # a version ends with its commit
 runs_current_release() { manager version && ! runs_previous_release; }
 
 type_cluster_commands() {
@@ -174,9 +171,4 @@ upgrade_nodes() {
   done
   eventually services_have_replicas
   [ "$(running_tasks)" = "$before" ] || die "the upgrade replaced tasks:"$'\n'"$before"$'\nbecame\n'"$(running_tasks)"
-}
-
-# The previous release has stored the stack file's label without knowing it.
-apply_stored_label() {
-  guest 'cd /mnt && docker -H unix:///run/meshd/meshd.sock stack deploy -c stack.yml shop'
 }
