@@ -2,40 +2,30 @@ package io.meshd.testcluster.managers;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.junit.jupiter.api.Assertions.fail;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.ReleasedMeshctl;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** A cluster that starts with the daemons of a released commit, which a test upgrades. */
 final class ReleasedCluster implements AutoCloseable {
   private static final int NO_HISTORY_EXIT_CODE = 3;
-
-  /** Parts of the errors with which a released daemon times out; the swarm is then formed again. */
-  private static final List<String> GAVE_UP =
-      List.of("no answer", "request timed out", "does not have a leader");
 
   private final Cluster cluster;
   private final ReleasedMeshctl meshctl;
   private final List<String> nodes;
   private final List<String> managers;
 
-  /** For each upgraded node, how many bytes of its log the released daemon wrote. */
-  private final Map<String, Long> releasedLogBytes = new ConcurrentHashMap<>();
-
-  /** Makes the nodes n1 to nN, managers first. Skips the test if the git history is missing. */
+  /** Makes the nodes n1 to nN, managers first. */
   ReleasedCluster(String commit, int managerCount, int workerCount, boolean docker)
       throws Exception {
     nodes = IntStream.rangeClosed(1, managerCount + workerCount).mapToObj(i -> "n" + i).toList();
@@ -45,7 +35,7 @@ final class ReleasedCluster implements AutoCloseable {
     try {
       meshctl = new ReleasedMeshctl(build(commit), cluster.state());
       concurrently(nodes, node -> cluster.script("lib/released", commit, node).orFail());
-      await().atMost(Duration.ofMinutes(20)).until(this::swarmForms);
+      formSwarm();
     } catch (Exception | AssertionError e) {
       cluster.close();
       throw e;
@@ -57,9 +47,11 @@ final class ReleasedCluster implements AutoCloseable {
     int exitCode = cluster.startScript(output, "lib/released", commit).waitFor();
     String printed = Files.readString(output).strip();
     if (exitCode == NO_HISTORY_EXIT_CODE) {
-      System.out.println("UpgradeTest is skipped: " + printed);
+      assumeFalse(
+          Boolean.getBoolean("meshd.noHistory"),
+          "-Dmeshd.noHistory=true: the git history with the released versions is missing");
+      fail(printed + "\nTo skip the upgrade tests instead, pass -Dmeshd.noHistory=true.");
     }
-    assumeTrue(exitCode != NO_HISTORY_EXIT_CODE, printed);
     assertEquals(0, exitCode, printed);
     return Path.of(printed.lines().toList().getLast());
   }
@@ -75,34 +67,14 @@ final class ReleasedCluster implements AutoCloseable {
         .join();
   }
 
-  /**
-   * Joins all nodes. On a busy machine a released daemon gives up a join before the manager
-   * responds, and the manager may admit the node all the same. So all nodes leave then, and this
-   * returns false.
-   */
-  private boolean swarmForms() throws Exception {
-    List<String> members = new ArrayList<>();
-    try {
-      released("n1", "swarm", "init", "--advertise-addr", Cluster.address("n1"));
-      members.add("n1");
-      String first = Cluster.address("n1") + ":2377";
-      for (String node : nodes.subList(1, nodes.size())) {
-        String role = managers.contains(node) ? "manager" : "worker";
-        String token = released("n1", "swarm", "join-token", "-q", role);
-        String own = Cluster.address(node);
-        released(node, "swarm", "join", "--advertise-addr", own, "--token", token, first);
-        members.add(node);
-      }
-      return true;
-    } catch (AssertionError e) {
-      if (GAVE_UP.stream().noneMatch(String.valueOf(e.getMessage())::contains)) {
-        throw e;
-      }
-      System.out.println("the released nodes begin again: " + e.getMessage());
-      for (String node : members.reversed()) {
-        released(node, "swarm", "leave", "--force");
-      }
-      return false;
+  private void formSwarm() throws Exception {
+    released("n1", "swarm", "init", "--advertise-addr", Cluster.address("n1"));
+    String first = Cluster.address("n1") + ":2377";
+    for (String node : nodes.subList(1, nodes.size())) {
+      String role = managers.contains(node) ? "manager" : "worker";
+      String token = released("n1", "swarm", "join-token", "-q", role);
+      String own = Cluster.address(node);
+      released(node, "swarm", "join", "--advertise-addr", own, "--token", token, first);
     }
   }
 
@@ -125,13 +97,11 @@ final class ReleasedCluster implements AutoCloseable {
 
   /** Replaces the daemons of these nodes with the current one, all at the same time. */
   void upgrade(String... upgraded) {
-    concurrently(
-        List.of(upgraded),
-        node -> {
-          cluster.script("stop", "--replaced", node).orFail();
-          releasedLogBytes.put(node, log(node).toFile().length());
-        });
+    concurrently(List.of(upgraded), node -> cluster.script("stop", "--replaced", node).orFail());
     concurrently(List.of(upgraded), cluster::start);
+    if (Stream.of(upgraded).anyMatch(managers::contains)) {
+      cluster.awaitLeader(managers);
+    }
   }
 
   /** The leader's hostname, as a manager sees it; empty while there is none. */
@@ -161,25 +131,7 @@ final class ReleasedCluster implements AutoCloseable {
         """);
     await("a leader among " + others).until(() -> leader(others.getFirst()), others::contains);
     cluster.sh(manager, "nft delete table inet election");
-  }
-
-  /**
-   * Whether a released leader has declared a node down. It does so after three seconds of silence,
-   * which a busy machine can cause, and then replaces the node's tasks.
-   */
-  boolean releasedLeaderLostNode() throws IOException {
-    for (String manager : managers) {
-      byte[] log = Files.readAllBytes(log(manager));
-      long length = releasedLogBytes.getOrDefault(manager, (long) log.length);
-      if (new String(log, 0, (int) length, StandardCharsets.UTF_8).contains(" is DOWN: ")) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  private Path log(String node) {
-    return cluster.state().resolve(node).resolve("meshd.log");
+    cluster.awaitLeader(managers);
   }
 
   @Override

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
-import io.meshd.testcluster.harness.CommandResult;
 import io.meshd.testcluster.harness.ServiceCommands;
 import io.meshd.testcluster.harness.Task;
 import io.meshd.testcluster.peer.Requests;
@@ -28,16 +27,18 @@ import org.junit.jupiter.api.io.TempDir;
  * it was, no task is replaced, and the released meshctl still works.
  *
  * <p>With {@code -Dmeshd.long=true} there are containers, forty more services and a worker that is
- * upgraded first, and each mix of old and new daemons runs for a minute. The tests are skipped,
- * with a message, where the project's git history is missing.
+ * upgraded first, and each mix of old and new daemons runs for a minute. The tests need the
+ * project's git history; where it is missing, {@code -Dmeshd.noHistory=true} skips them.
  */
 @Timeout(value = 60, unit = TimeUnit.MINUTES)
 class UpgradeTest {
-  /** Without the long form, GoldenFormatTest reads its files. */
+  /** 0.1 and 0.2. Without the long form, ReleasedDataTest opens their files. */
   private static final String FIRST_RELEASE = "4670397";
 
-  /** test-cluster/verify builds it ahead of this test. */
-  private static final String PREVIOUS_RELEASE = "cbce2524";
+  private static final String SECOND_RELEASE = "cbce2524";
+
+  /** 0.3, which test-cluster/verify builds ahead of this test. */
+  private static final String PREVIOUS_RELEASE = "b5c38dbe";
 
   private static final boolean LONG = Boolean.getBoolean("meshd.long");
   private static final Duration MIXED_VERSIONS_TIME = Duration.ofSeconds(LONG ? 60 : 0);
@@ -60,13 +61,46 @@ class UpgradeTest {
     }
   }
 
+  @Test
+  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  void opensDataOfSecondReleaseAndRefusesRulesUntilAllNodesAreUpgraded() throws Exception {
+    try (ReleasedCluster nodes = new ReleasedCluster(SECOND_RELEASE, 1, 1, true)) {
+      UpgradeWorkload workload = new UpgradeWorkload(nodes);
+      // 0.2 accepts a template with a missing label. Such a service must go on running.
+      addPayloadsAndFinishedTasks(nodes, workload, "data-{{.Service.Labels.missing}}");
+      workload.record();
+      String[] createWithRule =
+          ("service create -d --name guarded --replicas 0 --network plain --runtime process"
+                  + " --label io.meshd.allow-from=none true")
+              .split(" ", -1);
+
+      nodes.upgrade("n1");
+      // A node reports its new version a moment after its start.
+      await()
+          .until(
+              () -> nodes.cluster().meshctl("n1", createWithRule).err(),
+              error -> error.contains("meshd is too old on n2:"));
+
+      nodes.upgrade("n2");
+      workload.assertUnchanged();
+      assertOldTasksKeepPayloads(nodes, "all-new");
+      workload.assertReleasedMeshctlWorks();
+      await().untilAsserted(() -> nodes.cluster().meshctl("n1", createWithRule).orFail());
+    }
+  }
+
   /** Three managers, then the worker n4, are upgraded while clients send requests. */
   @Test
   void rollingUpgradeFromPreviousReleaseReplacesNoTask() throws Exception {
     try (ReleasedCluster nodes = new ReleasedCluster(PREVIOUS_RELEASE, 3, LONG ? 2 : 1, LONG)) {
       UpgradeWorkload workload = new UpgradeWorkload(nodes);
-      addPayloadsAndFinishedTasks(nodes, workload);
+      addPayloadsAndFinishedTasks(nodes, workload, "data-");
+      UpgradeRules rules = new UpgradeRules(nodes, workload);
       workload.record();
+      OpenConnections connections = new OpenConnections(nodes.cluster());
+      // A manager and a worker; each client is a JVM.
+      connections.open("n2", UpgradeRules.ECHO_PORT, 4);
+      connections.open("n4", UpgradeRules.PRESERVING_PORT, 4);
 
       Path stopFile = folder.resolve("done");
       Path output = folder.resolve("requests");
@@ -74,81 +108,47 @@ class UpgradeTest {
       try {
         if (LONG) {
           nodes.upgrade("n5");
-          assertMixWorks(nodes, workload, "new-worker");
+          assertMixWorks(nodes, workload, rules, "new-worker");
         }
 
-        String leader = await().until(() -> nodes.leader("n1"), name -> !name.isEmpty());
+        String leader = nodes.leader("n1");
+        assertTrue(nodes.managers().contains(leader), "the leader: " + leader);
         for (String follower : nodes.managers()) {
           if (!follower.equals(leader)) {
             nodes.upgrade(follower);
             workload.assertUnchanged();
           }
         }
-        assertMixWorks(nodes, workload, "new-followers");
-        String upgraded =
-            nodes.managers().stream().filter(one -> !one.equals(leader)).findFirst().orElseThrow();
-        awaitRuleRefused(nodes, upgraded, leader);
+        assertMixWorks(nodes, workload, rules, "new-followers");
 
         nodes.moveLeadershipFrom(leader);
-        assertMixWorks(nodes, workload, "new-leader");
-        assertOlderManagerForwardsRefusal(nodes, leader);
+        assertMixWorks(nodes, workload, rules, "new-leader");
 
         nodes.upgrade(leader);
-        assertMixWorks(nodes, workload, "new-managers");
-        awaitRuleRefused(nodes, "n1", "n4");
+        assertMixWorks(nodes, workload, rules, "new-managers");
 
         nodes.upgrade("n4");
-        assertMixWorks(nodes, workload, "all-new");
+        assertMixWorks(nodes, workload, rules, "all-new");
       } finally {
         Files.createFile(stopFile);
       }
       assertTrue(requests.waitFor(300, TimeUnit.SECONDS), "the requests end");
       String result = Files.readString(output).strip();
-      boolean lostNode = nodes.releasedLeaderLostNode();
-      System.out.println(result + (lostNode ? "; the released leader declared a node down" : ""));
-      assertTrue(lostNode || result.endsWith(" requests, 0 failed"), result);
+      System.out.println(result);
+      assertTrue(result.endsWith(" requests, 0 failed"), result);
+      connections.assertNoneBroke();
       assertReleasedMetricsExist(nodes);
       workload.assertReleasedMeshctlWorks();
     }
   }
 
-  private static CommandResult createWithRule(ReleasedCluster nodes, String manager) {
-    String line =
-        "service create -d --name guarded --replicas 0 --network plain --runtime process"
-            + " --label io.meshd.allow-from=none true";
-    return nodes.cluster().meshctl(manager, line.split(" ", -1));
-  }
-
-  /** Repeats the call while an election or a node's new description is under way. */
-  private static void awaitRuleRefused(ReleasedCluster nodes, String manager, String older) {
-    await()
-        .untilAsserted(
-            () -> {
-              String error = createWithRule(nodes, manager).err();
-              assertTrue(error.contains("meshd is too old on " + older + ":"), error);
-            });
-  }
-
-  /** On a busy machine the older manager may lead again, and then accepts the label itself. */
-  private static void assertOlderManagerForwardsRefusal(ReleasedCluster nodes, String older) {
-    CommandResult result = createWithRule(nodes, older);
-    if (!result.err().contains("meshd is too old on " + older + ":")) {
-      nodes.moveLeadershipFrom(older);
-      var _ = nodes.cluster().meshctl(older, "service", "rm", "guarded");
-      awaitRuleRefused(nodes, older, older);
-    }
-  }
-
   /** Adds what the first release did not have, and tasks that must not run a second time. */
-  private void addPayloadsAndFinishedTasks(ReleasedCluster nodes, UpgradeWorkload workload)
-      throws Exception {
+  private void addPayloadsAndFinishedTasks(
+      ReleasedCluster nodes, UpgradeWorkload workload, String data) throws Exception {
     workload.released("secret create key", file("old-secret"));
     workload.released("config create --template-driver golang conf", file("{{.Node.Hostname}}"));
-    // New services cannot refer to a missing label; this one must go on running.
     workload.createService(
-        "vault --mode global --env DATA=data-{{.Service.Labels.missing}} " + PAYLOADS,
-        "sleep",
-        "1000000");
+        "vault --mode global --env DATA=" + data + " " + PAYLOADS, "sleep", "1000000");
     workload.createService("job --mode replicated-job", "true");
     workload.createService("once --restart-condition none", "true");
     ServiceCommands services = new ServiceCommands(nodes.cluster());
@@ -160,7 +160,7 @@ class UpgradeTest {
               shown -> shown.split("meshd.docker-api", -1).length > nodes.nodes().size());
       workload.released(
           "service create -d --no-resolve-image --name boxed --mode global --network plain"
-              + " --env DATA=data- --mount src=data-{{.Service.Labels.missing}},dst=/data "
+              + " --env DATA=data- --mount src=%s,dst=/data ".formatted(data)
               + PAYLOADS
               + " busybox sleep 1000000");
       services.awaitConverged("boxed");
@@ -179,10 +179,19 @@ class UpgradeTest {
   }
 
   /** Asserts that old tasks keep what they have, and that every node starts new ones. */
-  private void assertMixWorks(ReleasedCluster nodes, UpgradeWorkload workload, String mix)
+  private void assertMixWorks(
+      ReleasedCluster nodes, UpgradeWorkload workload, UpgradeRules rules, String mix)
       throws Exception {
-    Thread.sleep(MIXED_VERSIONS_TIME);
-    workload.assertUnchanged();
+    long begun = System.nanoTime();
+    assertNewTasksGetPayloads(nodes, mix);
+    do {
+      workload.assertUnchanged();
+      rules.assertEnforced();
+    } while (System.nanoTime() - begun < MIXED_VERSIONS_TIME.toNanos());
+    assertOldTasksKeepPayloads(nodes, mix);
+  }
+
+  private static void assertOldTasksKeepPayloads(ReleasedCluster nodes, String mix) {
     ServiceCommands services = new ServiceCommands(nodes.cluster());
     String script = "echo $DATA $(cat /run/secrets/key) $(cat /run/app.conf)";
     for (Task task : services.awaitRunning("vault", nodes.nodes().size())) {
@@ -197,8 +206,6 @@ class UpgradeTest {
             mix);
       }
     }
-    assertNewTasksGetPayloads(nodes, mix);
-    workload.assertUnchanged();
   }
 
   /** Runs a task on every node that prints its environment, an old and a new secret, a config. */

@@ -19,7 +19,6 @@ final class UpgradeWorkload {
   static final int PORT = 8080;
 
   private static final int EXTRA_SERVICES = Boolean.getBoolean("meshd.long") ? 40 : 0;
-  private static final Duration API_TIMEOUT = Duration.ofSeconds(20);
 
   /** API paths that show what users create. */
   private static final List<String> API_PATHS =
@@ -95,11 +94,7 @@ final class UpgradeWorkload {
             () -> {
               Set<String> missing = new TreeSet<>(recordedLines);
               missing.removeAll(apiLines());
-              if (nodes.releasedLeaderLostNode()) {
-                missing.removeIf(line -> line.matches("n\\d/tasks/.*"));
-              } else {
-                assertEquals(recordedTasks, tasksOfRecordedServices(), "no task is replaced");
-              }
+              assertEquals(recordedTasks, tasksOfRecordedServices(), "no task is replaced");
               assertEquals(Set.of(), missing);
             });
     assertNetworksWork();
@@ -162,13 +157,8 @@ final class UpgradeWorkload {
     return all.stream().map(address -> address.replaceFirst("/.*", "")).toList();
   }
 
-  /** Asks until a manager responds: during an election they refuse to. */
   private JsonNode ask(String node, String path) {
-    NodeApi api = new NodeApi(cluster.state(), node);
-    return await(path + " on " + node)
-        .pollDelay(Duration.ZERO)
-        .until(() -> api.ask("GET", path, null, API_TIMEOUT), NodeApi.Answer::done)
-        .body();
+    return new NodeApi(cluster.state(), node).get(path);
   }
 
   /** A line for every value of the API, for example {@code n1/networks/ID/Name = "plain"}. */
