@@ -69,13 +69,6 @@ final class HandoverReader implements AutoCloseable {
     return Objects.requireNonNull(descriptors.remove(Handover.PREFIX + written));
   }
 
-  /** Like {@link #take}, for a TCP socket: it no longer resets its peer when it is closed. */
-  int takeTcp(int written) {
-    int fd = take(written);
-    SocketTuning.resetOnClose(fd, false);
-    return fd;
-  }
-
   /** The sessions of a UDP socket, the longest silent first. Each is returned once only. */
   List<Handover.Session> sessionsOf(String listener) {
     return Objects.requireNonNullElse(sessions.remove(listener), List.of());

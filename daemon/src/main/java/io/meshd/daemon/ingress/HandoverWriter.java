@@ -22,9 +22,9 @@ final class HandoverWriter {
 
   void add(Handover.Connection connection) {
     connections.add(connection);
-    ownTcp(connection.client().fd());
+    own(connection.client().fd());
     if (connection.upstream() != null) {
-      ownTcp(connection.upstream().fd());
+      own(connection.upstream().fd());
     }
     for (Handover.Relay relay : List.of(connection.toBackend(), connection.toClient())) {
       if (relay.unsent() > 0) {
@@ -37,11 +37,6 @@ final class HandoverWriter {
   void add(Handover.Session session) {
     sessions.add(session);
     own(session.upstream().fd());
-  }
-
-  private void ownTcp(int fd) {
-    SocketTuning.resetOnClose(fd, true);
-    own(fd);
   }
 
   private void own(int fd) {

@@ -122,6 +122,7 @@ final class Listener {
         SocketTuning.reset(client.fd());
         return;
       }
+      SocketTuning.resetOnClose(client.fd(), true);
       ProxyLoop target = loops.lightestOr(loop);
       if (target == loop) {
         ProxiedConnection.begin(loop, port, client);

@@ -33,6 +33,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>OVER: both sockets are closed.
  * </ul>
  *
+ * <p>Both sockets have a linger time of zero until their clean close, so the kernel resets client
+ * and task if the daemon crashes.
+ *
  * <p>This file is longer than most because the states depend on each other.
  */
 final class ProxiedConnection implements Poller.Ready {
@@ -140,7 +143,7 @@ final class ProxiedConnection implements Poller.Ready {
   /** Continues a connection of the previous daemon; on the loop. */
   static void resume(
       ProxyLoop loop, PortContext port, Handover.Connection handed, HandoverReader from) {
-    Client client = handed.client().on(from.takeTcp(handed.client().fd()));
+    Client client = handed.client().on(from.take(handed.client().fd()));
     port.resume(client);
     ProxiedConnection connection = new ProxiedConnection(loop, port, client);
     loop.add(connection);
@@ -153,7 +156,7 @@ final class ProxiedConnection implements Poller.Ready {
     proxyHeaderDue = handed.proxyHeaderDue();
     attempts = handed.phase() == Handover.Phase.NEW ? 0 : 1;
     Handover.Upstream upstream = handed.upstream();
-    Side side = upstream == null ? null : new Side(from.takeTcp(upstream.fd()), 1);
+    Side side = upstream == null ? null : new Side(from.take(upstream.fd()), 1);
     backendSide = side;
     toBackend.resume(handed.toBackend(), side, from);
     toClient.resume(handed.toClient(), clientSide, from);
@@ -270,6 +273,7 @@ final class ProxiedConnection implements Poller.Ready {
       failed(IngressCounter.FAILED_ALL_BACKENDS);
       return true;
     }
+    SocketTuning.resetOnClose(fd, true);
     Side side = new Side(fd, 1 + attempts % BACKEND_TAGS);
     side.nagle = true;
     backendSide = side;
@@ -675,7 +679,7 @@ final class ProxiedConnection implements Poller.Ready {
     if (reset) {
       SocketTuning.reset(side.fd);
     } else {
-      Libc.close(side.fd);
+      SocketTuning.closeCleanly(side.fd);
     }
   }
 }

@@ -76,7 +76,16 @@ final class SocketTuning {
     Libc.close(fd);
   }
 
-  /** Sets whether the last close, by whichever process, sends RST. */
+  /** Closes with FIN, after the bytes that are not sent yet. */
+  static void closeCleanly(int fd) {
+    resetOnClose(fd, false);
+    Libc.close(fd);
+  }
+
+  /**
+   * Sets whether the last close, by whichever process, sends RST. Never set it on a listener: an
+   * older daemon may take that over, and would reset connections that end cleanly.
+   */
   static void resetOnClose(int fd, boolean reset) {
     Libc.setsockopt(fd, SOL_SOCKET, SO_LINGER, (reset ? NO_LINGER : LINGER_OFF).address(), 8);
   }
