@@ -74,9 +74,6 @@ import org.jspecify.annotations.Nullable;
 final class NodeComponents implements AutoCloseable {
   private static final Duration WIND_DOWN = Duration.ofSeconds(1);
 
-  /** Time for connections through published ports to finish before the daemon ends. */
-  private static final Duration LAST_CONNECTIONS = Duration.ofSeconds(2);
-
   private final Deque<AutoCloseable> opened = new ArrayDeque<>();
   private final SocketKeeper keeper;
   private final Dataplane dataplane;
@@ -449,7 +446,7 @@ final class NodeComponents implements AutoCloseable {
     try {
       if (succeeded) {
         Thread.sleep(WIND_DOWN);
-        ingress.handOver(LAST_CONNECTIONS);
+        ingress.handOver();
       } else {
         ingress.stopListening();
         Thread.sleep(WIND_DOWN);

@@ -4,7 +4,6 @@ import io.meshd.daemon.host.linux.ListeningPort;
 import io.meshd.daemon.host.linux.SocketKeeper;
 import io.meshd.dataplane.sys.Failures;
 import java.net.InetAddress;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -44,8 +43,6 @@ public final class Ingress implements AutoCloseable {
    * the addresses of ports that other programs have on some.
    */
   private static final long CHECK_MILLIS = 5000;
-
-  private static final long POLL_MILLIS = 5;
 
   /** How long connections of the last process wait for the first {@link #apply}. */
   private static final long RESUME_NANOS = TimeUnit.MINUTES.toNanos(2);
@@ -338,24 +335,15 @@ public final class Ingress implements AutoCloseable {
 
   /**
    * Prepares for the next process: accepts no more, so new connections and datagrams wait in the
-   * kept sockets. Returns when no connection is open and no UDP answer is due, or after {@code
-   * atMost}. What is still open at {@link #close} is left to the next process ({@link Handover}).
+   * kept sockets. What is still open at {@link #close} is left to the next process ({@link
+   * Handover}).
    */
-  public void handOver(Duration atMost) throws InterruptedException {
+  public void handOver() {
     runOnHost(
         () -> {
           handedOver = true;
           ports.values().forEach(PublishedPort::pause);
         });
-    long begun = System.nanoTime();
-    while ((loops.connections() > 0 || awaitsAnswers())
-        && System.nanoTime() - begun < atMost.toNanos()) {
-      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
-    }
-  }
-
-  private boolean awaitsAnswers() {
-    return callOnHost(() -> ports.values().stream().anyMatch(PublishedPort::awaitsAnswers));
   }
 
   /**

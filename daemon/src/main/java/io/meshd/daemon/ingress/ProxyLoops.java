@@ -106,10 +106,6 @@ final class ProxyLoops {
     return watchers;
   }
 
-  int connections() {
-    return loops.stream().mapToInt(ProxyLoop::size).sum();
-  }
-
   /** The loop for a connection that {@code loop} accepted: itself, unless it is clearly busier. */
   ProxyLoop lightestOr(ProxyLoop loop) {
     ProxyLoop lightest = loop;

@@ -160,11 +160,6 @@ abstract sealed class PublishedPort permits TcpPort, UdpPort {
   /** Gives up UDP sessions after {@link #pause}; TCP connections belong to their loops. */
   void handOver(HandoverWriter to) {}
 
-  /** Whether a UDP client asked before {@link #pause} and its answer is due. */
-  boolean awaitsAnswers() {
-    return false;
-  }
-
   /**
    * Closes this process's descriptors after {@link #pause}; kept sockets stay open for the next
    * process.

@@ -138,11 +138,6 @@ final class UdpPort extends PublishedPort {
   }
 
   @Override
-  boolean awaitsAnswers() {
-    return addresses.sockets().stream().anyMatch(held -> held.server.awaitsAnswers());
-  }
-
-  @Override
   void handOver(HandoverWriter to) {
     addresses.sockets().forEach(held -> held.server.handOver(to, held.name));
   }

@@ -240,15 +240,6 @@ final class UdpServer implements EpollIoHandle {
         });
   }
 
-  /** Whether an answer is due. */
-  boolean awaitsAnswers() {
-    return onLoop(
-        () -> {
-          long now = System.nanoTime();
-          return sessions.values().stream().anyMatch(session -> session.awaitsAnswer(now));
-        });
-  }
-
   /** Closes the port and its sessions. */
   void shutDown() {
     runOnLoop(this::close);

@@ -22,9 +22,6 @@ final class UdpSession implements EpollIoHandle {
   /** Time for a removed backend's answers after its last datagram. */
   private static final long RETIRED_IDLE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** A hand-over waits no longer than this for an answer. */
-  private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(1);
-
   private final UdpServer server;
   private final DatagramPeer peer;
   private final BackendHealth backend;
@@ -33,7 +30,6 @@ final class UdpSession implements EpollIoHandle {
   private @Nullable IoRegistration registration;
   private long begun = System.nanoTime();
   private long lastSeen;
-  private boolean answerDue;
   private boolean answered;
   private boolean conversation;
   private boolean retired;
@@ -127,12 +123,10 @@ final class UdpSession implements EpollIoHandle {
 
   void asked(long now) {
     lastSeen = now;
-    answerDue = true;
     conversation |= answered;
   }
 
   void answered(long now) {
-    answerDue = false;
     if (!answered) {
       answered = true;
       backend.answered();
@@ -140,10 +134,6 @@ final class UdpSession implements EpollIoHandle {
     if (!retired) {
       lastSeen = now;
     }
-  }
-
-  boolean awaitsAnswer(long now) {
-    return answerDue && now - lastSeen < ANSWER_NANOS;
   }
 
   /** The client went on after an answer. */

@@ -13,7 +13,6 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -79,7 +78,7 @@ class AllowListTest extends PublishedUdpPort {
     List<IngressPort> ports = List.of(tcp(backend).withAllow(List.of("127.0.1.1")));
     try (Ingress first = namespaces.open(directory.resolve("sockets.json"))) {
       first.apply(ports);
-      first.handOver(Duration.ZERO);
+      first.handOver();
     }
     Socket unlisted = connect("127.0.0.1");
     Socket listed = connect("127.0.1.1");

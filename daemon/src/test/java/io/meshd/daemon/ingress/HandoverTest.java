@@ -13,6 +13,7 @@ import io.meshd.daemon.ingress.IngressPort.Backend;
 import io.meshd.dataplane.sys.Libc;
 import io.meshd.dataplane.sys.Netns;
 import java.io.IOException;
+import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -23,7 +24,6 @@ import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -80,8 +80,8 @@ class HandoverTest extends PublishedUdpPort {
     ingress.apply(List.of(ports));
   }
 
-  private void stop() throws InterruptedException {
-    ingress.handOver(Duration.ZERO);
+  private void stop() {
+    ingress.handOver();
     running = false;
     ingress.close();
   }
@@ -271,6 +271,19 @@ class HandoverTest extends PublishedUdpPort {
     for (DatagramSocket client : tasks.keySet()) {
       assertEquals("b", ask(client, "z"));
     }
+  }
+
+  @Test
+  void udpResponseDuringRestartReachesItsClient() throws Exception {
+    UdpBackend slow = UdpBackend.answersWhenTold("late", namespaces, opened);
+    publish(slow.backend());
+    DatagramSocket client = client("127.0.0.1");
+    client.send(new DatagramPacket(new byte[1], 1));
+    slow.awaitQuestion();
+    stop();
+    slow.answer();
+    start(port(null, slow.backend()));
+    assertEquals("late", receive(client));
   }
 
   @Test

@@ -30,8 +30,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -209,7 +207,7 @@ class IngressTest {
       try (Ingress one = namespaces.open(sockets)) {
         one.apply(wanted);
         assertEquals("a", ask("127.0.0.1"));
-        one.handOver(Duration.ofSeconds(10));
+        one.handOver();
         waiting = namespaces.connect("127.0.0.1", PORT);
       }
       try (Ingress next = namespaces.open(sockets)) {
@@ -219,7 +217,7 @@ class IngressTest {
         assertEquals(List.of(), next.bindErrors());
         assertThrows(BindException.class, () -> listenAsAnother(false));
         assertEquals(1, listenLines());
-        next.handOver(Duration.ofSeconds(10));
+        next.handOver();
       }
     }
     try (Ingress last = namespaces.open(sockets)) {
@@ -237,7 +235,7 @@ class IngressTest {
     List<IngressPort> wanted = List.of(new IngressPort(PORT, "web", List.of(named("a").backend())));
     try (Ingress one = namespaces.open(sockets)) {
       one.apply(wanted);
-      one.handOver(Duration.ofSeconds(10));
+      one.handOver();
     }
     namespaces.open(sockets).close(); // a process that failed before it knew its ports
     try (Ingress next = namespaces.open(sockets)) {
@@ -248,26 +246,6 @@ class IngressTest {
         next.apply(wanted);
         assertEquals("a", readAll(waiting));
       }
-    }
-  }
-
-  @Test
-  void handOverWaitsForOpenConnections() throws Exception {
-    publish(echo("a").backend());
-    try (SocketChannel connection = namespaces.connect("127.0.0.1", PORT)) {
-      assertEquals("x", exchange(connection, "x"));
-      Future<?> handing =
-          Executors.newVirtualThreadPerTaskExecutor()
-              .submit(
-                  () -> {
-                    ingress.handOver(Duration.ofMinutes(5));
-                    return null;
-                  });
-      assertEquals("y", exchange(connection, "y"));
-      assertFalse(handing.isDone());
-      connection.shutdownOutput();
-      assertEquals("", readAll(connection));
-      handing.get(90, TimeUnit.SECONDS);
     }
   }
 
@@ -381,7 +359,7 @@ class IngressTest {
             error.message());
         assertEquals(BindError.Clients.ON_LOOPBACK, error.clients());
         assertTrue(one.ports().getFirst().bound());
-        one.handOver(Duration.ofSeconds(10));
+        one.handOver();
       }
       waiting = namespaces.connect("10.78.0.1", PORT);
       ingress = namespaces.open(sockets);

@@ -117,13 +117,13 @@ class UdpSocketsTest extends PublishedUdpPort {
       try (Ingress one = namespaces.open(sockets)) {
         one.apply(wanted);
         assertEquals("a", ask(client, "x"));
-        one.handOver(Duration.ofSeconds(10));
+        one.handOver();
       }
       client.send(new DatagramPacket(new byte[1], 1));
       try (Ingress next = namespaces.open(sockets)) {
         next.apply(wanted);
         assertEquals("a", receive(client));
-        next.handOver(Duration.ofSeconds(10));
+        next.handOver();
       }
     }
     try (Ingress last = namespaces.open(sockets)) {
@@ -131,38 +131,6 @@ class UdpSocketsTest extends PublishedUdpPort {
       assertUnreachable("127.0.0.1");
       bindAsAnother("0.0.0.0").close();
     }
-  }
-
-  @Test
-  void handOverWaitsForDueAnswers() throws Exception {
-    UdpBackend slow = UdpBackend.answersWhenTold("late", namespaces, opened);
-    publish(slow.backend());
-    DatagramSocket client = client("127.0.0.1");
-    client.send(new DatagramPacket(new byte[1], 1));
-    slow.awaitQuestion();
-    Thread ending =
-        Thread.ofVirtual()
-            .start(
-                () -> {
-                  try {
-                    ingress.handOver(Duration.ofSeconds(10));
-                  } catch (InterruptedException e) {
-                    Thread.currentThread().interrupt();
-                  }
-                });
-    DatagramSocket other = client("127.0.0.1");
-    await()
-        .alias("new datagrams wait for the next process")
-        .pollDelay(Duration.ZERO)
-        .pollInterval(Duration.ofMillis(1))
-        .until(
-            () -> {
-              other.send(new DatagramPacket(new byte[1], 1));
-              return datagramsWait();
-            });
-    slow.answer();
-    assertEquals("late", receive(client));
-    ending.join();
   }
 
   @Test
@@ -216,15 +184,6 @@ class UdpSocketsTest extends PublishedUdpPort {
                 }));
     port.unpublish();
     bindAsAnother("0.0.0.0").close();
-  }
-
-  /** Whether datagrams wait in the published port: proc_net_udp(5), the queue received. */
-  private boolean datagramsWait() throws Exception {
-    String port = ":%04X ".formatted(PORT);
-    return namespaces.inHost(
-        () ->
-            Files.readAllLines(Path.of("/proc/thread-self/net/udp6")).stream()
-                .anyMatch(line -> line.contains(port) && !line.contains(":00000000 00:")));
   }
 
   private void assertUnreachable(String address) throws Exception {
