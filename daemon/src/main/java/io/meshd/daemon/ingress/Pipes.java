@@ -14,21 +14,32 @@ final class Pipes {
   /** Pipe capacity; where the kernel does not grant it, 64 KiB. */
   static final int SIZE = 256 * 1024;
 
-  /** Limit for a loop. Further bulk streams are copied. */
-  private static final int MAX_PIPES = 256;
+  /**
+   * Limit for all loops together; further bulk streams are copied. It is half of the default
+   * fs.pipe-user-pages-soft, beyond which root's processes in containers get tiny pipes (pipe(7)).
+   */
+  private static final int MAX_PIPES = 128;
 
-  private static final int MAX_IDLE = 16;
+  private static final int MAX_IDLE = 32;
 
   record Pipe(int out, int in) {}
 
   private final Deque<Pipe> idle = new ArrayDeque<>();
   private final MemorySegment ends = Arena.ofAuto().allocate(8, 4);
+  private final int maxPipes;
+  private final int maxIdle;
   private int pipes;
+
+  /** {@code loops}: how many share the limits. */
+  Pipes(int loops) {
+    maxPipes = Math.max(1, MAX_PIPES / loops);
+    maxIdle = Math.max(1, MAX_IDLE / loops);
+  }
 
   /** An empty pipe, or null at the limit or on an error. */
   @Nullable Pipe take() {
     Pipe pipe = idle.poll();
-    if (pipe != null || pipes >= MAX_PIPES) {
+    if (pipe != null || pipes >= maxPipes) {
       return pipe;
     }
     pipe = create();
@@ -51,7 +62,7 @@ final class Pipes {
 
   /** {@code empty}: whether nothing is left in the pipe; only then it can be reused. */
   void giveBack(Pipe pipe, boolean empty) {
-    if (empty && idle.size() < MAX_IDLE) {
+    if (empty && idle.size() < maxIdle) {
       idle.push(pipe);
     } else {
       close(pipe);

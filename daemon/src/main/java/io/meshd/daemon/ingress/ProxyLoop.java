@@ -28,7 +28,7 @@ final class ProxyLoop {
   private final IngressCounters counters;
   private final List<Consumer<ConnectionInfo>> watchers;
   private final BufferPool buffers;
-  private final Pipes pipes = new Pipes();
+  private final Pipes pipes;
   private final SocketAddress localAddress = new SocketAddress();
   private long buffer;
 
@@ -53,7 +53,9 @@ final class ProxyLoop {
       Poller poller,
       IngressCounters counters,
       List<Consumer<ConnectionInfo>> watchers,
-      BufferPool buffers) {
+      BufferPool buffers,
+      Pipes pipes) {
+    this.pipes = pipes;
     this.watchers = watchers;
     this.buffers = buffers;
     buffer = buffers.take();

@@ -64,7 +64,8 @@ final class ProxyLoops {
               pollers.get(loops.size()),
               counters,
               watchers,
-              new BufferPool(buffersPerLoop)));
+              new BufferPool(buffersPerLoop),
+              new Pipes(count)));
     }
     // Starts the threads now, so that a namespace that cannot be entered is reported at once.
     onEach(_ -> {});

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * hold all buffers of the loop, a relay works without one: it peeks at the bytes in the sender's
  * socket and removes only those that the receiver took. A stream that fills whole buffers is bulk:
  * it goes from socket to socket through a pipe without a copy (splice), until its portions become
- * small again. The FIN is passed on after the last byte.
+ * small again. It holds a pipe only while bytes are in it. The FIN is passed on after the last
+ * byte.
  *
  * <p>Events are edge-triggered: a side counts as readable until a read returned less than asked,
  * and as writable until a write took less than given.
@@ -48,6 +49,7 @@ final class StreamRelay {
 
   private Pipes.@Nullable Pipe pipe;
   private int piped;
+  private boolean bulk;
   private int streak;
 
   /** Bytes read in this turn. */
@@ -68,7 +70,7 @@ final class StreamRelay {
 
   /** Whether whole buffers come, so that each turn takes long. */
   boolean isBulk() {
-    return pipe != null;
+    return bulk;
   }
 
   /** Whether the sender's FIN was passed on to the receiver. */
@@ -94,9 +96,12 @@ final class StreamRelay {
       if (turn >= TURN_BYTES) {
         return true;
       }
-      if (pipe != null && streak == SMALL_PORTIONS) {
-        release();
-        streak = 0;
+      if (bulk) {
+        pipe = streak < SMALL_PORTIONS ? loop.pipes().take() : null;
+        if (pipe == null) {
+          bulk = false;
+          streak = 0;
+        }
       }
       if (pipe != null) {
         splice(pipe, from);
@@ -178,6 +183,9 @@ final class StreamRelay {
   private void sent(int n) {
     if (piped > 0) {
       piped -= n;
+      if (piped == 0) {
+        release();
+      }
       return;
     }
     heldFrom += n;
@@ -209,7 +217,7 @@ final class StreamRelay {
         hold((int) Math.max(sent, 0), (int) n);
       }
     } else if (streak >= BULK_BUFFERS) {
-      pipe = loop.pipes().take();
+      bulk = true;
       streak = 0;
     }
   }
@@ -243,7 +251,7 @@ final class StreamRelay {
     if (sent == n && n < BufferPool.SIZE) {
       from.readable = from.endPending;
     } else if (sent == n && ++streak >= BULK_BUFFERS) {
-      pipe = loop.pipes().take();
+      bulk = true;
       streak = 0;
     }
   }
@@ -251,6 +259,7 @@ final class StreamRelay {
   private void splice(Pipes.Pipe through, Side from) {
     long n = Libc.splice(from.fd, through.in(), Pipes.SIZE, SPLICE);
     if (n <= 0) {
+      release();
       nothingRead(from, n);
       return;
     }
@@ -318,8 +327,6 @@ final class StreamRelay {
       if (pipe == null || Libc.write(pipe.in(), buffer + heldFrom, held) != held) {
         return null;
       }
-    } else if (piped == 0) {
-      release();
     }
     return new Handover.Relay(
         piped,
@@ -336,7 +343,6 @@ final class StreamRelay {
       pipe =
           loop.pipes().adopt(new Pipes.Pipe(from.take(relay.pipeOut()), from.take(relay.pipeIn())));
       piped = relay.unsent();
-      streak = SMALL_PORTIONS; // gives the pipe back as soon as it is empty
     }
     endRead = relay.endRead();
     endPassed = relay.endPassed();

@@ -30,6 +30,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -518,5 +519,45 @@ class IngressTest {
 
   private long counter(IngressCounter counter) {
     return ingress.counters().getOrDefault(counter.label(), -1L);
+  }
+
+  @Test
+  void idleConnectionsHoldNoPipes() throws Exception {
+    byte[] data = new byte[2 << 20];
+    int connections = 40;
+    try (ServerSocketChannel task = namespaces.listenInNode();
+        var writers = Executors.newVirtualThreadPerTaskExecutor()) {
+      publish(new IngressPort.Backend("a", "127.0.0.1", task.socket().getLocalPort()));
+      long before = pipeDescriptors();
+      for (int i = 0; i < connections; i++) {
+        SocketChannel client = namespaces.connect("127.0.0.1", PORT);
+        opened.add(client);
+        SocketChannel accepted = task.accept();
+        opened.add(accepted);
+        var _ =
+            writers.submit(
+                () -> {
+                  accepted.socket().getOutputStream().write(data);
+                  return true;
+                });
+        assertEquals(data.length, client.socket().getInputStream().readNBytes(data.length).length);
+      }
+      // Other tests of this process open pipes too.
+      await().until(() -> pipeDescriptors() - before < connections);
+    }
+  }
+
+  private static long pipeDescriptors() throws IOException {
+    long pipes = 0;
+    try (var descriptors = Files.newDirectoryStream(Path.of("/proc/self/fd"))) {
+      for (Path fd : descriptors) {
+        try {
+          pipes += Files.readSymbolicLink(fd).toString().startsWith("pipe:") ? 1 : 0;
+        } catch (IOException _) {
+          // Closed meanwhile.
+        }
+      }
+    }
+    return pipes;
   }
 }
