@@ -285,7 +285,18 @@ public record ForwardingSpec(List<Network> networks, List<DataKey> dataKeys) {
    * @param weight share of new flows relative to other backends, 100 by default; 0: no new flows
    * @param draining whether it gets no new flows; it keeps those it has
    * @param readySinceMillis milliseconds since the epoch; slow start counts from there
+   * @param silent whether a draining backend does not respond: its UDP flows move to another
    */
   public record VipBackend(
-      String id, Ipv4Address ip, int weight, boolean draining, long readySinceMillis) {}
+      String id,
+      Ipv4Address ip,
+      int weight,
+      boolean draining,
+      long readySinceMillis,
+      boolean silent) {
+    public VipBackend(
+        String id, Ipv4Address ip, int weight, boolean draining, long readySinceMillis) {
+      this(id, ip, weight, draining, readySinceMillis, false);
+    }
+  }
 }

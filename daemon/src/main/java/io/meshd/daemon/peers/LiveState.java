@@ -26,6 +26,8 @@ import org.pcollections.PMap;
  *       announced its daemon's end is disconnected as long as the leader waits for the next daemon.
  *       One that is down, but whose kernel carries frames without a daemon, is unattended: its
  *       tasks keep their connections and get no new ones.
+ *   <li>A node that is down here, but not yet for the leader, is stalled: its tasks keep their
+ *       addresses and TCP connections.
  *   <li>Another node's endpoint counts only if the state gave that node the address and the node
  *       announces it. A task that does not run yet counts before that: its node announces it just
  *       before the start, and its first packet may arrive sooner. The task still counts if the
@@ -57,7 +59,10 @@ final class LiveState {
     for (NodeRecord node : state.nodes().values()) {
       NodeState now = stateOf(node);
       if (now == NodeState.DOWN && facts.unattended().contains(node.id())) {
-        nodes = nodes.plus(node.id(), node.withoutDaemon());
+        NodeRecord unattended = node.withoutDaemon();
+        nodes = nodes.plus(node.id(), isStalled(node) ? unattended.asStalled() : unattended);
+      } else if (isStalled(node)) {
+        nodes = nodes.plus(node.id(), node.asStalled());
       } else if (now != node.status()) {
         nodes = nodes.plus(node.id(), node.withStatus(now));
       }
@@ -131,6 +136,12 @@ final class LiveState {
     };
   }
 
+  private boolean isStalled(NodeRecord node) {
+    return node.status() != NodeState.DOWN
+        && stateOf(node) == NodeState.DOWN
+        && (facts.nodes().get(node.id()) != Life.GONE || facts.recentlyDead().contains(node.id()));
+  }
+
   private boolean isOtherNode(String nodeId) {
     return !nodeId.isEmpty() && !nodeId.equals(self);
   }
@@ -188,14 +199,16 @@ final class LiveState {
   /**
    * All endpoints that a node announced on a network; null if that says nothing about this
    * endpoint. While its daemon restarts, a node announces its endpoints one by one, and without a
-   * daemon none, so a missing one means nothing.
+   * daemon none, so a missing one means nothing. Gossip also hides those of a stalled node.
    */
   private @Nullable Map<String, Presence> announced(String nodeId, String networkId, String id) {
     Map<String, Presence> all = facts.announced(nodeId, networkId);
     NodeRecord node = state.nodes().get(nodeId);
     if (all == null
         || node == null
-        || (node.status() != NodeState.DISCONNECTED && !facts.unattended().contains(nodeId))) {
+        || (node.status() != NodeState.DISCONNECTED
+            && !facts.unattended().contains(nodeId)
+            && !isStalled(node))) {
       return all;
     }
     Presence presence = all.get(id);

@@ -51,7 +51,8 @@ final class LocalStateView {
     boolean sameNodes =
         newPart.nodes() == part.nodes()
             && newFacts.nodes() == facts.nodes()
-            && newFacts.unattended().equals(facts.unattended());
+            && newFacts.unattended().equals(facts.unattended())
+            && newFacts.recentlyDead().equals(facts.recentlyDead());
 
     PMap<String, NodeRecord> nodes =
         sameNodes ? corrected.nodes() : reuse(corrected.nodes(), live.nodes());

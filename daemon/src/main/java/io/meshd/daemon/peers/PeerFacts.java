@@ -13,18 +13,21 @@ import org.jspecify.annotations.Nullable;
  * @param unattended IDs of nodes whose kernel carries frames without a daemon. What they do not
  *     announce is there all the same
  * @param draining IDs of this node's own tasks that it announced for existing connections only
+ * @param recentlyDead IDs of nodes that gossip declared dead so recently that they may only be
+ *     stalled
  */
 public record PeerFacts(
     Map<String, Life> nodes,
     Map<String, Map<String, Presence>> announced,
     Set<String> unattended,
-    Set<String> draining) {
+    Set<String> draining,
+    Set<String> recentlyDead) {
 
   public static final PeerFacts NONE = new PeerFacts(Map.of(), Map.of());
 
-  /** Makes facts without unattended nodes and draining tasks. */
+  /** Makes facts without unattended or recently dead nodes and draining tasks. */
   public PeerFacts(Map<String, Life> nodes, Map<String, Map<String, Presence>> announced) {
-    this(nodes, announced, Set.of(), Set.of());
+    this(nodes, announced, Set.of(), Set.of(), Set.of());
   }
 
   /** Gossip's verdict on a node. */

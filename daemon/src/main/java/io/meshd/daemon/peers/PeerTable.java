@@ -14,7 +14,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +28,10 @@ import org.pcollections.PMap;
  * that leave a network; any thread may read the newest {@link #facts}.
  */
 final class PeerTable implements GossipListener {
+  /** How long connections wait for a dead node. There may be no leader to declare it down. */
+  static final Duration STALL_LIMIT = Duration.ofSeconds(30);
+
+  private final Duration stallLimit;
   private final String self;
   private final Runnable changed;
   private final Runnable lifeChanged;
@@ -38,6 +44,9 @@ final class PeerTable implements GossipListener {
 
   /** The endpoints of each announcer whose complete list is known. */
   private final Map<Announcer, PMap<String, Presence>> complete = new HashMap<>();
+
+  /** By node ID; the value tells one death from the next. */
+  private final Map<String, Object> recentlyDead = new HashMap<>();
 
   private Set<String> draining = Set.of();
   private PMap<String, Life> nodes = HashTreePMap.empty();
@@ -57,7 +66,8 @@ final class PeerTable implements GossipListener {
    * @param changed called on the gossip thread after each change; must be quick
    * @param lifeChanged called too when the change is gossip's verdict on a node
    */
-  PeerTable(String self, Runnable changed, Runnable lifeChanged) {
+  PeerTable(String self, Runnable changed, Runnable lifeChanged, Duration stallLimit) {
+    this.stallLimit = stallLimit;
     this.lifeChanged = lifeChanged;
     this.self = self;
     this.changed = changed;
@@ -100,10 +110,16 @@ final class PeerTable implements GossipListener {
         };
     Life before = nodes.get(member.name());
     if (before != life) {
+      if (recentlyDead.containsKey(member.name())) {
+        // Gossip shows its records again after this call, one by one. Until then the state counts.
+        forget(announcer -> announcer.node().equals(member.name()));
+        recentlyDead.remove(member.name());
+      }
       follow(member, before, life);
       nodes = nodes.plus(member.name(), life);
       if (member.state() == Liveness.DEAD) {
         deaths.increment();
+        beginStall(member.name());
       }
       publish();
       lifeChanged.run();
@@ -111,6 +127,19 @@ final class PeerTable implements GossipListener {
     if (member.state() == Liveness.LEFT) {
       // If the node returns, it starts without endpoints.
       forget(announcer -> announcer.node().equals(member.name()));
+    }
+  }
+
+  private void beginStall(String node) {
+    Object death = new Object();
+    recentlyDead.put(node, death);
+    CompletableFuture.delayedExecutor(stallLimit.toNanos(), TimeUnit.NANOSECONDS)
+        .execute(() -> endStall(node, death));
+  }
+
+  private synchronized void endStall(String node, Object death) {
+    if (recentlyDead.remove(node, death)) {
+      publish();
     }
   }
 
@@ -218,7 +247,9 @@ final class PeerTable implements GossipListener {
   public void follows(String topic, String member, boolean follows) {}
 
   private synchronized void publish() {
-    facts = new PeerFacts(nodes, announced, silent.unattended(), draining);
+    facts =
+        new PeerFacts(
+            nodes, announced, silent.unattended(), draining, Set.copyOf(recentlyDead.keySet()));
     changed.run();
   }
 

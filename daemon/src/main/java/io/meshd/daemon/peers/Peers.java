@@ -125,7 +125,7 @@ public final class Peers implements StateListener, AutoCloseable {
     this.vtep = vtep;
     this.listener = listener;
     this.own = new LocalStateView(self);
-    this.table = new PeerTable(self, changes::release, this::urgentChange);
+    this.table = new PeerTable(self, changes::release, this::urgentChange, PeerTable.STALL_LIMIT);
     gossip =
         Gossip.open(
             new GossipConfig(

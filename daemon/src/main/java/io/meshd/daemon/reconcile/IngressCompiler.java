@@ -121,7 +121,7 @@ final class IngressCompiler {
    */
   private boolean isLost(String id, @Nullable String serviceId, List<Attachment> at) {
     NodeRecord node = state.nodes().get(id);
-    if (node == null || node.status() != NodeState.DOWN) {
+    if (node == null || node.status() != NodeState.DOWN || node.stalled()) {
       return false;
     }
     ServiceRecord service = serviceId == null ? null : state.services().get(serviceId);

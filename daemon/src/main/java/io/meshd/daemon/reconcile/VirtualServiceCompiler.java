@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Compiles the virtual IPs of a network and their backends: the service's running and draining
  * tasks, and endpoints attached for it, on nodes that are not down. Backends on a node without a
- * daemon drain, as long as its kernel carries their frames. Pure.
+ * daemon drain, as long as its kernel carries their frames. Those on a stalled node keep only their
+ * TCP connections. Pure.
  */
 final class VirtualServiceCompiler {
   private final ClusterState state;
@@ -100,14 +101,27 @@ final class VirtualServiceCompiler {
         .computeIfAbsent(key(attachment.networkId(), serviceId), k -> new ArrayList<>())
         .add(
             new FoundBackend(
-                new VipBackend(id, ip, weight, draining || node.unattended(), readySince),
+                new VipBackend(
+                    id,
+                    ip,
+                    weight,
+                    draining || node.unattended() || node.stalled(),
+                    readySince,
+                    isSilent(node, attachment)),
                 !node.up()));
   }
 
-  /** The node, if it is up, or if its kernel still carries the open flows to this address. */
+  private boolean isSilent(NodeRecord node, Attachment at) {
+    return node.stalled() && !IngressCompiler.keepsConnections(state, node, at);
+  }
+
+  /**
+   * The node, if it is up or stalled, or if its kernel still carries the open flows to this
+   * address.
+   */
   private @Nullable NodeRecord reached(String id, Attachment at) {
     NodeRecord node = state.nodes().get(id);
-    return node != null && IngressCompiler.keepsConnections(state, node, at)
+    return node != null && (node.stalled() || IngressCompiler.keepsConnections(state, node, at))
         ? node
         : IngressCompiler.up(state, id);
   }
@@ -154,7 +168,7 @@ final class VirtualServiceCompiler {
   }
 
   private static VipBackend draining(VipBackend of) {
-    return new VipBackend(of.id(), of.ip(), of.weight(), true, of.readySinceMillis());
+    return new VipBackend(of.id(), of.ip(), of.weight(), true, of.readySinceMillis(), of.silent());
   }
 
   /** A Docker Swarm's service, with those of its tasks that run on this cluster's nodes. */
@@ -173,8 +187,9 @@ final class VirtualServiceCompiler {
                 endpoint.id(),
                 Ipv4Address.parse(attachment.address()),
                 ServiceSpecs.DEFAULT_WEIGHT,
-                !stays || node.unattended(),
-                since);
+                !stays || node.unattended() || node.stalled(),
+                since,
+                isSilent(node, attachment));
         found.add(new FoundBackend(backend, !node.up()));
       }
     }

@@ -52,6 +52,9 @@ public record NodeRecord(
   /** Status message of {@link #unattended} nodes. */
   private static final String UNATTENDED = "no daemon, but its kernel carries frames";
 
+  /** End of the status message of {@link #stalled} nodes. */
+  private static final String STALLED = "; open connections are kept";
+
   /** Swarm's node states. */
   public enum NodeState {
     UNKNOWN,
@@ -168,7 +171,22 @@ public record NodeRecord(
    * others it is down.
    */
   public boolean unattended() {
-    return status == NodeState.DOWN && UNATTENDED.equals(statusMessage);
+    return status == NodeState.DOWN
+        && statusMessage != null
+        && statusMessage.startsWith(UNATTENDED);
+  }
+
+  /** This node, down, but {@link #stalled}. Never in the log. */
+  public NodeRecord asStalled() {
+    Edit edit = new Edit();
+    edit.status = NodeState.DOWN;
+    edit.statusMessage = (unattended() ? UNATTENDED : "no response") + STALLED;
+    return edit.build();
+  }
+
+  /** Whether the node is down for new connections, while open ones wait for its return. */
+  public boolean stalled() {
+    return status == NodeState.DOWN && statusMessage != null && statusMessage.endsWith(STALLED);
   }
 
   /** The fields of the next record that may change, by name. */

@@ -28,6 +28,7 @@ class LocalStateViewTest {
   private PMap<String, Life> lives = RecordMap.empty();
   private PMap<String, Map<String, Presence>> announced = RecordMap.empty();
   private Set<String> unattended = Set.of();
+  private Set<String> recentlyDead = Set.of();
   private Set<String> draining = Set.of();
 
   @ParameterizedTest
@@ -46,7 +47,7 @@ class LocalStateViewTest {
       if (random.nextInt(4) == 0) {
         continue; // the next update has several changes
       }
-      PeerFacts facts = new PeerFacts(lives, announced, unattended, draining);
+      PeerFacts facts = new PeerFacts(lives, announced, unattended, draining, recentlyDead);
 
       ClusterState live = own.of(machine.state(), facts);
 
@@ -76,6 +77,7 @@ class LocalStateViewTest {
       case 1 -> unattended = random.nextBoolean() ? Set.of(task.nodeId()) : Set.of();
       case 2, 3 -> draining = Set.of(task.id());
       case 4 -> announced = announced.minus(announcer);
+      case 5 -> recentlyDead = random.nextBoolean() ? Set.of(task.nodeId()) : Set.of();
       default ->
           announced =
               announced.plus(

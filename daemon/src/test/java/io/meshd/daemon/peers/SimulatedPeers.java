@@ -10,7 +10,7 @@ public final class SimulatedPeers {
   private final LocalStateView own;
 
   public SimulatedPeers(String self) {
-    this.table = new PeerTable(self, () -> {}, () -> {});
+    this.table = new PeerTable(self, () -> {}, () -> {}, PeerTable.STALL_LIMIT);
     this.own = new LocalStateView(self);
   }
 

@@ -302,6 +302,22 @@ class CompilersTest {
     assertEquals(Set.of(there), IngressCompiler.lost(cluster.state()));
   }
 
+  @Test
+  void stalledNodeGetsNoNewFlowsAndStaysBehindVirtualIp() {
+    cluster.service(
+        "web",
+        null,
+        List.of(new Services.VirtualIp(net, "10.0.1.2/24")),
+        LeaderState.port("tcp", 80, 8080, "ingress"));
+    cluster.status(task("n2", "10.0.1.3"), TaskState.RUNNING);
+    task("n1", "10.0.1.6");
+    cluster.changeNode("n2", NodeRecord::asStalled);
+    assertEquals(List.of(), ingressBackends());
+    assertEquals(List.of(), takingNew());
+    assertTrue(
+        compile("n1").networks().getFirst().services().getFirst().backends().getFirst().silent());
+  }
+
   /** The node's kernel carries none of their frames. */
   @Test
   void unattendedNodeKeepsNoFlowsOfEncryptedNetworks() {

@@ -265,7 +265,8 @@ class LiveStateTest {
     for (Life life : List.of(Life.SUSPECTED, Life.GONE)) {
       cluster.nodeStatus("n2", life == Life.GONE ? NodeState.READY : NodeState.DOWN);
       PeerFacts facts =
-          new PeerFacts(Map.of("n2", life), Map.of(hidden, Map.of()), Set.of("n2"), Set.of());
+          new PeerFacts(
+              Map.of("n2", life), Map.of(hidden, Map.of()), Set.of("n2"), Set.of(), Set.of());
       ClusterState live = WholeLiveState.of(cluster.state(), facts, "n1");
       assertTrue(requireNonNull(live.nodes().get("n2")).unattended());
       assertEquals(1, task(live, task).attachments().size());
@@ -273,10 +274,26 @@ class LiveStateTest {
     }
   }
 
+  @Test
+  void stalledNodeKeepsConnectionsUntilItIsGivenUp() {
+    Map<String, Life> dead = Map.of("n2", Life.GONE);
+    Map<String, Map<String, Presence>> hidden = facts(Map.of()).announced();
+    PeerFacts recent = new PeerFacts(dead, hidden, Set.of(), Set.of(), Set.of("n2"));
+    ClusterState live = WholeLiveState.of(cluster.state(), recent, "n1");
+    assertEquals(Set.of(), IngressCompiler.lost(live));
+    assertEquals(1, task(live, task).attachments().size());
+
+    live = WholeLiveState.of(cluster.state(), new PeerFacts(dead, hidden), "n1");
+    assertEquals(Set.of(task), IngressCompiler.lost(live));
+    cluster.nodeStatus("n2", NodeState.DOWN);
+    assertEquals(
+        Set.of(task), IngressCompiler.lost(WholeLiveState.of(cluster.state(), recent, "n1")));
+  }
+
   /** The state wants an unhealthy task to run until its node has ended it. */
   @Test
   void ownTaskThatWasAnnouncedAsDrainingGetsNoNewConnections() {
-    PeerFacts facts = new PeerFacts(Map.of(), Map.of(), Set.of(), Set.of(task));
+    PeerFacts facts = new PeerFacts(Map.of(), Map.of(), Set.of(), Set.of(task), Set.of());
     TaskRecord own = task(WholeLiveState.of(cluster.state(), facts, "n2"), task);
     assertFalse(own.serving());
     assertTrue(own.draining());

@@ -14,6 +14,7 @@ public record Candidate(
     int ip,
     int weight,
     boolean draining,
+    boolean silent,
     boolean local,
     long readySinceMillis) {
 

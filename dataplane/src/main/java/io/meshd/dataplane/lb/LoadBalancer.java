@@ -266,6 +266,7 @@ public final class LoadBalancer implements AutoCloseable {
                 ip,
                 backend.weight(),
                 backend.draining(),
+                backend.silent(),
                 isLocal.test(ip),
                 backend.readySinceMillis()));
       }

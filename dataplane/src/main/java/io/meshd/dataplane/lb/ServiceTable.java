@@ -25,6 +25,10 @@ public final class ServiceTable {
   private final WeightedPicker all;
   private final WeightedPicker local;
   private final int[] addresses;
+
+  /** Sorted addresses of the backends that do not respond. */
+  private final int[] silent;
+
   private final @Nullable MaglevTable everywhere;
   private final @Nullable MaglevTable here;
   private final @Nullable SuccessorWait successorWait;
@@ -42,6 +46,8 @@ public final class ServiceTable {
     all = new WeightedPicker(candidates, false);
     local = new WeightedPicker(balancing.preferLocal() ? candidates : List.of(), true);
     addresses = candidates.stream().mapToInt(Candidate::ip).sorted().toArray();
+    silent =
+        candidates.stream().filter(Candidate::silent).mapToInt(Candidate::ip).sorted().toArray();
     this.everywhere = everywhere;
     this.here = here;
     this.successorWait = successorWait;
@@ -85,6 +91,11 @@ public final class ServiceTable {
   /** Whether the service still has that backend. */
   public boolean has(int backend) {
     return Arrays.binarySearch(addresses, backend) >= 0;
+  }
+
+  /** Whether that backend does not respond, so that it keeps only its TCP connections. */
+  public boolean isSilent(int backend) {
+    return Arrays.binarySearch(silent, backend) >= 0;
   }
 
   Candidate[] candidates() {

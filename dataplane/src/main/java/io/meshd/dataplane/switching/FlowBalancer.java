@@ -196,6 +196,7 @@ final class FlowBalancer {
     SwitchEntry backend = network.byIp(flow.backend());
     if (backend == null
         || !service.has(flow.backend())
+        || (!frame.hasTcpHeader() && service.isSilent(flow.backend()))
         || !FrameAddresses.supportsFamily(backend, frame)) {
       balancer.remove(flow);
       // A SYN starts a new flow, even if the end of the old one was never seen. So does a datagram:

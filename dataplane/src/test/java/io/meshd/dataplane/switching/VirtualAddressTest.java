@@ -278,6 +278,22 @@ class VirtualAddressTest {
   }
 
   @Test
+  void silentBackendKeepsConnectionsButNoDatagrams() {
+    toBackend(TcpHeader.SYN);
+    fromBackend(TcpHeader.SYN | TcpHeader.ACK);
+    assertEquals(1, port(udp(3, VIP, 0)).vtepCount());
+    var silent = new ForwardingSpec.VipBackend("t5", new Ipv4Address(ip(5)), 100, true, 0, true);
+    var other = new ForwardingSpec.VipBackend("t7", new Ipv4Address(ip(7)), 100, false, 0);
+    services(
+        List.of(
+            new ForwardingSpec.VirtualService(
+                "s", "s", address(VIP), Balancing.DEFAULT, List.of(silent, other), true)));
+    toBackend(TcpHeader.ACK);
+    assertEquals(1, port(udp(3, VIP, 0)).vtepCount());
+    assertEquals(ip(7), Ipv4Header.destination(sent, 14));
+  }
+
+  @Test
   void onlyTheClientsNodeBalances() {
     byte[] frame = TestFrames.udp(mac(5), mac(VIP), ip(5), ip(VIP), 10);
     wire(frame);
