@@ -630,7 +630,7 @@ public final class AtomixLog implements ReplicatedLog {
 
   @Override
   public boolean isLeader() {
-    return leadership.leads();
+    return leadership.leads() && !monitor.isStalled();
   }
 
   @Override
@@ -646,7 +646,7 @@ public final class AtomixLog implements ReplicatedLog {
   @Override
   public @Nullable String leader() {
     MemberId id = leaderId();
-    return id == null ? null : id.id();
+    return id == null || monitor.isStalled() ? null : id.id();
   }
 
   private @Nullable MemberId leaderId() {
@@ -661,7 +661,7 @@ public final class AtomixLog implements ReplicatedLog {
 
   @Override
   public Map<String, Boolean> reachable() {
-    return membership.reachable(raft);
+    return monitor.isStalled() ? Map.of() : membership.reachable(raft);
   }
 
   @Override

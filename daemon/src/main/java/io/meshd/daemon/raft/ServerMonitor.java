@@ -29,6 +29,9 @@ final class ServerMonitor {
   /** Heartbeats between two checks of the disk, which is checked before each write anyway. */
   private static final int DISK_CHECK_INTERVAL = 5;
 
+  /** Election timeouts without a check until {@link #isStalled}. */
+  private static final int LEASE_TIMEOUTS = 6;
+
   private final SealedContext raft;
   private final FollowerContact contact;
   private final RemovedMembers removedMembers;
@@ -42,6 +45,7 @@ final class ServerMonitor {
   private List<String> known;
   private RaftServer.Role role = RaftServer.Role.INACTIVE;
   private long roleSince = System.nanoTime();
+  private volatile long checkedNanos = System.nanoTime();
   private int heartbeats;
   private @Nullable Scheduled timer;
 
@@ -67,6 +71,7 @@ final class ServerMonitor {
   }
 
   void start() {
+    checkedNanos = System.nanoTime();
     Duration interval = raft.getHeartbeatInterval();
     timer = raft.getThreadContext().schedule(interval, interval, this::check);
   }
@@ -85,7 +90,19 @@ final class ServerMonitor {
         });
   }
 
+  /**
+   * Whether the Raft thread has stood still, as on a hung disk, for so long that its role and its
+   * leader are out of date. Each check renews this lease. A leader that sent no heartbeat for a
+   * third of it steps down anyway once its thread runs, so the lease ends no leadership that would
+   * have lasted. The only voter cannot be replaced, and needs none. Callable on any thread.
+   */
+  boolean isStalled() {
+    return System.nanoTime() - checkedNanos > LEASE_TIMEOUTS * raft.getElectionTimeout().toNanos()
+        && RaftMembership.voting(raft).size() > 1;
+  }
+
   private void check() {
+    checkedNanos = System.nanoTime();
     if (role != raft.getRole()) {
       role = raft.getRole();
       roleSince = System.nanoTime();
