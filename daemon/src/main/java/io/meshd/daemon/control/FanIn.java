@@ -34,6 +34,7 @@ public final class FanIn {
                     Thread.currentThread().interrupt();
                   }
                 });
+    threads.removeIf(earlier -> !earlier.isAlive());
     threads.add(thread);
     if (stopped) {
       thread.interrupt();

@@ -15,6 +15,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,6 +37,9 @@ final class LogMerge {
   /** Why logs are missing, each reason once. */
   private final Set<String> missing = new ConcurrentSkipListSet<>();
 
+  /** IDs of the tasks whose logs are being copied. */
+  private final Set<String> open = new ConcurrentSkipListSet<>();
+
   /** Copies a log into a sink until it ends. */
   @FunctionalInterface
   interface Source {
@@ -51,14 +55,26 @@ final class LogMerge {
 
   void add(TaskRecord task, Source source) {
     SortedMap<String, String> context = context(task);
+    open.add(task.id());
     fanIn.add(
         "log-" + task.name(),
-        () -> source.copyTo(line -> write(context, line)),
+        () -> {
+          try {
+            source.copyTo(line -> write(context, line));
+          } finally {
+            open.remove(task.id());
+          }
+        },
         // The other tasks' logs go on.
         e -> {
           LOG.info("cannot read the log of task {}: {}", task.name(), e.getMessage());
           missing(String.valueOf(e.getMessage()));
         });
+  }
+
+  /** Whether the client has yet to read the log of a task that no longer exists. */
+  boolean isBehind(Predicate<String> exists) {
+    return writing.isLocked() && !open.stream().allMatch(exists);
   }
 
   private static SortedMap<String, String> context(TaskRecord task) {

@@ -76,6 +76,10 @@ final class LogRoutes {
   private void addNewTasks(
       LogMerge merge, LogRequest request, String service, Proposer leader, Set<String> added) {
     ClusterState state = leader.state();
+    if (merge.isBehind(state.tasks()::containsKey)) {
+      return; // or a stalled client would keep the log of every later task open
+    }
+    added.removeIf(id -> !state.tasks().containsKey(id));
     started(service, state)
         .filter(task -> isAvailable(task, state, merge) && added.add(task.id()))
         .forEach(

@@ -109,7 +109,10 @@ final class RemoteLogs {
     }
   }
 
-  /** The task's node once it is ready, or null when it or the service is removed, or time is up. */
+  /**
+   * The task's node once it is ready, or null when it, the task or the service is removed, or time
+   * is up.
+   */
   private static @Nullable NodeRecord awaitNode(
       TaskRecord task, LogRequest request, Proposer leader) throws InterruptedException {
     while (true) {
@@ -121,7 +124,7 @@ final class RemoteLogs {
       if (node.status() == NodeRecord.NodeState.READY) {
         return node;
       }
-      if (request.isOver()) {
+      if (request.isOver() || !state.tasks().containsKey(task.id())) {
         return null;
       }
       Thread.sleep(POLL);

@@ -1,11 +1,13 @@
 package io.meshd.daemon.rest;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.daemon.http.RawHttpClient;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.tasks.TaskLogs;
 import java.io.ByteArrayInputStream;
@@ -19,6 +21,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -194,6 +197,34 @@ final class ServiceLogsTest extends ApiOnSocket {
       assertEquals("1 there is\n", frames(client.chunk()));
       machine.done(new Command.RemoveService(TestCluster.AT, machine.service("web").id()));
       assertEquals(0, client.chunk().length);
+    }
+  }
+
+  @Test
+  void stalledClientGetsNewTasksOnlyAfterReadingRemovedOnes() throws IOException {
+    tasks.run("task1", 1, Collections.nCopies(1000, "x".repeat(10_000)).toArray(String[]::new));
+    tasks.run("task3", 1, "later");
+    String service = runService(SERVICE);
+    try (RawHttpClient client = RawHttpClient.connect(socket)) {
+      client.send("GET " + LOGS + "&follow=1 HTTP/1.1\r\nHost: x\r\n\r\n");
+      assertEquals(200, client.readHead().status());
+      await()
+          .until(
+              () ->
+                  tasks.readers.get("task1") instanceof Thread reader
+                      && reader.getState() != Thread.State.RUNNABLE);
+      machine.report(TaskState.FAILED, "task1");
+      machine.done(new Command.RemoveTasks(TestCluster.AT, List.of("task1")));
+      machine.done(
+          new Command.CreateTasks(
+              TestCluster.AT,
+              service,
+              List.of(new Command.NewTask("task3", 1, "n1", TaskState.RUNNING, null))));
+      machine.report(TaskState.RUNNING, "task3");
+      await().during(Duration.ofMillis(1200)).until(() -> !tasks.readers.containsKey("task3"));
+      while (!new String(client.chunk(), StandardCharsets.UTF_8).contains("later")) {}
+      machine.done(new Command.RemoveService(TestCluster.AT, service));
+      while (client.chunk().length > 0) {}
     }
   }
 

@@ -9,12 +9,16 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** The process tasks of this node, with their logs. */
 final class TestTasks implements LocalTasks {
   private final List<LocalTask> all = new ArrayList<>();
   private final Map<String, List<String>> logs = new LinkedHashMap<>();
+
+  /** The threads that opened logs, by task ID. */
+  final Map<String, Thread> readers = new ConcurrentHashMap<>();
 
   /** Adds a running task of service web with these log lines. */
   void run(String id, int slot, String... lines) {
@@ -53,6 +57,7 @@ final class TestTasks implements LocalTasks {
 
   @Override
   public void logs(String taskId, Selection selection, LogSink sink) throws IOException {
+    readers.put(taskId, Thread.currentThread());
     for (String line : logs.getOrDefault(taskId, List.of())) {
       sink.line(
           new Line(
