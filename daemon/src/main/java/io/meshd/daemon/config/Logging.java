@@ -5,7 +5,6 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.PatternLayout;
 import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
 import io.meshd.daemon.host.systemd.Journal;
 import org.slf4j.LoggerFactory;
@@ -33,11 +32,9 @@ public final class Logging {
     encoder.setLayout(layout(context));
     encoder.start();
     // Standard error, where systemd's journal and test scripts look.
-    ConsoleAppender<ILoggingEvent> lines = new ConsoleAppender<>();
+    QueuedAppender lines = new QueuedAppender(encoder, System.err);
     lines.setContext(context);
     lines.setName("STDERR");
-    lines.setTarget("System.err");
-    lines.setEncoder(encoder);
     lines.start();
     Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
     root.setLevel(Level.INFO);
@@ -46,7 +43,7 @@ public final class Logging {
     context.getLogger("io.atomix").setLevel(Level.WARN);
     context.getLogger("io.netty").setLevel(Level.WARN);
     // The audit log (docs/OPERATING.md) is written at every log-level.
-    context.getLogger("meshd.audit").setLevel(Level.INFO);
+    context.getLogger(QueuedAppender.AUDIT).setLevel(Level.INFO);
   }
 
   /** One line per event, with an exception's stack trace below it. */

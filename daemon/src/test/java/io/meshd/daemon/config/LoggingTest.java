@@ -6,13 +6,19 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.LoggingEvent;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.channels.Channels;
+import java.nio.channels.Pipe;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
 import java.util.TimeZone;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -40,6 +46,38 @@ class LoggingTest {
     List<String> lines = format(new IOException("disk full")).lines().toList();
     assertEquals("java.io.IOException: disk full", lines.get(1));
     assertTrue(lines.get(2).startsWith("\tat "), lines.get(2));
+  }
+
+  @Test
+  @Timeout(120)
+  void blockedPipeDropsAndCountsLinesButKeepsAuditLines() throws IOException {
+    LoggerContext context = new LoggerContext();
+    JournalEncoder encoder = new JournalEncoder();
+    encoder.setLayout(Logging.layout(context));
+    Pipe pipe = Pipe.open();
+    try (PrintStream out =
+            new PrintStream(Channels.newOutputStream(pipe.sink()), false, StandardCharsets.UTF_8);
+        BufferedReader in =
+            new BufferedReader(Channels.newReader(pipe.source(), StandardCharsets.UTF_8))) {
+      QueuedAppender appender = new QueuedAppender(encoder, out);
+      appender.setContext(context);
+      appender.start();
+      context.getLogger("ROOT").addAppender(appender);
+      String filler = "x".repeat(1000);
+      for (int i = 0; i < 3000; i++) {
+        context.getLogger("test").info(filler);
+      }
+      context.getLogger(QueuedAppender.AUDIT).info("accepted");
+      int missing = 3000;
+      String line = in.readLine();
+      while (line.endsWith(filler)) {
+        missing--;
+        line = in.readLine();
+      }
+      assertTrue(line.endsWith(" audit: accepted"), line);
+      line = in.readLine();
+      assertTrue(line.contains("lost " + missing + " log lines, including 0 audit lines"), line);
+    }
   }
 
   private static String format(@Nullable Throwable error) {
