@@ -1,6 +1,7 @@
 package io.meshd.daemon.reconcile;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.type.TypeReference;
 import io.meshd.api.Json;
 import io.meshd.daemon.host.disk.DurableFiles;
@@ -16,6 +17,7 @@ import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.TapAttachment;
 import io.meshd.dataplane.vxlan.VxlanOverhead;
+import java.io.CharConversionException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -62,6 +64,8 @@ final class EndpointTaps {
               Files.readAllBytes(file), new TypeReference<Map<String, Placed>>() {});
     } catch (NoSuchFileException e) {
       // First start.
+    } catch (JsonProcessingException | CharConversionException _) {
+      DurableFiles.setAside(file, file);
     }
     this.placed = new TreeMap<>(known);
   }

@@ -1,8 +1,10 @@
 package io.meshd.daemon.reconcile;
 
+import io.meshd.daemon.host.disk.DurableFiles;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.TaskRecord;
 import java.io.IOException;
+import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -47,6 +49,8 @@ final class SeenVersion {
       }
     } catch (NoSuchFileException e) {
       // First start.
+    } catch (CharacterCodingException | NumberFormatException _) {
+      DurableFiles.setAside(file, file);
     }
   }
 

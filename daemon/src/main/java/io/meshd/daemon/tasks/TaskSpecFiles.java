@@ -37,6 +37,11 @@ public final class TaskSpecFiles {
     DurableFiles.write(file(task.id()), Json.bytes(task));
   }
 
+  /** Whether this node accepted the task since the machine booted, so that it may be running. */
+  public boolean has(String taskId) {
+    return Files.exists(file(taskId));
+  }
+
   public void remove(String taskId) throws IOException {
     Files.deleteIfExists(file(taskId));
   }
@@ -56,7 +61,7 @@ public final class TaskSpecFiles {
       }
       return stored;
     }
-    DesiredTask whole = DurableFiles.read(file(task.id()), DesiredTask.class);
+    DesiredTask whole = DurableFiles.readOrSetAside(file(task.id()), DesiredTask.class);
     if (whole != null) {
       return stored.withTask(whole);
     }

@@ -7,6 +7,7 @@ import io.meshd.daemon.tasks.TaskSpecFiles;
 import io.meshd.daemon.tasks.TaskStatus;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,8 +34,17 @@ record ContainerFile(Path path) {
     return file.toString().endsWith(END);
   }
 
+  String taskId() {
+    String name = String.valueOf(path.getFileName());
+    return name.substring(0, name.length() - END.length());
+  }
+
   StoredTask read() throws IOException {
-    return Json.MAPPER.readValue(Files.readAllBytes(path), StoredTask.class);
+    StoredTask stored = DurableFiles.read(path, StoredTask.class);
+    if (stored == null) {
+      throw new NoSuchFileException(path.toString());
+    }
+    return stored;
   }
 
   void write(StoredTask task) throws IOException {

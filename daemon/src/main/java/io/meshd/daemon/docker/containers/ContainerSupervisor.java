@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.HostPermissions;
 import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.docker.engine.EngineEvents;
+import io.meshd.daemon.host.disk.DurableFiles;
 import io.meshd.daemon.tasks.AbstractTaskRuntime;
 import io.meshd.daemon.tasks.DesiredContainer;
 import io.meshd.daemon.tasks.DesiredTask;
@@ -90,7 +91,17 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
         new EngineEvents(
             engine, "container-events", EVENTS, this::lookAtAll, event -> look(taskOf(event)));
     for (ContainerFile file : ContainerFile.all(folder)) {
-      manage(payloads.specs().restore(file.read(), file::write), file);
+      try {
+        manage(payloads.specs().restore(file.read(), file::write), file);
+      } catch (DurableFiles.CorruptFileException e) {
+        if (payloads.specs().has(file.taskId())) {
+          // Its container may be running, and would lose its allow-lists as an unknown one.
+          throw new IOException(
+              e.getMessage() + ": remove the task's container and this file, or reboot", e);
+        }
+        DurableFiles.setAside(file.path(), file.path());
+        file.delete();
+      }
     }
     events.start();
     orphans.start();

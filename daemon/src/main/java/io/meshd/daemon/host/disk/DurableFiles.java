@@ -16,10 +16,23 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Writes files for root alone (0600) so that a crash leaves the old or the new content, whole. */
 public final class DurableFiles {
+  private static final Logger LOG = LoggerFactory.getLogger(DurableFiles.class);
+
   private DurableFiles() {}
+
+  /** A file can be read, but does not have the expected JSON. */
+  public static final class CorruptFileException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    CorruptFileException(Path file, @Nullable IOException cause) {
+      super(file + " is corrupt", cause);
+    }
+  }
 
   /** Replaces a file, and makes its folder. Returns when content and name are on the disk. */
   public static void write(Path file, byte[] content) throws IOException {
@@ -81,11 +94,41 @@ public final class DurableFiles {
 
   /** Reads what {@link #write} has stored as JSON; null if the file is missing. */
   public static <T> @Nullable T read(Path file, Class<T> type) throws IOException {
+    byte[] content;
     try {
-      return Json.MAPPER.readValue(Files.readAllBytes(file), type);
+      content = Files.readAllBytes(file);
     } catch (NoSuchFileException e) {
       return null;
     }
+    T value;
+    try {
+      value = Json.MAPPER.readValue(content, type);
+    } catch (IOException e) {
+      throw new CorruptFileException(file, e);
+    }
+    if (value == null) {
+      throw new CorruptFileException(file, null);
+    }
+    return value;
+  }
+
+  /**
+   * Like {@link #read}, for content that the node can do without: a corrupt file counts as missing.
+   */
+  public static <T> @Nullable T readOrSetAside(Path file, Class<T> type) throws IOException {
+    try {
+      return read(file, type);
+    } catch (CorruptFileException _) {
+      setAside(file, file);
+      return null;
+    }
+  }
+
+  /** Moves a corrupt file to {@code name} with the suffix .corrupt, and logs that. */
+  public static void setAside(Path file, Path name) throws IOException {
+    Path kept = Path.of(name + ".corrupt");
+    Files.move(file, kept, StandardCopyOption.REPLACE_EXISTING);
+    LOG.error("{} is corrupt: moved it to {} and continuing without it", file, kept);
   }
 
   private static Path folderOf(Path file) {

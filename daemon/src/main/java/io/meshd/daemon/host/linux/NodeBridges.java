@@ -9,6 +9,8 @@ import io.meshd.ipam.Cidr;
 import io.meshd.ipam.Ipv4;
 import io.meshd.ipam.Mac;
 import java.io.IOException;
+import java.net.Inet4Address;
+import java.net.NetworkInterface;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -16,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -250,7 +253,19 @@ public final class NodeBridges {
   }
 
   private Subnets subnets() throws IOException {
-    Subnets known = DurableFiles.read(file, Subnets.class);
+    Subnets known;
+    try {
+      known = DurableFiles.read(file, Subnets.class);
+    } catch (DurableFiles.CorruptFileException _) {
+      // Running tasks have addresses in the subnets of existing bridges.
+      String local = subnetOf(LOCAL);
+      String gateway = subnetOf(GATEWAY);
+      known = local == null || gateway == null ? null : new Subnets(local, gateway);
+      DurableFiles.setAside(file, file);
+      if (known != null) {
+        DurableFiles.write(file, Json.bytes(known));
+      }
+    }
     if (known != null) {
       return known;
     }
@@ -262,6 +277,25 @@ public final class NodeBridges {
     }
     DurableFiles.write(file, Json.bytes(chosen));
     return chosen;
+  }
+
+  /** Null if the bridge or its address is missing. */
+  private @Nullable String subnetOf(String bridge) throws IOException {
+    return NetworkNamespaces.call(
+            hostNetns,
+            () ->
+                Stream.ofNullable(NetworkInterface.getByName(bridge))
+                    .flatMap(device -> device.getInterfaceAddresses().stream())
+                    .filter(
+                        own ->
+                            own.getAddress() instanceof Inet4Address
+                                && !own.getAddress().isLinkLocalAddress())
+                    .map(
+                        own ->
+                            own.getAddress().getHostAddress() + "/" + own.getNetworkPrefixLength())
+                    .findFirst())
+        .map(address -> Cidr.parse(address).toString())
+        .orElse(null);
   }
 
   private Subnets choose(List<String> routes) throws IOException {

@@ -36,7 +36,8 @@ final class BridgeAddresses {
    * @throws IOException in words when the subnet is exhausted
    */
   String allocate(boolean gateway, Collection<String> inUse) throws IOException {
-    Next next = Objects.requireNonNullElse(DurableFiles.read(file, Next.class), new Next(0, 0));
+    Next next =
+        Objects.requireNonNullElse(DurableFiles.readOrSetAside(file, Next.class), new Next(0, 0));
     String subnet = gateway ? subnets.gateway() : subnets.local();
     Cidr cidr = Cidr.parse(subnet);
     AddressPool pool = new AddressPool(cidr, null, gateway ? next.gateway() : next.local());

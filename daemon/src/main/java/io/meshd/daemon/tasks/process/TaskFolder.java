@@ -77,6 +77,11 @@ public record TaskFolder(Path path) {
     return DurableFiles.read(path.resolve("task.json"), StoredTask.class);
   }
 
+  /** Moves a corrupt task.json out of this directory. */
+  void setAside() throws IOException {
+    DurableFiles.setAside(path.resolve("task.json"), path);
+  }
+
   public void write(StoredTask task) throws IOException {
     DurableFiles.write(path.resolve("task.json"), Json.bytes(TaskSpecFiles.outline(task)));
   }
@@ -117,6 +122,7 @@ public record TaskFolder(Path path) {
 
   private String[] words(String file) throws IOException {
     String text = OptionalTextFile.read(path.resolve(file));
-    return text.isEmpty() ? new String[0] : text.split(" ", -1);
+    // The shim does not sync its files, so a power loss can leave zeros in them.
+    return text.isEmpty() || text.contains("\0") ? new String[0] : text.split(" ", -1);
   }
 }

@@ -1,11 +1,13 @@
 package io.meshd.daemon.tasks.process;
 
+import io.meshd.daemon.host.disk.DurableFiles;
 import io.meshd.daemon.host.linux.HostTables;
 import io.meshd.daemon.host.linux.NetworkNamespaces;
 import io.meshd.daemon.host.linux.NodeBridges;
 import io.meshd.daemon.tasks.AbstractTaskRuntime;
 import io.meshd.daemon.tasks.DesiredTask;
 import io.meshd.daemon.tasks.PayloadFolders;
+import io.meshd.daemon.tasks.ProcessIdentity;
 import io.meshd.daemon.tasks.StoredTask;
 import io.meshd.daemon.tasks.TaskSpecFiles;
 import io.meshd.daemon.tasks.TaskStatus;
@@ -89,7 +91,13 @@ public final class TaskSupervisor extends AbstractTaskRuntime<ProcessTask> imple
     }
     for (Path path : folders) {
       TaskFolder task = new TaskFolder(path);
-      StoredTask stored = task.read();
+      StoredTask stored;
+      try {
+        stored = task.read();
+      } catch (DurableFiles.CorruptFileException _) {
+        discard(task);
+        continue;
+      }
       if (stored == null) {
         task.delete(); // the daemon was killed before it accepted the task
         continue;
@@ -109,6 +117,28 @@ public final class TaskSupervisor extends AbstractTaskRuntime<ProcessTask> imple
       }
     }
     hostPorts.apply();
+  }
+
+  /**
+   * Kills and forgets a task whose file is corrupt: its addresses and ports are unknown, so no rule
+   * could protect it. It starts again if the state still wants it here.
+   */
+  private void discard(TaskFolder task) throws IOException {
+    String id = String.valueOf(task.path().getFileName());
+    Cgroup cgroup = Cgroup.of(id);
+    new OrphanProcesses(cgroup, interfaces.netns(id)).kill();
+    ProcessIdentity process = task.process();
+    if (process != null && process.alive()) { // on the host's network, without a cgroup
+      ProcessHandle.of(process.pid()).ifPresent(ProcessHandle::destroyForcibly);
+    }
+    if (cgroup != null) {
+      cgroup.remove();
+    }
+    interfaces.remove(id);
+    launcher.payloads().remove(id);
+    specs.remove(id);
+    task.setAside();
+    task.delete();
   }
 
   /** Notes the times of what a task wrote while no daemon ran; the disk may be full. */

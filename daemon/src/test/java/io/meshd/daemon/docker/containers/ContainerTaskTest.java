@@ -3,6 +3,7 @@ package io.meshd.daemon.docker.containers;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.HostPermissions;
@@ -23,6 +24,7 @@ import io.meshd.daemon.tasks.TaskStatus.Phase;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -271,6 +273,22 @@ class ContainerTaskTest {
     } finally {
       process.destroy();
     }
+  }
+
+  @Test
+  void corruptFileIsSetAsideUnlessItsContainerMayRun() throws Exception {
+    answer("/containers/json", () -> List.of());
+    answer("/networks", () -> List.of());
+    openEngine(() -> Map.of());
+    Path tasks = Files.createDirectories(folder.resolve("tasks"));
+    Path file = Files.createFile(tasks.resolve("task.json"));
+    var specs = new PayloadFolders(folder.resolve("payloads"), _ -> List.of()).specs();
+    specs.keep(stored("any").task());
+    IOException refused = assertThrows(IOException.class, () -> supervisor(tasks));
+    assertTrue(String.valueOf(refused.getMessage()).startsWith(file + " is corrupt"));
+    specs.remove("task"); // as by a reboot
+    supervisor(tasks).close();
+    assertTrue(Files.exists(tasks.resolve("task.json.corrupt")));
   }
 
   /** While the cluster has no leader, a task that ends runs again as the same task. */
