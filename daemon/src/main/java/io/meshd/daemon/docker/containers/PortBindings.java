@@ -1,5 +1,6 @@
 package io.meshd.daemon.docker.containers;
 
+import io.meshd.daemon.host.linux.ServersByPort;
 import io.meshd.daemon.host.linux.SharedPort;
 import io.meshd.daemon.tasks.HostPort;
 import java.io.IOException;
@@ -7,6 +8,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,9 +21,10 @@ final class PortBindings {
 
   static Map<String, List<Map<String, String>>> of(List<HostPort> ports) {
     Map<String, List<Map<String, String>>> bindings = new LinkedHashMap<>();
+    ServersByPort servers = new ServersByPort(null);
     for (HostPort port : ports) {
       String number = port.published() == 0 ? "" : Integer.toString(port.published());
-      for (String address : addresses(port)) {
+      for (String address : addresses(port, servers)) {
         bindings
             .computeIfAbsent(key(port), _ -> new ArrayList<>())
             .add(Map.of("HostIp", address, "HostPort", number));
@@ -32,11 +35,12 @@ final class PortBindings {
 
   /** The Engine's bindings as the task reports them: once for a port on all addresses. */
   static List<HostPort> reported(List<HostPort> wanted, List<HostPort> bound) {
+    Set<HostPort> asked = Set.copyOf(wanted);
     return bound.stream()
         .map(
             port -> {
               HostPort onAll = new HostPort(port.protocol(), null, port.published(), port.target());
-              return wanted.contains(onAll) ? onAll : port;
+              return asked.contains(onAll) ? onAll : port;
             })
         .distinct()
         .toList();
@@ -48,13 +52,15 @@ final class PortBindings {
   }
 
   /** The Engine cannot bind all addresses beside a resolver on 127.0.0.53, but each other one. */
-  private static List<String> addresses(HostPort port) {
+  private static List<String> addresses(HostPort port, ServersByPort servers) {
     if (port.hostIp() != null) {
       return List.of(port.hostIp());
     }
     try {
       SharedPort shared =
-          port.published() == 0 ? null : SharedPort.find(null, port.protocol(), port.published());
+          port.published() == 0
+              ? null
+              : SharedPort.find(servers, port.protocol(), port.published());
       return shared == null ? List.of(ALL_ADDRESSES) : shared.free();
     } catch (IOException e) {
       LOG.warn("cannot find the listeners on port {}: {}", port.published(), e.getMessage());

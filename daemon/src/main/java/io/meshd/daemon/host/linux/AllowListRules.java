@@ -4,6 +4,7 @@ import io.meshd.daemon.host.linux.AllowListFilter.Port;
 import io.meshd.ipam.AddressSet;
 import java.io.IOException;
 import java.net.Inet4Address;
+import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -62,8 +63,9 @@ final class AllowListRules {
   /** The body of a table of the family inet. */
   static String of(@Nullable Path netns, Collection<Port> ports) throws IOException {
     AllowListRules rules = new AllowListRules();
+    ServersByPort servers = new ServersByPort(netns);
     for (Port port : ports) {
-      rules.add(netns, port);
+      rules.add(servers, port);
     }
     rules.dispatch("translated", "ct original proto-dst", rules.translated);
     rules.dispatch("local", "th dport", rules.local);
@@ -71,7 +73,7 @@ final class AllowListRules {
     return rules.body + HOOKS;
   }
 
-  private void add(@Nullable Path netns, Port port) throws IOException {
+  private void add(ServersByPort servers, Port port) throws IOException {
     String check = "jump " + lists.computeIfAbsent(port.allow(), this::list) + "\n";
     if (port.container()) {
       routed.merge(port.protocol() + " " + port.target(), check, String::concat);
@@ -84,19 +86,18 @@ final class AllowListRules {
     translated.merge(
         key, (address.isEmpty() ? "" : "ct original " + address) + check, String::concat);
     if (port.container()) {
-      String others = address.isEmpty() ? otherPrograms(netns, port) : "";
+      String others = address.isEmpty() ? otherPrograms(servers, port) : "";
       local.merge(key, others + address + check, String::concat);
     }
   }
 
   /** Exempts the addresses on which another program has the port, such as 127.0.0.53. */
-  private static String otherPrograms(@Nullable Path netns, Port port) throws IOException {
+  private static String otherPrograms(ServersByPort servers, Port port) throws IOException {
+    List<InetAddress> addresses = servers.on(port.protocol(), port.published());
     return NetworkNamespaces.call(
-        netns,
+        servers.netns(),
         () ->
-            SocketTable.ofThisThread().servers(port.protocol()).stream()
-                .filter(server -> server.port() == port.published())
-                .map(SocketTable.Entry::address)
+            addresses.stream()
                 .filter(address -> address instanceof Inet4Address && !address.isAnyLocalAddress())
                 .map(address -> address.getHostAddress())
                 .filter(

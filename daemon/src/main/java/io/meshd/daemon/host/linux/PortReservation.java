@@ -45,8 +45,10 @@ public final class PortReservation implements AutoCloseable {
    * present addresses.
    */
   public static PortReservation holdOrShare(
-      @Nullable Path netns, String protocol, @Nullable String hostIp, int port) throws IOException {
-    SharedPort shared = hostIp == null ? SharedPort.find(netns, protocol, port) : null;
+      ServersByPort servers, String protocol, @Nullable String hostIp, int port)
+      throws IOException {
+    Path netns = servers.netns();
+    SharedPort shared = hostIp == null ? SharedPort.find(servers, protocol, port) : null;
     if (shared == null) {
       return hold(netns, protocol, hostIp, port);
     }

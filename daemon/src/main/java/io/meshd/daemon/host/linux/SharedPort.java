@@ -26,29 +26,22 @@ public record SharedPort(List<String> theirs, List<String> free) {
   /**
    * Examines a port.
    *
-   * @param netns null for the daemon's own
    * @return null if nobody listens there, or if a listener has an address that clients of the node
    *     are likely to use: all addresses, or one of an interface with a default route
    */
-  public static @Nullable SharedPort find(@Nullable Path netns, String protocol, int port)
+  public static @Nullable SharedPort find(ServersByPort all, String protocol, int port)
       throws IOException {
+    List<InetAddress> servers = all.on(protocol, port);
+    if (servers.isEmpty() || servers.stream().anyMatch(InetAddress::isAnyLocalAddress)) {
+      return null;
+    }
     return NetworkNamespaces.call(
-            netns, () -> Optional.ofNullable(find(netns, servers(protocol, port))))
+            all.netns(), () -> Optional.ofNullable(find(all.netns(), servers)))
         .orElse(null);
-  }
-
-  private static List<InetAddress> servers(String protocol, int port) throws IOException {
-    return SocketTable.ofThisThread().servers(protocol).stream()
-        .filter(server -> server.port() == port)
-        .map(SocketTable.Entry::address)
-        .toList();
   }
 
   private static @Nullable SharedPort find(@Nullable Path netns, List<InetAddress> servers)
       throws IOException {
-    if (servers.isEmpty() || servers.stream().anyMatch(InetAddress::isAnyLocalAddress)) {
-      return null;
-    }
     List<Integer> uplinks =
         NetlinkSocket.call(
             netns,

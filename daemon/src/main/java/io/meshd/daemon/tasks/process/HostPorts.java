@@ -5,6 +5,7 @@ import io.meshd.daemon.host.linux.HostPortRules;
 import io.meshd.daemon.host.linux.HostTables;
 import io.meshd.daemon.host.linux.NodeBridges;
 import io.meshd.daemon.host.linux.PortReservation;
+import io.meshd.daemon.host.linux.ServersByPort;
 import io.meshd.daemon.tasks.HostPort;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -64,11 +65,12 @@ final class HostPorts implements AutoCloseable {
       throw new IOException(
           "ports cannot be published in host mode: all networks of the task are internal");
     }
+    ServersByPort servers = new ServersByPort(hostNetns);
     Held held = new Held(new ArrayList<>(), address, new HashMap<>());
     try {
       for (HostPort port : wanted) {
         if (port.published() != 0) {
-          held.reservations.put(port, reserve(port));
+          held.reservations.put(port, reserve(port, servers));
           held.ports.add(port);
         }
       }
@@ -88,9 +90,9 @@ final class HostPorts implements AutoCloseable {
     }
   }
 
-  private PortReservation reserve(HostPort port) throws IOException {
+  private PortReservation reserve(HostPort port, ServersByPort servers) throws IOException {
     PortReservation reservation =
-        PortReservation.holdOrShare(hostNetns, port.protocol(), port.hostIp(), port.published());
+        PortReservation.holdOrShare(servers, port.protocol(), port.hostIp(), port.published());
     if (!reservation.except().isEmpty()) {
       LOG.info(
           "port {}/{} is not published on {}, where another program listens",
@@ -125,10 +127,11 @@ final class HostPorts implements AutoCloseable {
 
   /** Reserves the ports of a task of an earlier daemon; call {@link #apply} afterwards. */
   synchronized void adopt(String taskId, List<HostPort> ports, String address) {
+    ServersByPort servers = new ServersByPort(hostNetns);
     Map<HostPort, PortReservation> reservations = new HashMap<>();
     for (HostPort port : ports) {
       try {
-        reservations.put(port, reserve(port));
+        reservations.put(port, reserve(port, servers));
       } catch (IOException e) {
         LOG.warn(
             "task {}: cannot reserve its host port again, the port stays published: {}",

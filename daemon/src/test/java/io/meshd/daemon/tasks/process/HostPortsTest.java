@@ -26,6 +26,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -317,5 +318,17 @@ class HostPortsTest {
       tcp.close();
       udp.close();
     }
+  }
+
+  /** Reading all sockets for each port would take minutes. */
+  @Test
+  @Timeout(120)
+  void taskWithThousandsOfPortsStarts() throws Exception {
+    HostPort[] ports =
+        IntStream.range(20_000, 24_000)
+            .mapToObj(port -> new HostPort("udp", null, port, port))
+            .toArray(HostPort[]::new);
+    node.awaitPhase(
+        node.start(TaskNode.withPorts(TaskNode.task("sleep", "1000"), ports)), Phase.RUNNING);
   }
 }
