@@ -192,13 +192,22 @@ public final class ClusterCa {
   /** Issues a certificate without a request: the first manager's own. */
   public X509Certificate issue(
       PublicKey holder, String nodeId, NodeRole role, String clusterId, Duration life) {
+    return issue(holder, nodeId, role, clusterId, life, Instant.now());
+  }
+
+  X509Certificate issue(
+      PublicKey holder,
+      String nodeId,
+      NodeRole role,
+      String clusterId,
+      Duration life,
+      Instant now) {
     X500Name subject =
         new X500NameBuilder()
             .addRDN(BCStyle.O, clusterId)
             .addRDN(BCStyle.OU, role.unit())
             .addRDN(BCStyle.CN, nodeId)
             .build();
-    Instant now = Instant.now();
     try {
       return issued(
           builder(now, Date.from(now.plus(life)), subject, holder)

@@ -124,6 +124,34 @@ public final class NodeCredentials {
     current = new CurrentKeyManager.Entry(key, certificate);
   }
 
+  /** Whether the certificate is not valid yet: this node's clock or its issuer's was wrong. */
+  public boolean isFromFuture() {
+    return Instant.now().isBefore(certificate().getNotBefore().toInstant());
+  }
+
+  /** A certificate with its key. */
+  public record Certified(PrivateKey key, X509Certificate certificate) {}
+
+  /**
+   * The previous certificate, if a change of the clock has left only that one valid; else null. A
+   * certificate that simply expires never gives way to an older one.
+   */
+  public synchronized @Nullable Certified fallback() {
+    PrivateKey key = previous.key();
+    X509Certificate other = previous.certificate();
+    boolean newer =
+        other.getNotBefore().toInstant().isAfter(certificate().getNotBefore().toInstant());
+    if (key == null || invalidity().isEmpty() || !(newer || isFromFuture())) {
+      return null;
+    }
+    try {
+      roots.requireIssued(new X509Certificate[] {other});
+      return new Certified(key, other);
+    } catch (CertificateException _) {
+      return null;
+    }
+  }
+
   X509ExtendedKeyManager keyManager() {
     return new CurrentKeyManager(() -> current, () -> previous, () -> roots);
   }

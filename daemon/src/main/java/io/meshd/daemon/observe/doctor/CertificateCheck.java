@@ -31,7 +31,7 @@ final class CertificateCheck implements Check {
     if (now.isBefore(begin)) {
       notes.error(
           "this node's certificate is not valid before %s".formatted(begin),
-          "correct this node's clock");
+          "correct this node's clock; if it is right, the certificate was issued while a clock was ahead: unless meshd replaces it within a minute, leave the swarm and join again");
     } else if (left.isNegative()) {
       notes.error("this node's certificate expired at %s".formatted(end), fix);
     } else if (now.isAfter(due.plus(Duration.between(due, end).dividedBy(TOLERATED_PART)))) {

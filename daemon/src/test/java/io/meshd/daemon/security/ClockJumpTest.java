@@ -1,0 +1,82 @@
+package io.meshd.daemon.security;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.meshd.daemon.control.certs.CertificateRenewal;
+import io.meshd.daemon.state.TestCluster;
+import java.io.IOException;
+import java.security.KeyPair;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A node has a certificate that was issued while the clock was wrong. */
+class ClockJumpTest {
+  private static final Duration LIFE = Duration.ofDays(90);
+
+  private final ClusterCa ca = ClusterCa.create();
+  private final KeyPair keys = NodeKeys.generate();
+  private final List<X509Certificate> stored = new CopyOnWriteArrayList<>();
+
+  private X509Certificate issuedIn(int days) {
+    return ca.issue(
+        keys.getPublic(),
+        "n1",
+        NodeRole.MANAGER,
+        "cluster",
+        LIFE,
+        Instant.now().plus(Duration.ofDays(days)));
+  }
+
+  private NodeCredentials credentials(X509Certificate first) {
+    return new NodeCredentials(
+        new NodeIdentity(
+            "n1",
+            "cluster",
+            NodeRole.MANAGER,
+            keys.getPrivate(),
+            first,
+            ca.root(),
+            List.of(),
+            "",
+            "",
+            "",
+            0,
+            false,
+            null));
+  }
+
+  private void assertHeals(NodeCredentials credentials, CertificateRenewal.Issuer issuer) {
+    try (var renewal = new CertificateRenewal(credentials, issuer, (_, kept) -> stored.add(kept))) {
+      renewal.onState(TestCluster.of(1).state());
+      renewal.start();
+      await().until(() -> credentials.invalidity().isEmpty());
+      assertEquals(List.of(credentials.certificate()), stored);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {60, -100})
+  void nodeReturnsToPreviousCertificate(int days) {
+    NodeCredentials credentials = credentials(issuedIn(0));
+    credentials.renew(keys.getPrivate(), issuedIn(days));
+    assertHeals(
+        credentials,
+        _ -> {
+          throw new IOException("no manager accepts this node");
+        });
+  }
+
+  @Test
+  void onlyManagerIssuesAnotherAfterRestart() {
+    assertHeals(
+        credentials(issuedIn(60)),
+        request -> ca.sign(request, "n1", NodeRole.MANAGER, "cluster", LIFE));
+  }
+}
