@@ -14,6 +14,11 @@ join() {
   [ "$1" = - ] || echo 0 >"$1/cgroup.procs"
 }
 
+# A task must not inherit the daemon's OOMScoreAdjust=. Without root, lowering the value can be refused.
+reset_oom_score() {
+  { echo 0 >/proc/self/oom_score_adj; } 2>/dev/null
+}
+
 # secrets FILE: binds what its lines name, "SOURCE TARGET", to be read only. A target that the node does not
 # have is made, empty, for all of the node: there is no other place to bind to.
 secrets() {
@@ -33,6 +38,7 @@ become() {
   _dir=$1
   cd "$2" || exit 1
   shift 2
+  reset_oom_score
   read -r _boot </proc/sys/kernel/random/boot_id
   # $$ is the parent's number.
   read -r _stat </proc/self/stat
@@ -75,6 +81,7 @@ case $1 in
   exec)
     _workdir=$3 _tty=$4 _uid=$5
     join "$2"
+    reset_oom_score
     shift 5
     # The leader of a session takes the first terminal that it opens as its own.
     [ "$_tty" = - ] || exec <>"$_tty" >&0 2>&0

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -201,5 +202,29 @@ class TaskExecTest {
             IOException.class,
             () -> node.tasks.exec(id, List.of("true"), List.of(), null, false, 0, 0));
     assertEquals("container " + id + " is not running", stopped.getMessage());
+  }
+
+  /** Uses a positive value, because a negative one needs CAP_SYS_RESOURCE. */
+  @Test
+  void tasksAndCommandsDoNotInheritOomScore() throws Exception {
+    Path score = Path.of("/proc/self/oom_score_adj");
+    String before = Files.readString(score);
+    try {
+      Files.writeString(score, "0");
+    } catch (IOException _) {
+      Assumptions.abort("this process may not lower its OOM score to 0");
+    }
+    Files.writeString(score, "7");
+    try {
+      String task = node.start(TaskNode.task("cat", score.toString()));
+      node.awaitPhase(task, Phase.COMPLETE);
+      assertEquals(List.of("0"), node.output(task));
+      var exec =
+          node.tasks.exec(
+              id, List.of("grep", "-qx", "0", score.toString()), List.of(), null, false, 0, 0);
+      assertEquals(0, exec.waitFor());
+    } finally {
+      Files.writeString(score, before);
+    }
   }
 }
