@@ -40,6 +40,8 @@ final class LogMerge {
   /** IDs of the tasks whose logs are being copied. */
   private final Set<String> open = new ConcurrentSkipListSet<>();
 
+  private final Set<String> warned = new ConcurrentSkipListSet<>();
+
   /** Copies a log into a sink until it ends. */
   @FunctionalInterface
   interface Source {
@@ -92,6 +94,12 @@ final class LogMerge {
       write(context(task), new TaskLogs.Line(true, text, Instant.now(), ""));
     } catch (IOException _) {
       // The client has disconnected.
+    }
+  }
+
+  void warnOnce(TaskRecord task, String warning) {
+    if (warned.add(warning)) {
+      warn(task, warning);
     }
   }
 

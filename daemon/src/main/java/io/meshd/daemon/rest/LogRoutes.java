@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  * tasks are sent in the order of their arrival.
  */
 final class LogRoutes {
+  private static final String BEHIND =
+      "warning: this client reads too slowly, and may miss the logs of short-lived tasks";
+
   /** Interval of the search for new tasks while a log is followed. */
   private static final Duration SEARCH_INTERVAL = Duration.ofMillis(500);
 
@@ -77,7 +80,12 @@ final class LogRoutes {
       LogMerge merge, LogRequest request, String service, Proposer leader, Set<String> added) {
     ClusterState state = leader.state();
     if (merge.isBehind(state.tasks()::containsKey)) {
-      return; // or a stalled client would keep the log of every later task open
+      // A stalled client would keep the log of every later task open. The warning waits for it.
+      started(service, state)
+          .filter(task -> !added.contains(task.id()))
+          .findFirst()
+          .ifPresent(task -> merge.warnOnce(task, BEHIND));
+      return;
     }
     added.removeIf(id -> !state.tasks().containsKey(id));
     started(service, state)

@@ -211,8 +211,8 @@ final class ServiceLogsTest extends ApiOnSocket {
       await()
           .until(
               () ->
-                  tasks.readers.get("task1") instanceof Thread reader
-                      && reader.getState() != Thread.State.RUNNABLE);
+                  tasks.readers.getOrDefault("task1", Thread.currentThread()).getState()
+                      != Thread.State.RUNNABLE);
       machine.report(TaskState.FAILED, "task1");
       machine.done(new Command.RemoveTasks(TestCluster.AT, List.of("task1")));
       machine.done(
@@ -221,8 +221,12 @@ final class ServiceLogsTest extends ApiOnSocket {
               service,
               List.of(new Command.NewTask("task3", 1, "n1", TaskState.RUNNING, null))));
       machine.report(TaskState.RUNNING, "task3");
-      await().during(Duration.ofMillis(1200)).until(() -> !tasks.readers.containsKey("task3"));
-      while (!new String(client.chunk(), StandardCharsets.UTF_8).contains("later")) {}
+      await().during(Duration.ofSeconds(3)).until(() -> !tasks.readers.containsKey("task3"));
+      StringBuilder read = new StringBuilder();
+      while (read.indexOf("later") < 0) {
+        read.append(new String(client.chunk(), StandardCharsets.UTF_8).replace("x", ""));
+      }
+      assertTrue(read.indexOf("reads too slowly") >= 0);
       machine.done(new Command.RemoveService(TestCluster.AT, service));
       while (client.chunk().length > 0) {}
     }
