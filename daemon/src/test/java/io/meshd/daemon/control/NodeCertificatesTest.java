@@ -3,6 +3,7 @@ package io.meshd.daemon.control;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -180,12 +181,6 @@ final class NodeCertificatesTest extends ManagerAndNodes {
     }
   }
 
-  @Test
-  void nodeRenewsCertificateBeforeItExpires() throws Exception {
-    // Half of its life is left for the renewal. On a busy machine that may take longer than 2.5 s.
-    assertTrue(renewsInTime(Duration.ofSeconds(5)) || renewsInTime(Duration.ofMinutes(1)));
-  }
-
   /** Sets how long certificates are valid that the manager issues from now on. */
   private void issueFor(Duration life) {
     manager.must(
@@ -197,10 +192,10 @@ final class NodeCertificatesTest extends ManagerAndNodes {
             null));
   }
 
-  /** Whether a node has another certificate when its first one expires. It must then go on. */
-  private boolean renewsInTime(Duration life) throws Exception {
-    String name = "w" + life.toSeconds();
-    issueFor(life);
+  @Test
+  void nodeRenewsCertificateBeforeItExpires() throws Exception {
+    String name = "renewing";
+    issueFor(Duration.ofSeconds(20)); // half of it is left for the renewal
     NodeIdentity first = manager.join(name);
     issueFor(Duration.ofMinutes(10)); // later certificates outlast the test
     NodeCredentials credentials = new NodeCredentials(first);
@@ -219,9 +214,7 @@ final class NodeCertificatesTest extends ManagerAndNodes {
     Instant end = first.certificate().getNotAfter().toInstant().plusSeconds(1);
     await().atMost(LIMIT).until(() -> Instant.now().isAfter(end));
     X509Certificate second = credentials.certificate();
-    if (second.equals(first.certificate())) {
-      return false;
-    }
+    assertNotEquals(first.certificate(), second);
     issueFor(Duration.ofMinutes(5)); // a certificate that lasts longer is replaced at once
     await().atMost(LIMIT).until(() -> !credentials.certificate().equals(second));
     // On a busy machine the node may be down for a moment because its calls are late.
@@ -237,7 +230,6 @@ final class NodeCertificatesTest extends ManagerAndNodes {
     assertEquals(200, call(client(stored), "GET", AgentMessages.WATCH).statusCode());
     ClusterClient old = client(first);
     assertThrows(IOException.class, () -> call(old, "GET", AgentMessages.WATCH));
-    return true;
   }
 
   @Test

@@ -2,8 +2,10 @@ package io.meshd.daemon.ingress;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import com.google.common.base.Throwables;
 import io.meshd.daemon.ingress.IngressPort.Balancing;
 import io.meshd.daemon.ingress.IngressPort.Protocol;
 import java.io.IOException;
@@ -47,7 +49,8 @@ class AllowListTest extends PublishedUdpPort {
 
   /** The reset may arrive before connect returns. */
   private void assertRefused(String own) {
-    assertThrows(Exception.class, () -> connect(own).getInputStream().read());
+    Exception failure = assertThrows(Exception.class, () -> connect(own).getInputStream().read());
+    assertInstanceOf(SocketException.class, Throwables.getRootCause(failure));
   }
 
   @Test

@@ -354,12 +354,20 @@ class BadInputTest {
     assertEquals(before, configuration());
   }
 
+  /** Whether a worker runs this command itself. */
+  private static boolean isLocal(Refusal refusal) {
+    return refusal.line().matches("(exec|endpoint|swarm (init|join)) .*");
+  }
+
   private Executable check(String node, Refusal refusal) {
     return () -> {
       CommandResult result = cluster.meshctl(node, refusal.line().split(" ", -1));
       String said = result.err().lines().findFirst().orElse("");
       boolean refusedAsWorker = said.contains(WORKER) || said.contains(NETWORK_ON_WORKER);
-      if (node.equals("n1") || !refusedAsWorker) {
+      if (node.equals("n1")
+          || refusal.exitCode() == USAGE
+          || isLocal(refusal)
+          || !refusedAsWorker) {
         assertEquals(
             refusal.error(),
             refusal.error().contains("ID") ? said.replaceAll("\\b[a-z0-9]{25}\\b", "ID") : said,

@@ -6,16 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
-import io.meshd.testcluster.harness.NodeApi;
 import io.meshd.testcluster.harness.PortClient;
 import io.meshd.testcluster.harness.ServiceCommands;
 import io.meshd.testcluster.harness.SharesCluster;
 import io.meshd.testcluster.harness.Task;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
@@ -70,28 +66,13 @@ class PublishedPortsTest {
     services.remove("dns");
   }
 
+  /** TaskSupervisorTest checks that the first port opens without waiting for the second. */
   @Test
   void portWithoutListenerKeepsNoOtherClosed() {
     services.startPageServer("half", "-p", "8181:80", "-p", "8182:443");
     Task task = await().until(() -> services.all("half"), all -> all.size() == 1).getFirst();
     cluster.awaitPage("n1", 8181);
-    NodeApi manager = new NodeApi(cluster.state(), "n1");
-    JsonNode started =
-        await()
-            .until(
-                () -> manager.get("/tasks/" + task.id()),
-                now -> now.at("/Status/Message").asText().startsWith("started"));
-    // After ten seconds, which a busy machine may need, the task counts as listening on all.
-    assertTrue(
-        started
-                .at("/Status/Message")
-                .asText()
-                .equals("started, not listening on all published ports yet")
-            || Instant.parse(started.at("/Status/Timestamp").asText())
-                .isAfter(
-                    Instant.parse(started.path("CreatedAt").asText()).plus(Duration.ofSeconds(10))),
-        started.toString());
-    assertEquals("Running", services.all("half").getFirst().state());
+    await().until(() -> services.all("half").getFirst().state().equals("Running"));
     assertEquals("", services.sh(task, "true"));
     NODES.forEach(node -> cluster.awaitPage(node, 8181));
     services.remove("half");

@@ -73,7 +73,9 @@ class TaskSupervisorTest {
         .until(
             () -> {
               TaskStatus now = node.tasks.status(id);
-              return now != null && List.of("80/tcp").equals(now.openPorts());
+              return now != null
+                  && List.of("80/tcp").equals(now.openPorts())
+                  && now.message().equals("started, not listening on all published ports yet");
             });
     LocalTasks.LocalTask shown = node.tasks.list().getFirst();
     assertEquals("running", shown.state());
