@@ -23,38 +23,8 @@ public final class SpecOutline {
   /** Keeps hostname, TTY, restart policy, networks and runtime. */
   public static TaskSpec of(TaskSpec spec) {
     ContainerSpec whole = spec.containerSpec();
-    ContainerSpec container =
-        new ContainerSpec(
-            null,
-            null,
-            null,
-            null,
-            whole.hostname(),
-            null,
-            null,
-            null,
-            null,
-            null,
-            null,
-            null,
-            null,
-            null,
-            null,
-            null,
-            whole.tty(),
-            null,
-            null,
-            null,
-            null,
-            null,
-            null,
-            null,
-            null,
-            null,
-            null,
-            null);
     return new TaskSpec(
-        container,
+        container(whole.hostname(), whole.tty()),
         null,
         spec.restartPolicy(),
         null,
@@ -62,6 +32,18 @@ public final class SpecOutline {
         null,
         null,
         spec.runtime());
+  }
+
+  /** The spec of a task of which only the DNS names are known. */
+  public static TaskSpec ofNames(
+      @Nullable String hostname, List<NetworkAttachmentConfig> networks) {
+    return new TaskSpec(container(hostname, null), null, null, null, networks, null, null, null);
+  }
+
+  private static ContainerSpec container(@Nullable String hostname, @Nullable Boolean tty) {
+    return new ContainerSpec(
+        null, null, null, null, hostname, null, null, null, null, null, null, null, null, null,
+        null, null, tty, null, null, null, null, null, null, null, null, null, null, null);
   }
 
   /** Only a task's own node needs node-local networks, and earlier versions do not know them. */

@@ -18,6 +18,7 @@ public final class AgentMessages {
   public static final String REPORT = AGENT + "/report";
   public static final String LEAVE = AGENT + "/leave";
   public static final String RENEW = AGENT + "/renew";
+  public static final String ASSIGNMENTS = AGENT + "/assignments";
   public static final String DESCRIBE = AGENT + "/describe";
   public static final String PAUSE = AGENT + "/pause";
 
@@ -76,6 +77,17 @@ public final class AgentMessages {
    * @param addresses node ID of each manager to host:port
    */
   public record MembersAnswer(List<String> members, Map<String, String> addresses) {}
+
+  /**
+   * {@code POST /mesh/v1/agent/assignments}.
+   *
+   * @param version of the caller's state
+   * @param ids of its tasks, endpoints and own addresses
+   */
+  public record AssignmentsCall(long version, List<String> ids) {}
+
+  /** {@code signed}: by ID, in base64. */
+  public record AssignmentsAnswer(Map<String, String> signed) {}
 
   /** {@code POST /mesh/v1/agent/describe}: the caller's description of itself. */
   public record DescribeCall(Nodes.NodeDescription description) {}

@@ -151,6 +151,16 @@ public final class RemoteReports {
         call("GET", AgentMessages.MEMBERS, new byte[0], limit), AgentMessages.MembersAnswer.class);
   }
 
+  /**
+   * Asks for this node's signed assignments. That needs no commit, so a manager has little time.
+   */
+  public AgentMessages.AssignmentsAnswer assignments(AgentMessages.AssignmentsCall call)
+      throws IOException, InterruptedException {
+    return Json.MAPPER.readValue(
+        post(AgentMessages.ASSIGNMENTS, Json.bytes(call), leaveLimit),
+        AgentMessages.AssignmentsAnswer.class);
+  }
+
   /** Sends this node's description, with its certificate's issuer and the CAs that it trusts. */
   public void describe(Nodes.NodeDescription own) throws IOException, InterruptedException {
     var _ = post(AgentMessages.DESCRIBE, Json.bytes(new AgentMessages.DescribeCall(own)), limit);

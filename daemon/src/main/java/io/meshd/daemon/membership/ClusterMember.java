@@ -1,6 +1,7 @@
 package io.meshd.daemon.membership;
 
 import io.meshd.daemon.command.Proposer;
+import io.meshd.daemon.control.AgentMessages;
 import io.meshd.daemon.control.LeaderForwarder;
 import io.meshd.daemon.control.Managers;
 import io.meshd.daemon.observe.metrics.MetricsSnapshot;
@@ -87,6 +88,10 @@ public abstract sealed class ClusterMember implements AutoCloseable
    * @param request PKCS #10 as PEM
    */
   public abstract X509Certificate askCertificate(String request)
+      throws IOException, InterruptedException;
+
+  /** Has a manager sign what this node was given. */
+  public abstract AgentMessages.AssignmentsAnswer askAssignments(AgentMessages.AssignmentsCall call)
       throws IOException, InterruptedException;
 
   /** The routes that other nodes call on :2377; null unless this node is a manager. */

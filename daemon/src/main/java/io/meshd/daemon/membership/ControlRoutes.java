@@ -8,6 +8,7 @@ import io.meshd.daemon.command.Proposer;
 import io.meshd.daemon.command.RaftProposer;
 import io.meshd.daemon.command.Requester;
 import io.meshd.daemon.control.AgentMessages;
+import io.meshd.daemon.control.AssignmentSigner;
 import io.meshd.daemon.control.Authorities;
 import io.meshd.daemon.control.HeartbeatConnection;
 import io.meshd.daemon.control.HeartbeatReceiver;
@@ -61,6 +62,7 @@ public final class ControlRoutes {
   private final StateFeed feed;
   private final NodeLiveness liveness;
   private final TaskReportHandler reports;
+  private final AssignmentSigner signer;
   private final WatchStreams watches;
   private final JoinHandler joins;
   private final Supplier<@Nullable Proposer> proposer;
@@ -82,6 +84,7 @@ public final class ControlRoutes {
       StateFeed feed,
       NodeLiveness liveness,
       TaskReportHandler reports,
+      AssignmentSigner signer,
       Ids ids,
       Supplier<@Nullable Proposer> proposer,
       LeaderForwarder forwarder,
@@ -92,6 +95,7 @@ public final class ControlRoutes {
     this.proposer = proposer;
     this.liveness = liveness;
     this.reports = reports;
+    this.signer = signer;
     this.hasLeader = hasLeader;
     this.watches = new WatchStreams(feed, liveness, hasLeader);
     this.forwarder = forwarder;
@@ -109,6 +113,7 @@ public final class ControlRoutes {
     routes.add(Access.NODES, "GET", AgentMessages.WATCH, call -> of(parts).watch(call));
     routes.add(Access.NODES, "POST", AgentMessages.REPORT, call -> of(parts).report(call));
     routes.add(Access.NODES, "POST", AgentMessages.RENEW, call -> of(parts).renew(call));
+    routes.add(Access.NODES, "POST", AgentMessages.ASSIGNMENTS, call -> of(parts).sign(call));
     routes.add(Access.NODES, "POST", AgentMessages.DESCRIBE, call -> of(parts).describe(call));
     routes.add(Access.NODES, "POST", AgentMessages.LEAVE, call -> of(parts).leave(call));
     routes.add(Access.NODES, "POST", AgentMessages.PAUSE, call -> of(parts).pause(call));
@@ -272,6 +277,11 @@ public final class ControlRoutes {
     } catch (IOException e) {
       throw new ApiException(400, String.valueOf(e.getMessage()));
     }
+  }
+
+  private void sign(Exchange exchange) {
+    exchange.respond(
+        200, signer.sign(member(exchange), exchange.json(AgentMessages.AssignmentsCall.class)));
   }
 
   private void describe(Exchange exchange) {

@@ -1,5 +1,6 @@
 package io.meshd.daemon.membership;
 
+import io.meshd.daemon.control.AgentMessages;
 import io.meshd.daemon.control.LeaderForwarder;
 import io.meshd.daemon.control.SwarmControl;
 import io.meshd.daemon.http.ApiException;
@@ -58,6 +59,12 @@ public final class LockedMember extends ClusterMember {
   @Override
   public LeaderForwarder forwarder() {
     throw new ApiException(503, SwarmControl.LOCKED);
+  }
+
+  @Override
+  public AgentMessages.AssignmentsAnswer askAssignments(AgentMessages.AssignmentsCall call)
+      throws IOException {
+    throw locked();
   }
 
   @Override

@@ -5,6 +5,8 @@ import io.meshd.daemon.backup.Backup;
 import io.meshd.daemon.command.Ids;
 import io.meshd.daemon.command.Proposer;
 import io.meshd.daemon.command.RaftProposer;
+import io.meshd.daemon.control.AgentMessages;
+import io.meshd.daemon.control.AssignmentSigner;
 import io.meshd.daemon.control.Authorities;
 import io.meshd.daemon.control.ClusterClient;
 import io.meshd.daemon.control.Heartbeat;
@@ -68,6 +70,7 @@ public final class ManagerMember extends ClusterMember {
   private static final Duration ALONE_LIMIT = Duration.ofSeconds(10);
 
   private final StateMachine machine = new StateMachine();
+  private final AssignmentSigner signer = new AssignmentSigner(machine::state);
   private final StateRelay states;
   private final ManagersLog managersLog;
   private final AtomixLog log;
@@ -139,6 +142,7 @@ public final class ManagerMember extends ClusterMember {
             feed,
             liveness,
             reportHandler,
+            signer,
             ids,
             this::proposer,
             forwarder,
@@ -227,6 +231,16 @@ public final class ManagerMember extends ClusterMember {
             identity().role(),
             cluster.id(),
             cluster.certificateLife());
+  }
+
+  @Override
+  public AgentMessages.AssignmentsAnswer askAssignments(AgentMessages.AssignmentsCall call)
+      throws IOException {
+    try {
+      return signer.sign(identity().nodeId(), call);
+    } catch (ApiException e) {
+      throw new IOException(e.text(), e);
+    }
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.meshd.daemon.membership;
 
+import io.meshd.daemon.control.AgentMessages;
 import io.meshd.daemon.control.ClusterClient;
 import io.meshd.daemon.control.Heartbeat;
 import io.meshd.daemon.control.LeaderForwarder;
@@ -98,6 +99,12 @@ public final class WorkerMember extends ClusterMember {
   @Override
   public void subscribe(StateListener listener) {
     watch.subscribe(listener);
+  }
+
+  @Override
+  public AgentMessages.AssignmentsAnswer askAssignments(AgentMessages.AssignmentsCall call)
+      throws IOException, InterruptedException {
+    return remote.assignments(call);
   }
 
   @Override

@@ -84,7 +84,7 @@ public final class ClusterCa {
   public static ClusterCa of(String root, String key) throws IOException {
     ClusterCa ca = new ClusterCa(Pem.certificate(root), PrivateKeyReader.of(key));
     try {
-      Signature proof = Signature.getInstance(algorithm(ca.key));
+      Signature proof = Signature.getInstance(NodeKeys.signatureFor(ca.key));
       proof.initSign(ca.key);
       byte[] signed = proof.sign();
       proof.initVerify(ca.root.getPublicKey());
@@ -140,10 +140,6 @@ public final class ClusterCa {
             Extension.subjectKeyIdentifier,
             false,
             new JcaX509ExtensionUtils().createSubjectKeyIdentifier(holder));
-  }
-
-  private static String algorithm(PrivateKey key) {
-    return key.getAlgorithm().equals("RSA") ? "SHA256withRSA" : NodeKeys.SIGNATURE;
   }
 
   /** The root's certificate as PEM. */
@@ -259,7 +255,8 @@ public final class ClusterCa {
       throws GeneralSecurityException {
     try {
       return new JcaX509CertificateConverter()
-          .getCertificate(builder.build(new JcaContentSignerBuilder(algorithm(key)).build(key)));
+          .getCertificate(
+              builder.build(new JcaContentSignerBuilder(NodeKeys.signatureFor(key)).build(key)));
     } catch (OperatorCreationException e) {
       throw new GeneralSecurityException(e);
     }

@@ -2,6 +2,7 @@ package io.meshd.daemon.security;
 
 import java.io.ByteArrayOutputStream;
 import java.security.GeneralSecurityException;
+import java.security.Key;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.Signature;
@@ -24,6 +25,11 @@ public final class NodeKeys {
   };
 
   private NodeKeys() {}
+
+  /** The signature algorithm for a CA's key, which an operator may have provided. */
+  static String signatureFor(Key key) {
+    return key.getAlgorithm().equals("RSA") ? "SHA256withRSA" : SIGNATURE;
+  }
 
   public static KeyPair generate() {
     try {

@@ -190,6 +190,17 @@ public final class StateCodec {
     return read(json, StateDelta.class);
   }
 
+  public static byte[] encode(Assignment assignment) {
+    return write(assignment);
+  }
+
+  /**
+   * @throws UncheckedIOException when the bytes are no assignment
+   */
+  public static Assignment decodeAssignment(byte[] json) {
+    return read(json, Assignment.class);
+  }
+
   /** Encodes a log entry for managers that all know the current format. */
   public static byte[] encode(Command command) {
     return encode(command, CommandFormat.CURRENT);

@@ -140,6 +140,7 @@ public final class TestManager implements AutoCloseable {
             feed,
             liveness,
             reports,
+            new AssignmentSigner(machine::state),
             Ids.random(),
             this::leading,
             new LeaderForwarder(List::of, () -> null, ClusterClient.ofManagers(credentials)),
