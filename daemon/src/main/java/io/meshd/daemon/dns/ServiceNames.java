@@ -10,6 +10,7 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.dataplane.sys.Failures;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -111,11 +112,15 @@ final class ServiceNames {
 
   void addTo(Zone.Builder zone) {
     for (ServiceRecord service : state.services().values()) {
-      Set<String> names = names(service, ServiceSpecs.networks(service.spec()));
-      names.addAll(earlierNames.getOrDefault(service.id(), Set.of()));
-      if (!names.isEmpty()) {
-        add(service, names, zone);
-      }
+      Failures.isolate("service " + service.name(), () -> add(service, zone));
+    }
+  }
+
+  private void add(ServiceRecord service, Zone.Builder zone) {
+    Set<String> names = names(service, ServiceSpecs.networks(service.spec()));
+    names.addAll(earlierNames.getOrDefault(service.id(), Set.of()));
+    if (!names.isEmpty()) {
+      add(service, names, zone);
     }
   }
 

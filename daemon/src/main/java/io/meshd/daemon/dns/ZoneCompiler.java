@@ -12,6 +12,7 @@ import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskTemplates;
 import io.meshd.daemon.state.view.NamedBackends;
+import io.meshd.dataplane.sys.Failures;
 import io.meshd.ipam.Cidr6;
 import io.meshd.ipam.DualStackSubnet;
 import java.nio.file.Path;
@@ -245,25 +246,29 @@ final class ZoneCompiler {
 
   private void endpoints(ServiceNames services) {
     for (EndpointRecord endpoint : state.endpoints().values()) {
-      Attachment attachment = endpoint.attachment();
-      Zone.Builder names = builderWithNames(attachment.networkId());
-      if (names == null) {
-        continue;
-      }
-      int address = ReverseNames.ipv4(attachment.address());
-      EndpointRecord.Container container = endpoint.container();
-      if (container != null) {
-        container(endpoint, container, names, address);
-        continue;
-      }
-      if (isUp(endpoint.nodeId())) {
-        names.name(endpoint.name(), List.of(address));
-        if (endpoint.serviceId() != null) {
-          services.add(endpoint, endpoint.serviceId());
-        }
-      }
-      names.pointer(address, endpoint.name());
+      Failures.isolate("endpoint " + endpoint.name(), () -> endpoint(endpoint, services));
     }
+  }
+
+  private void endpoint(EndpointRecord endpoint, ServiceNames services) {
+    Attachment attachment = endpoint.attachment();
+    Zone.Builder names = builderWithNames(attachment.networkId());
+    if (names == null) {
+      return;
+    }
+    int address = ReverseNames.ipv4(attachment.address());
+    EndpointRecord.Container container = endpoint.container();
+    if (container != null) {
+      container(endpoint, container, names, address);
+      return;
+    }
+    if (isUp(endpoint.nodeId())) {
+      names.name(endpoint.name(), List.of(address));
+      if (endpoint.serviceId() != null) {
+        services.add(endpoint, endpoint.serviceId());
+      }
+    }
+    names.pointer(address, endpoint.name());
   }
 
   /** Names a container as Docker does; containers with the same name share it. */
@@ -290,28 +295,31 @@ final class ZoneCompiler {
   private void tasks(ServiceNames services) {
     NamedBackends named = new NamedBackends(state);
     for (TaskRecord task : state.tasks().values()) {
-      if (task.nodeId().isEmpty() || task.status().state().terminal()) {
+      if (!task.nodeId().isEmpty() && !task.status().state().terminal()) {
+        Failures.isolate("service " + task.serviceName(), () -> task(task, services, named));
+      }
+    }
+  }
+
+  private void task(TaskRecord task, ServiceNames services, NamedBackends named) {
+    for (Attachment attachment : task.attachments()) {
+      Zone.Builder names = builderWithNames(attachment.networkId());
+      if (names == null) {
         continue;
       }
-      for (Attachment attachment : task.attachments()) {
-        Zone.Builder names = builderWithNames(attachment.networkId());
-        if (names == null) {
-          continue;
-        }
-        int address = ReverseNames.ipv4(attachment.address());
-        for (String name : taskNames(task)) {
-          names.taskName(name, address);
-        }
-        names.pointer(address, task.name());
+      int address = ReverseNames.ipv4(attachment.address());
+      for (String name : taskNames(task)) {
+        names.taskName(name, address);
       }
-      if (!isUp(task.nodeId())) {
-        continue;
-      }
-      if (named.include(task)) {
-        services.add(task);
-      } else if (task.running()) {
-        services.addStarting(task);
-      }
+      names.pointer(address, task.name());
+    }
+    if (!isUp(task.nodeId())) {
+      return;
+    }
+    if (named.include(task)) {
+      services.add(task);
+    } else if (task.running()) {
+      services.addStarting(task);
     }
   }
 

@@ -10,6 +10,7 @@ import io.meshd.api.Services.NetworkAttachmentConfig;
 import io.meshd.api.Services.PortConfig;
 import io.meshd.daemon.dns.TestQuery.Answer;
 import io.meshd.daemon.state.Attachment;
+import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord.NodeState;
@@ -84,6 +85,23 @@ class ZoneCompilerTest {
 
   private String vip(String service) {
     return cluster.service(service).virtualIps().getFirst().addr().replaceFirst("/.*", "");
+  }
+
+  @Test
+  void taskThatCannotBeCompiledFailsAlone() {
+    ClusterState state = cluster.state();
+    TaskRecord broken =
+        cluster
+            .task("rrtask1aaaaaaaaaaaaaaaaaa")
+            .withAttachments(List.of(new Attachment("neta", "invalid", "")));
+    state = state.with(state.nodes(), state.tasks().plus(broken.id(), broken), state.endpoints());
+
+    DnsClient client =
+        ZoneCompiler.compile(state, "n1").getFirst().clients().values().iterator().next();
+
+    assertEquals(
+        addressesOf("rrtask2aaaaaaaaaaaaaaaaaa"),
+        TestQuery.of("rr", DnsRecordType.A).ask(client).addresses());
   }
 
   @Test
