@@ -1,26 +1,19 @@
 package io.meshd.daemon;
 
-import io.meshd.api.Checkups.Finding;
-import io.meshd.api.Mesh;
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.meshd.daemon.config.MeshdConfig;
+import io.meshd.daemon.control.AgentMessages;
 import io.meshd.daemon.control.ClusterClient;
 import io.meshd.daemon.control.NodeClient;
 import io.meshd.daemon.control.NodeLiveness;
-import io.meshd.daemon.control.certs.CertificateRenewal;
 import io.meshd.daemon.control.certs.KeyRotator;
 import io.meshd.daemon.docker.containers.SwarmSocket;
-import io.meshd.daemon.host.linux.LinuxException;
-import io.meshd.daemon.host.linux.NodeBridges;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.membership.ClusterMember;
 import io.meshd.daemon.membership.ManagerMember;
 import io.meshd.daemon.membership.NodeContext;
-import io.meshd.daemon.observe.doctor.CheckContext;
-import io.meshd.daemon.observe.doctor.NodeDoctor;
-import io.meshd.daemon.observe.metrics.MetricsSnapshot;
 import io.meshd.daemon.observe.traffic.NodeTraffic;
 import io.meshd.daemon.peers.PeerFacts.Life;
-import io.meshd.daemon.rest.HostNetworks;
 import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NodeRecord;
@@ -28,22 +21,19 @@ import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.state.TaskRecord;
 import java.io.IOException;
 import java.io.InputStream;
-import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * This node while it is in a cluster: its membership, and the components that serve the cluster. A
+ * This node while it is in a cluster: its membership, and the components that run its tasks. A
  * change of role replaces the membership only; the components keep running.
  */
 final class ActiveNode implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(ActiveNode.class);
+  private static final Duration WIND_DOWN = Duration.ofSeconds(1);
 
+  private final MeshdConfig config;
+  private final NodeForwarding forwarding;
   private final StateListener stateListener;
   private NodeContext context;
   private volatile ClusterMember member;
@@ -61,7 +51,7 @@ final class ActiveNode implements AutoCloseable {
   /**
    * Opens the membership and creates the components, which do nothing before {@link #start}.
    *
-   * @param forwarding closed by this node, also when the constructor fails
+   * @param forwarding stays open when this node closes, unless it has left
    * @param swarmSocket for tasks that mount the Docker Engine's
    * @param stateListener told every state that the membership brings, up to date or not
    * @throws IOException in one sentence when a component cannot be opened
@@ -69,24 +59,21 @@ final class ActiveNode implements AutoCloseable {
   ActiveNode(
       MeshdConfig config,
       NodeContext context,
-      Forwarding forwarding,
+      NodeForwarding forwarding,
       SwarmSocket swarmSocket,
       MemberFactory factory,
       StateListener stateListener)
       throws IOException, InterruptedException {
     this.context = context;
     this.stateListener = stateListener;
-    try {
-      this.member = factory.open(context);
-    } catch (IOException | InterruptedException | RuntimeException e) {
-      forwarding.close();
-      throw e;
-    }
+    this.config = config;
+    this.forwarding = forwarding;
+    this.member = factory.open(context);
     try {
       components =
           new NodeComponents(
               config,
-              member.identity(),
+              member.identity().nodeId(),
               forwarding,
               swarmSocket,
               this::report,
@@ -113,13 +100,21 @@ final class ActiveNode implements AutoCloseable {
   }
 
   void start() {
+    forwarding.serve(
+        components::onState,
+        (version, ids) ->
+            member.askAssignments(new AgentMessages.AssignmentsCall(version, ids)).signed());
     attach(member);
     components.start();
   }
 
+  private void onCurrent(long version) {
+    forwarding.peers().onCurrent(version);
+    components.reconciler().onCurrent(version);
+  }
+
   private synchronized void attach(ClusterMember to) {
-    StateGate opened =
-        new StateGate(components.states(), to::upToDate, components.reconciler()::onCurrent);
+    StateGate opened = new StateGate(forwarding.peers(), to::upToDate, this::onCurrent);
     gate = opened;
     if (to instanceof ManagerMember manager) {
       manager.setLivenessSource(this::livenessOf);
@@ -168,15 +163,22 @@ final class ActiveNode implements AutoCloseable {
     return member;
   }
 
-  /** Prepares an end that tasks and other nodes do not notice; takes a second or a few. */
+  /**
+   * Prepares an end that tasks and other nodes do not notice; takes a second or a few. Frames are
+   * still delivered until the other nodes have heard of the pause, and short requests are answered.
+   */
   void windDown(boolean succeeded) {
-    components.floating().stop(succeeded);
+    if (!succeeded) {
+      forwarding.floating().stop(false);
+    }
     member.announcePause(succeeded);
-    components.windDown(succeeded);
+    components.windDown();
+    forwarding.windDown(succeeded);
+    Uninterruptibles.sleepUninterruptibly(WIND_DOWN);
   }
 
   private NodeLiveness.GossipStatus livenessOf(String nodeId) {
-    return switch (components.peers().life(nodeId)) {
+    return switch (forwarding.peers().life(nodeId)) {
       case null -> NodeLiveness.GossipStatus.UNKNOWN;
       case ALIVE -> NodeLiveness.GossipStatus.ALIVE;
       case SUSPECTED -> NodeLiveness.GossipStatus.SUSPECT;
@@ -185,9 +187,9 @@ final class ActiveNode implements AutoCloseable {
   }
 
   private KeyRotator.NodeRings keyHoldingOf(String nodeId) {
-    Life life = components.peers().life(nodeId);
+    Life life = forwarding.peers().life(nodeId);
     return new KeyRotator.NodeRings(
-        life == Life.ALIVE || life == Life.SUSPECTED, components.peers().rings(nodeId));
+        life == Life.ALIVE || life == Life.SUSPECTED, forwarding.peers().rings(nodeId));
   }
 
   ClusterMember member() {
@@ -198,60 +200,16 @@ final class ActiveNode implements AutoCloseable {
     return components;
   }
 
-  Map<String, Long> counters() {
-    Map<String, Long> all = new TreeMap<>(components.counters());
-    all.putAll(member.counters());
-    return all;
-  }
-
-  Mesh.@Nullable Gossip gossip() {
-    return components.peers().view();
+  NodeInspection inspection() {
+    return new NodeInspection(config, forwarding, components, member);
   }
 
   NodeTraffic traffic() {
-    return components.traffic(() -> member.state());
-  }
-
-  /**
-   * Runs the checks of {@code meshctl doctor} on this node.
-   *
-   * @param clocks asks another node for the time
-   * @param alone whether no other node is examined now; then this one asks all others
-   */
-  List<Finding> examine(CheckContext.Clocks clocks, boolean alone) throws InterruptedException {
-    return NodeDoctor.examine(
-        components.subject(
-            member.state(),
-            member.credentials().certificate(),
-            this::counters,
-            clocks,
-            alone,
-            member.identity().locked()));
-  }
-
-  /** All that the metrics show except the counters. */
-  MetricsSnapshot.Node readings() {
-    X509Certificate certificate = member.credentials().certificate();
-    return new MetricsSnapshot.Node(
+    return new NodeTraffic(
         member.identity().nodeId(),
-        member.state(),
-        member.proposer() != null,
-        components.ports(),
-        components.passes(),
-        gossip(),
-        member.log(),
-        new MetricsSnapshot.Certificate(
-            CertificateRenewal.dueAt(certificate, member.state()),
-            certificate.getNotAfter().toInstant()));
-  }
-
-  HostNetworks hostNetworks() {
-    NodeBridges.Subnets subnets = components.subnets();
-    return new HostNetworks(
-        subnets.local(),
-        NodeBridges.gatewayOf(subnets.local()),
-        subnets.gateway(),
-        NodeBridges.gatewayOf(subnets.gateway()));
+        forwarding.dataplane(),
+        forwarding.ingress(),
+        () -> member.state());
   }
 
   InputStream readFrom(NodeRecord node, String pathAndQuery, Duration limit) throws IOException {
@@ -267,13 +225,9 @@ final class ActiveNode implements AutoCloseable {
 
   /** Leaves the cluster for good: ends the tasks and removes the devices. */
   void leave() {
-    components.floating().stop(false);
+    forwarding.floating().stop(false);
     member.announceLeave();
-    try {
-      components.leave();
-    } catch (LinuxException e) {
-      LOG.warn("left the swarm, but cleanup was incomplete: {}", e.getMessage());
-    }
+    forwarding.leave(components::leave);
     close();
   }
 

@@ -29,6 +29,7 @@ import io.meshd.daemon.observe.page.PageToken;
 import io.meshd.daemon.observe.trace.NodeQuestions;
 import io.meshd.daemon.observe.trace.TraceRoutes;
 import io.meshd.daemon.observe.traffic.TrafficRoutes;
+import io.meshd.daemon.reconcile.Reconciler;
 import io.meshd.daemon.rest.ClusterEvents;
 import io.meshd.daemon.rest.HostFacts;
 import io.meshd.daemon.rest.HostNetworks;
@@ -70,6 +71,7 @@ final class MeshdNode implements AutoCloseable {
   private final SwarmSocket swarmSocket;
   private final ContainerSocket containerSocket;
   private final NodeMembership membership;
+  private final LocalSwarm swarm;
   private final OverviewRoutes overview;
   private final PlainServers plainServers;
   private @Nullable PeriodicCheck shutdownWatch;
@@ -99,11 +101,12 @@ final class MeshdNode implements AutoCloseable {
                 engine, config.pluginSocket(), config.dataDir().resolve("docker-plugin.json")),
             new Description(),
             events);
+    this.swarm = new LocalSwarm(config, membership);
     this.overview =
         new OverviewRoutes(
-            membership,
+            swarm,
             this::readFrom,
-            () -> ofComponents(parts -> parts.reading(counters())),
+            () -> inspect(parts -> parts.reading(counters())),
             events::recent,
             Clock.systemUTC());
   }
@@ -111,16 +114,17 @@ final class MeshdNode implements AutoCloseable {
   /** Registers the routes of the unix socket and of :2377; each route says who may call it. */
   void addRoutes(Routes routes) {
     Clock clock = Clock.systemUTC();
-    ClusterAccess cluster = new ClusterAccess(membership, membership::forward, clock);
+    ClusterAccess cluster = new ClusterAccess(swarm, swarm::forward, clock);
     new RestApi(
             cluster,
             () -> ofComponents(NodeComponents::tasks),
-            () -> ofComponents(NodeComponents::logs),
+            () -> ofComponents(NodeComponents::allTasks),
             this::readFrom,
             MeshdNode::portHolder,
-            () -> or(ofActive(ActiveNode::hostNetworks), new HostNetworks(null, null, null, null)),
+            () ->
+                or(inspect(NodeInspection::hostNetworks), new HostNetworks(null, null, null, null)),
             this::counters,
-            () -> ofActive(ActiveNode::gossip),
+            () -> inspect(NodeInspection::gossip),
             host,
             engine,
             events,
@@ -129,7 +133,7 @@ final class MeshdNode implements AutoCloseable {
     new TraceRoutes(
             cluster,
             new NodeQuestions(
-                cluster, this::readFrom, () -> ofComponents(parts -> parts.trace()::answer)))
+                cluster, this::readFrom, () -> inspect(parts -> parts.trace()::answer)))
         .addTo(routes);
     new DoctorRoutes(cluster, this::readFrom, this::examination, host.hostname(), clock)
         .addTo(routes);
@@ -150,21 +154,22 @@ final class MeshdNode implements AutoCloseable {
         new MetricsRoutes(
             () ->
                 new MetricsSnapshot(
-                    Version.TEXT, host.hostname(), counters(), ofActive(ActiveNode::readings)));
+                    Version.TEXT, host.hostname(), counters(), inspect(NodeInspection::readings)));
     metrics.addToSocket(server.routes());
     shutdownWatch = NodeShutdown.watch(config, membership::prepareShutdown);
+    // A load balancer must not miss the ports that work while a manager reads its Raft log.
+    open(config.healthAddr(), new HealthRoutes(() -> ofForwarding(NodeForwarding::served))::addTo);
     membership.start();
     server.openUnix(config.socket());
     swarmSocket.start();
     containerSocket.start();
-    open(config.healthAddr(), new HealthRoutes(() -> ofComponents(NodeComponents::served))::addTo);
     open(config.metricsAddr(), metrics::addToPlain);
     servePage(config.pageAddr());
   }
 
   /** The addresses that the node waits for, each as "waiting for ..."; empty for none. */
   List<String> awaited() {
-    List<String> all = new ArrayList<>(membership.warnings());
+    List<String> all = new ArrayList<>(swarm.warnings());
     AddressWait wait = membership.waiting();
     if (wait != null) {
       all.addFirst(wait.reason());
@@ -184,7 +189,7 @@ final class MeshdNode implements AutoCloseable {
   private @Nullable SelfExamination examination() {
     AddressWait wait = membership.waiting();
     return wait == null
-        ? ofActive(node -> node::examine)
+        ? inspect(node -> node::examine)
         : (_, _) -> List.of(wait.finding(host.hostname()));
   }
 
@@ -203,7 +208,7 @@ final class MeshdNode implements AutoCloseable {
     boolean loopback = address.getAddress().isLoopbackAddress();
     PageToken token = loopback ? null : PageToken.in(config.dataDir().resolve("page-token"));
     PageRoutes page = new PageRoutes(address, token, overview::respond);
-    page.addToSocket(server.routes(), () -> membership.membership().nodeAddress());
+    page.addToSocket(server.routes(), () -> swarm.membership().nodeAddress());
     open(address, page::addToPlain);
   }
 
@@ -215,8 +220,17 @@ final class MeshdNode implements AutoCloseable {
     return ofActive(node -> part.apply(node.components()));
   }
 
+  private <T> @Nullable T inspect(Function<NodeInspection, @Nullable T> part) {
+    return ofActive(node -> part.apply(node.inspection()));
+  }
+
+  private <T> @Nullable T ofForwarding(Function<NodeForwarding, @Nullable T> part) {
+    NodeForwarding now = membership.forwarding();
+    return now == null ? null : part.apply(now);
+  }
+
   private Map<String, Long> counters() {
-    Map<String, Long> all = new TreeMap<>(or(ofActive(ActiveNode::counters), Map.of()));
+    Map<String, Long> all = new TreeMap<>(or(inspect(NodeInspection::counters), Map.of()));
     all.putAll(server.counters());
     ControlRoutes control = ofActive(node -> node.member().controlRoutes());
     all.putAll(control == null ? Map.of() : control.counters());
@@ -226,7 +240,11 @@ final class MeshdNode implements AutoCloseable {
   /** Threads that the watchdog checks. */
   List<Watchdog.Part> parts() {
     List<Watchdog.Part> parts = new ArrayList<>(Watchdog.partsOf("http", server.loops()));
-    parts.addAll(or(ofComponents(NodeComponents::parts), List.of()));
+    parts.addAll(or(ofForwarding(NodeForwarding::parts), List.of()));
+    Reconciler reconciler = ofComponents(NodeComponents::reconciler);
+    if (reconciler != null) {
+      parts.add(new Watchdog.Part("reconcile", reconciler::runIfAlive));
+    }
     return parts;
   }
 

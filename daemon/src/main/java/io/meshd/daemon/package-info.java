@@ -6,12 +6,16 @@
  * Meshd                  the process: its start and end
  *   NodeShutdown         instead of the daemon: stops the tasks when the machine shuts down
  *   MeshdNode            the API's servers and routes
- *     NodeMembership     joins and leaves clusters, changes the node's role
+ *     LocalSwarm         the membership as the API sees it
+ *     NodeMembership     whether the node is in a cluster
+ *       ClusterEntry     init, join and restore
+ *       RoleChanges      promotion, demotion and unlock
  *       AddressWait      the node in a cluster while the machine lacks its address
- *       ActiveNode       the node while it is in a cluster
- *         Forwarding     the data plane, opened first
+ *       NodeForwarding   switch, published ports, DNS and gossip: opened first, closed last
+ *       ActiveNode       the rest of the node while it is in a cluster
  *         ClusterMember  the role: manager, worker or locked manager (package membership)
- *         NodeComponents tasks, published ports, names, gossip, reconciler
+ *         NodeComponents the tasks' runtimes, their reconciler, the network plugin
+ *         NodeInspection what doctor, trace and the metrics read
  * </pre>
  */
 @NullMarked

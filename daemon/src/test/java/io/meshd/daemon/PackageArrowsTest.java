@@ -60,10 +60,10 @@ class PackageArrowsTest {
                   "control",
                   "control.certs",
                   "floating",
+                  "forwarding",
                   "host.linux",
                   "http",
                   "ingress",
-                  "reconcile",
                   "state")),
           Map.entry(
               "observe.metrics",
@@ -72,11 +72,11 @@ class PackageArrowsTest {
           Map.entry("observe.page", Set.of("host.disk", "http")),
           Map.entry(
               "observe.trace",
-              Set.of("command", "control", "dns", "http", "ingress", "reconcile", "state")),
+              Set.of("command", "control", "dns", "forwarding", "http", "ingress", "state")),
           Map.entry(
               "observe.traffic",
               Set.of(
-                  "command", "control", "http", "ingress", "observe.trace", "reconcile", "state")),
+                  "command", "control", "forwarding", "http", "ingress", "observe.trace", "state")),
           Map.entry(
               "docker.containers",
               Set.of("docker.engine", "docker.plugin", "host.disk", "host.linux", "http", "tasks")),
@@ -125,9 +125,18 @@ class PackageArrowsTest {
           Map.entry(
               "reconcile",
               Set.of(
-                  "host.disk", "host.linux", "ingress", "peers", "state", "state.view", "tasks")),
+                  "forwarding",
+                  "host.disk",
+                  "host.linux",
+                  "peers",
+                  "state",
+                  "state.view",
+                  "tasks")),
+          Map.entry(
+              "forwarding",
+              Set.of("host.disk", "host.linux", "ingress", "peers", "state", "state.view")),
           Map.entry("floating", Set.of("host.linux", "ingress", "peers", "state")),
-          Map.entry("peers", Set.of("state", "state.view")),
+          Map.entry("peers", Set.of("security", "state", "state.view")),
           Map.entry("state.view", Set.of("state")),
           Map.entry("state", Set.of("raft")),
           Map.entry("raft.transport", Set.of("raft", "security")),
@@ -245,11 +254,15 @@ class PackageArrowsTest {
    * node.
    */
   @Test
-  void onlyReconcileAndObserveUseDataplane() {
+  void onlyForwardingReconcileAndObserveUseDataplane() {
     noClasses()
         .that()
         .resideOutsideOfPackages(
-            ROOT, ROOT + ".reconcile..", ROOT + ".observe..", "io.meshd.dataplane..")
+            ROOT,
+            ROOT + ".forwarding..",
+            ROOT + ".reconcile..",
+            ROOT + ".observe..",
+            "io.meshd.dataplane..")
         .should()
         .dependOnClassesThat(
             resideInAPackage("io.meshd.dataplane")

@@ -26,10 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps this node's DNS zones up to date with the newest state. This is no step of the reconciler,
- * which takes time to make namespaces, while names must be right on every node at once. It is safe
- * to run ahead: a task's address is in every switch before the task runs, and so before it has a
- * name.
+ * Keeps this node's DNS zones up to date with the newest state. It has a thread of its own, because
+ * it enters containers' namespaces, which forwarding must not wait for. It is safe to run ahead: a
+ * task's address is in every switch before the task runs, and so before it has a name.
  *
  * <p>Tasks without an overlay ask the gateway of their bridge, which only forwards queries. Port 53
  * of the host may be published by a service, so these listeners use other ports, and NAT rules
@@ -193,6 +192,11 @@ public final class NodeNames implements StateListener, AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  /** The last argument of {@link #setContainers}. */
+  public synchronized Map<String, Path> containers() {
+    return sandboxes;
   }
 
   /**

@@ -31,7 +31,9 @@ import org.pcollections.PMap;
  *   <li>Another node's endpoint counts only if the state gave that node the address and the node
  *       announces it. A task that does not run yet counts before that: its node announces it just
  *       before the start, and its first packet may arrive sooner. The task still counts if the
- *       state says "running" before the announcement has arrived ({@link #isAwaited}).
+ *       state says "running" before the announcement has arrived ({@link Heard#AWAITED}).
+ *   <li>A task that its node has withdrawn counts again only if the node announces it again, so an
+ *       old state never revives it.
  *   <li>Whether an endpoint takes connections is what its node announced last. But if the state
  *       wants the task to end, that has priority.
  *   <li>The state also counts for everything that a node has not announced yet: after a start,
@@ -70,28 +72,51 @@ final class LiveState {
     return nodes;
   }
 
-  /**
-   * Corrects a task of the state.
-   *
-   * @param awaited the result of {@link #isAwaited}
-   */
-  TaskRecord task(TaskRecord task, boolean awaited) {
-    if (task.status().state().terminal()) {
-      return task;
-    }
-    return isOtherNode(task.nodeId()) ? ofOtherNode(task, awaited) : own(task);
+  /** What this node has heard of another node's task. */
+  enum Heard {
+    /** It saw the task before its start, and still waits for the announcement. */
+    AWAITED,
+    /** The task is announced, or its node's announcements are not known. */
+    PRESENT,
+    /** The last complete list of its node lacked the task. */
+    WITHDRAWN
   }
 
   /**
-   * Whether this node saw the task before its start, and still waits for its announcement.
+   * Corrects a task of the state.
    *
-   * @param awaitedBefore the last result for this task; false for a new one
+   * @param heard the result of {@link #heard}
    */
-  boolean isAwaited(TaskRecord task, boolean awaitedBefore) {
-    return (awaitedBefore || !task.status().started())
-        && !task.status().state().terminal()
-        && isOtherNode(task.nodeId())
-        && !isAnnounced(task);
+  TaskRecord task(TaskRecord task, @Nullable Heard heard) {
+    if (heard != null) {
+      return ofOtherNode(task, heard);
+    }
+    return task.status().state().terminal() ? task : own(task);
+  }
+
+  /**
+   * Null unless the task is on another node and has not ended.
+   *
+   * @param before the last result for this task; null for a new one
+   */
+  @Nullable Heard heard(TaskRecord task, @Nullable Heard before) {
+    if (task.status().state().terminal() || !isOtherNode(task.nodeId())) {
+      return null;
+    }
+    if (isAnnounced(task)) {
+      return Heard.PRESENT;
+    }
+    if (before == null && !task.status().started()) {
+      return Heard.AWAITED;
+    }
+    if (before != null && before != Heard.PRESENT) {
+      return before;
+    }
+    // Gossip hides the records of a dead node, which has withdrawn nothing.
+    return facts.nodes().get(task.nodeId()) != Life.GONE
+            && task.attachments().stream().anyMatch(at -> isMissing(task.nodeId(), task.id(), at))
+        ? Heard.WITHDRAWN
+        : Heard.PRESENT;
   }
 
   /** Whether this node has lists of the task's node, and each of them names the task. */
@@ -152,14 +177,17 @@ final class LiveState {
         : task;
   }
 
-  private TaskRecord ofOtherNode(TaskRecord task, boolean awaited) {
+  private TaskRecord ofOtherNode(TaskRecord task, Heard heard) {
+    if (heard == Heard.WITHDRAWN) {
+      return withAnswers(task.withAttachments(List.of()), null);
+    }
     List<Attachment> there = new ArrayList<>();
     Presence announced = null;
     boolean hasAnnouncement = false;
-    boolean started = task.status().started();
+    boolean expected = heard == Heard.AWAITED || !task.status().started();
     for (Attachment attachment : task.attachments()) {
       boolean here = !isMissing(task.nodeId(), task.id(), attachment);
-      if (here || !started || awaited) {
+      if (here || (expected && !isTaken(task.nodeId(), attachment))) {
         there.add(attachment);
       }
       Map<String, Presence> onNetwork = announced(task.nodeId(), attachment.networkId(), task.id());
@@ -173,6 +201,14 @@ final class LiveState {
     return hasAnnouncement ? withAnswers(present, announced) : present;
   }
 
+  /**
+   * Whether the node announces some endpoint at this address, which must not get others' rights.
+   */
+  private boolean isTaken(String nodeId, Attachment at) {
+    Map<String, Presence> all = facts.announced(nodeId, at.networkId());
+    return all != null && all.values().stream().anyMatch(one -> one.address().equals(at.address()));
+  }
+
   private static TaskRecord withAnswers(TaskRecord task, @Nullable Presence announced) {
     Answers answers = announced == null ? Answers.NOTHING : announced.answers();
     TaskRecord.Status status = task.status();
@@ -182,10 +218,11 @@ final class LiveState {
           ? task.with(task.desiredState(), status.in(TaskState.STARTING, status.timestamp()))
           : task;
     }
-    TaskState desired =
-        answers == Answers.OLD_FLOWS && task.desiredState() == TaskState.RUNNING
-            ? TaskState.SHUTDOWN
-            : task.desiredState();
+    // An old state may still want the task to wait for its start.
+    TaskState desired = task.desiredState();
+    if (desired.compareTo(TaskState.RUNNING) <= 0) {
+      desired = answers == Answers.OLD_FLOWS ? TaskState.SHUTDOWN : TaskState.RUNNING;
+    }
     if (running && desired == task.desiredState()) {
       return task;
     }

@@ -1,7 +1,9 @@
 package io.meshd.daemon.peers;
 
 import com.google.common.collect.Sets;
+import io.meshd.daemon.peers.LiveState.Heard;
 import io.meshd.daemon.peers.PeerFacts.Announcer;
+import io.meshd.daemon.state.Assignment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.NodeRecord;
@@ -9,16 +11,22 @@ import io.meshd.daemon.state.RecordGroups;
 import io.meshd.daemon.state.RecordMap;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.view.NodePart;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.pcollections.HashTreePSet;
 import org.pcollections.PMap;
+import org.pcollections.PSet;
 
 /**
- * Makes of each version of the state what one node acts on: its part ({@link NodePart}), corrected
- * by what other nodes announce ({@link LiveState}). Only tasks that a change or an announcement
- * touches are corrected again. A record that comes out as before stays the same object, and so does
- * a map of such records: what was compiled from them stays. Not thread-safe.
+ * Makes of each version of the state what one node acts on: its part ({@link NodePart}) with the
+ * newer assignments ({@link HeardAssignments}), corrected by what other nodes announce ({@link
+ * LiveState}). Only tasks that a change or an announcement touches are corrected again. A record
+ * that comes out as before stays the same object, and so does a map of such records: what was
+ * compiled from them stays. Not thread-safe.
  */
 @SuppressWarnings("ReferenceEquality") // versions of the state and of the facts share what is same
 final class LocalStateView {
@@ -31,8 +39,16 @@ final class LocalStateView {
                   .map(at -> new Announcer(task.nodeId(), at.networkId()).key())
                   .toList());
 
-  /** IDs of the tasks whose announcement is awaited ({@link LiveState#isAwaited}). */
-  private final Set<String> awaited = new HashSet<>();
+  private final HeardAssignments assignments = new HeardAssignments();
+
+  /** By task ID. */
+  private final Map<String, Heard> heard = new HashMap<>();
+
+  /** IDs of the tasks that are {@link Heard#WITHDRAWN}. */
+  private PSet<String> withdrawn = HashTreePSet.empty();
+
+  /** Selects from a membership's state while that is older than the newest one. */
+  private @Nullable NodePart olderParts;
 
   // The last call's input and result.
   private ClusterState part = ClusterState.empty();
@@ -45,8 +61,31 @@ final class LocalStateView {
     this.parts = new NodePart(self);
   }
 
-  ClusterState of(ClusterState whole, PeerFacts newFacts) {
-    ClusterState newPart = parts.of(whole);
+  /** Takes over what the previous daemon knew beyond its state; see {@link PeerView}. */
+  void resume(ClusterState state, List<Assignment> verified, Set<String> ended) {
+    assignments.resume(state, verified);
+    ended.forEach(id -> heard.put(id, Heard.WITHDRAWN));
+  }
+
+  /** {@code newest} and {@code given}: whole states, as {@link NewestState} has them. */
+  PeerView view(ClusterState newest, @Nullable ClusterState given, PeerFacts newFacts) {
+    ClusterState own = parts.of(newest);
+    ClusterState live = correct(assignments.addTo(own, newFacts), newFacts);
+    ClusterState fromManagers = given == null ? null : own;
+    if (given == null || given == newest) {
+      olderParts = null;
+    } else {
+      olderParts = olderParts == null ? new NodePart(self) : olderParts;
+      fromManagers = olderParts.of(given);
+    }
+    return new PeerView(own, live, fromManagers, assignments.all(), withdrawn);
+  }
+
+  long rejectedAssignments() {
+    return assignments.rejected();
+  }
+
+  private ClusterState correct(ClusterState newPart, PeerFacts newFacts) {
     LiveState live = new LiveState(newPart, newFacts, self);
     boolean sameNodes =
         newPart.nodes() == part.nodes()
@@ -59,12 +98,13 @@ final class LocalStateView {
     PMap<String, TaskRecord> tasks = corrected.tasks();
     for (String id : touchedTasks(newPart, newFacts, sameNodes)) {
       TaskRecord task = newPart.tasks().get(id);
-      boolean wasAwaited = awaited.remove(id);
-      if (task != null && live.isAwaited(task, wasAwaited)) {
-        awaited.add(id);
+      Heard before = heard.remove(id);
+      Heard now = task == null ? null : live.heard(task, before);
+      if (now != null) {
+        heard.put(id, now);
       }
-      tasks =
-          task == null ? tasks.minus(id) : put(tasks, id, live.task(task, awaited.contains(id)));
+      withdrawn = now == Heard.WITHDRAWN ? withdrawn.plus(id) : withdrawn.minus(id);
+      tasks = task == null ? tasks.minus(id) : put(tasks, id, live.task(task, now));
     }
     PMap<String, EndpointRecord> endpoints =
         sameNodes && newFacts == facts && newPart.endpoints() == part.endpoints()

@@ -224,7 +224,8 @@ final class PeerTable implements GossipListener {
     BackendRecord backend = backends.getOrDefault(key, BackendRecord.NONE);
     return place == null
         ? null
-        : new Presence(place.address(), place.mac(), backend.answers(), backend.since());
+        : new Presence(
+            place.address(), place.mac(), backend.answers(), backend.since(), place.assignment());
   }
 
   @Override

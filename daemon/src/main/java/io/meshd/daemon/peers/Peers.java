@@ -2,6 +2,7 @@ package io.meshd.daemon.peers;
 
 import io.meshd.api.Mesh;
 import io.meshd.daemon.peers.PeerFacts.Life;
+import io.meshd.daemon.state.Assignment;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
@@ -28,11 +29,13 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -61,7 +64,7 @@ public final class Peers implements StateListener, AutoCloseable {
   private final String self;
   private final int port;
   private final String vtep;
-  private final StateListener listener;
+  private final Consumer<PeerView> listener;
   private final PeerTable table;
 
   // Used on the thread only.
@@ -83,7 +86,7 @@ public final class Peers implements StateListener, AutoCloseable {
   private final Map<String, Map<String, Presence>> announced = new HashMap<>();
 
   // Guarded by this.
-  private @Nullable ClusterState newest;
+  private final NewestState states = new NewestState();
   private List<String> keys = List.of();
   private String rings = "";
 
@@ -103,10 +106,10 @@ public final class Peers implements StateListener, AutoCloseable {
    * @param address where other nodes reach this one, without port
    * @param port UDP and TCP, the same on every node
    * @param vtep underlay address for VXLAN
-   * @param listener gets the corrected states, on a thread of this class
+   * @param listener gets the views, on a thread of this class
    * @throws IOException when the port is taken
    */
-  public Peers(String self, String address, int port, String vtep, StateListener listener)
+  public Peers(String self, String address, int port, String vtep, Consumer<PeerView> listener)
       throws IOException {
     this(self, address, port, vtep, listener, new ChangePace(System.nanoTime())::next);
   }
@@ -117,7 +120,7 @@ public final class Peers implements StateListener, AutoCloseable {
       String address,
       int port,
       String vtep,
-      StateListener listener,
+      Consumer<PeerView> listener,
       LongFunction<Duration> pace)
       throws IOException {
     this.self = self;
@@ -148,13 +151,34 @@ public final class Peers implements StateListener, AutoCloseable {
     return Address.of(new InetSocketAddress(InetAddress.ofLiteral(ip), port));
   }
 
-  @SuppressWarnings("ReferenceEquality") // versions share unchanged maps
+  /** Continues with the previous daemon's {@link PeerView}. Call it before any other state. */
+  public synchronized void resume(
+      ClusterState part, List<Assignment> assignments, Set<String> withdrawn) {
+    own.resume(part, assignments, withdrawn);
+    states.resume(part);
+    follow(null);
+  }
+
   @Override
-  public void onState(ClusterState state) {
-    ClusterState before;
-    synchronized (this) {
-      before = newest;
+  public synchronized void onState(ClusterState state) {
+    ClusterState before = states.newest();
+    states.give(state);
+    follow(before);
+  }
+
+  /** Notes that a manager confirms this version of the state. */
+  @SuppressWarnings("ReferenceEquality") // whether another state was chosen
+  public synchronized void onCurrent(long version) {
+    ClusterState before = states.newest();
+    states.confirm(version);
+    if (states.newest() != before) {
+      follow(before);
     }
+  }
+
+  @SuppressWarnings("ReferenceEquality") // versions share unchanged maps
+  private void follow(@Nullable ClusterState before) {
+    ClusterState state = Objects.requireNonNull(states.newest());
     boolean otherNodes = before == null || before.nodes() != state.nodes();
     if (otherNodes) {
       seeds =
@@ -163,10 +187,7 @@ public final class Peers implements StateListener, AutoCloseable {
               .map(node -> addressOf(node.address()))
               .toList();
     }
-    synchronized (this) {
-      newest = state;
-      useKeys(state.cluster());
-    }
+    useKeys(state.cluster());
     if (otherNodes && before != null && hasOtherStatus(before, state)) {
       urgentChange();
     } else {
@@ -270,21 +291,22 @@ public final class Peers implements StateListener, AutoCloseable {
         // Drained before the state is read, so a later change causes another round.
         urgent.drainPermits();
         changes.drainPermits();
-        ClusterState state = wholeState();
-        if (state != null) {
-          passOn(state);
-        }
+        Failures.isolate("thread peers", this::passOn);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // closed
     }
   }
 
-  private void passOn(ClusterState state) {
-    try {
-      listener.onState(own.of(state, table.facts()));
-    } catch (RuntimeException e) {
-      Failures.record("thread peers", e);
+  private void passOn() {
+    ClusterState newest;
+    ClusterState given;
+    synchronized (this) {
+      newest = states.newest();
+      given = states.given();
+    }
+    if (newest != null) {
+      listener.accept(own.view(newest, given, table.facts()));
     }
   }
 
@@ -369,20 +391,20 @@ public final class Peers implements StateListener, AutoCloseable {
     return gossip.reach(nodeId, timeout);
   }
 
-  /** The newest state, whole and as the managers agreed on it; null before there is one. */
+  /**
+   * The newest state as the managers agreed on it; null before there is one. After a restart it may
+   * be only this node's part.
+   */
   public synchronized @Nullable ClusterState wholeState() {
-    return newest;
+    return states.newest();
   }
 
   /** A snapshot of gossip's state; null before there is a cluster state. */
   public Mesh.@Nullable Gossip view() {
-    ClusterState state;
-    synchronized (this) {
-      state = newest;
-    }
-    return state == null
-        ? null
-        : GossipView.of(self, gossip.status().join(), table.counters(), state);
+    ClusterState state = wholeState();
+    Map<String, Long> counters = new HashMap<>(table.counters());
+    counters.put("assignments_rejected", own.rejectedAssignments());
+    return state == null ? null : GossipView.of(self, gossip.status().join(), counters, state);
   }
 
   /** Announces that this node leaves for good; waits 5 s at most until the others know. */

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * Encodes presences as records of a network's gossip topic, big-endian:
  *
  * <pre>
- * key "endpoint/ID":  version 1 | IPv4 address, 4 bytes | MAC, 6 bytes
+ * key "endpoint/ID":  version 1 | IPv4 address, 4 bytes | MAC, 6 bytes | optionally a length,
+ *                     2 bytes, and a signed assignment of that length
  * key "backend/ID":   version 1 | answers: 1 new flows, 2 old flows | since, 8 bytes of
  * milliseconds since 1970
  * </pre>
@@ -39,16 +40,19 @@ final class PresenceCodec {
   }
 
   /** The content of an endpoint record. */
-  record Place(String address, String mac) {}
+  record Place(String address, String mac, Bytes assignment) {}
 
   private PresenceCodec() {}
 
   static Bytes endpoint(Presence presence) {
-    byte[] bytes = new byte[ENDPOINT_BYTES];
+    Bytes assignment = presence.assignment();
+    byte[] bytes = new byte[ENDPOINT_BYTES + Short.BYTES + assignment.length()];
     ByteBuffer.wrap(bytes)
         .put(VERSION)
         .put(InetAddress.ofLiteral(presence.address()).getAddress(), 0, ADDRESS)
-        .put(MAC_TEXT.parseHex(presence.mac()), 0, MAC);
+        .put(MAC_TEXT.parseHex(presence.mac()), 0, MAC)
+        .putShort((short) assignment.length())
+        .put(assignment.toArray());
     return Bytes.owning(bytes);
   }
 
@@ -77,7 +81,11 @@ final class PresenceCodec {
     byte[] address = new byte[ADDRESS];
     byte[] mac = new byte[MAC];
     in.get(address).get(mac);
-    return new Place(dotted(address), MAC_TEXT.formatHex(mac));
+    int length = in.remaining() < Short.BYTES ? 0 : Short.toUnsignedInt(in.getShort());
+    return new Place(
+        dotted(address),
+        MAC_TEXT.formatHex(mac),
+        length > in.remaining() ? Bytes.EMPTY : value.slice(in.position(), length));
   }
 
   private static String dotted(byte[] address) {

@@ -9,7 +9,8 @@
  * state:
  *
  * <ul>
- *   <li>An endpoint counts only where the state gave its node that address.
+ *   <li>An endpoint counts only where the state gave its node that address, or where it comes with
+ *       an assignment that the managers have signed and that is newer than the state.
  *   <li>A task runs when its node says so. It ends when its node or the state says so first.
  *   <li>A task that does not run yet counts as the state has it. Its node announces it just before
  *       the command starts. If its first packet is faster than the state, the switch holds it.

@@ -1,5 +1,7 @@
 package io.meshd.daemon.reconcile;
 
+import io.meshd.daemon.forwarding.OverlayNetwork;
+import io.meshd.daemon.forwarding.PortNames;
 import io.meshd.daemon.host.linux.IpChanges;
 import io.meshd.daemon.host.linux.Link;
 import io.meshd.daemon.host.linux.NetworkNamespaces;

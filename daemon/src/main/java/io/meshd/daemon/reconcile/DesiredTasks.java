@@ -2,6 +2,7 @@ package io.meshd.daemon.reconcile;
 
 import io.meshd.api.Services;
 import io.meshd.api.Services.ContainerSpec;
+import io.meshd.daemon.forwarding.OverlayNetwork;
 import io.meshd.daemon.host.linux.ResolvConf;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;

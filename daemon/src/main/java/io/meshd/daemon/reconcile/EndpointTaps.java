@@ -4,6 +4,8 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.type.TypeReference;
 import io.meshd.api.Json;
+import io.meshd.daemon.forwarding.OverlayNetwork;
+import io.meshd.daemon.forwarding.PortNames;
 import io.meshd.daemon.host.disk.DurableFiles;
 import io.meshd.daemon.host.linux.AddressOption;
 import io.meshd.daemon.host.linux.ErrorList;

@@ -1,53 +1,31 @@
 package io.meshd.daemon.reconcile;
 
-import com.google.common.util.concurrent.Uninterruptibles;
-import io.meshd.daemon.host.linux.AllowListFilter;
+import io.meshd.daemon.forwarding.ForwardingLoop;
+import io.meshd.daemon.forwarding.PassLoop;
+import io.meshd.daemon.forwarding.PreservedPorts;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.LinuxException;
 import io.meshd.daemon.host.linux.NodePlumbing;
-import io.meshd.daemon.ingress.IngressPort;
-import io.meshd.daemon.peers.Presence;
-import io.meshd.daemon.peers.Presence.Answers;
-import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.StateListener;
-import io.meshd.daemon.state.view.StateHolder;
 import io.meshd.daemon.tasks.TaskRuntime;
 import io.meshd.dataplane.Dataplane;
-import io.meshd.dataplane.ForwardingSpec;
-import io.meshd.dataplane.sys.Failures;
-import io.meshd.dataplane.sys.Supervisor;
-import io.meshd.ipam.Cidr;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Collection;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Makes this node match the newest state. One thread runs passes one after the other, each for the
- * newest state only. A pass that failed somewhere is repeated, so every step can be repeated. The
- * steps of a pass, in this order:
+ * Makes this node's tasks and attached namespaces match the state that the managers gave it. Its
+ * steps may wait for a disk, so the {@link ForwardingLoop} has a thread of its own. A pass that
+ * failed somewhere is repeated, so every step can be repeated. In this order:
  *
  * <ol>
- *   <li>stop tasks that should no longer run here, before anything is forwarded for them
- *   <li>update the switch's tables, before the slow steps, because other nodes' tasks start
- *       meanwhile
- *   <li>the node's own TAP on each of its networks
- *   <li>namespaces and interfaces of tasks; TAPs of endpoints, after those of removed ones are gone
- *   <li>announce to the other nodes what this one has
- *   <li>allow-lists of published ports
- *   <li>start new tasks' commands; the tables are ready for their first packet
- *   <li>published ports
+ *   <li>stop tasks that should no longer run here
+ *   <li>namespaces and interfaces of tasks
+ *   <li>bring forwarding up to date, and store its firewall rules for the next boot
+ *   <li>TAPs of endpoints, after those of removed ones are gone
+ *   <li>start new tasks' commands; tables and allow-lists are ready for their first packet
  *   <li>remove the devices of ended tasks
  *   <li>restart tasks that ended while no leader takes reports; the next pass starts them
  * </ol>
@@ -55,76 +33,46 @@ import org.slf4j.LoggerFactory;
  * Closing leaves everything in place, and the next start takes it over.
  */
 public final class Reconciler implements StateListener, AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(Reconciler.class);
-  private static final long FIRST_RETRY_MILLIS = 500;
-  private static final long LAST_RETRY_MILLIS = 30_000;
-
-  /** Time between passes when nothing changes; repeats lost reports. */
-  private static final long IDLE_MILLIS = 5_000;
-
   /** Least time between checks of the host's bridges and their ports: every idle pass has one. */
   private static final long BRIDGE_CHECK_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /** Time between checks of the host's firewall, and of all devices. */
   private static final long HOST_CHECK_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  /** How long passes may fail before doctor reports it. */
-  private static final long PERSISTENT_NANOS = TimeUnit.SECONDS.toNanos(10);
-
   private static final long LEAVE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   private final String nodeId;
   private final Dataplane dataplane;
-  private final BiConsumer<Collection<IngressPort>, Set<String>> ingress;
-  private final Consumer<Map<String, Map<String, Presence>>> announce;
-  private final Consumer<ClusterState> keyed;
+  private final ForwardingLoop forwarding;
   private final NodePlumbing plumbing;
   private final TaskRuntime tasks;
   private final TaskPass taskPass;
-  private final NodeTaps nodeTaps;
   private final EndpointTaps endpointTaps;
   private final SeenVersion seen;
-  private final AllowLists allowLists;
-  private final Thread thread;
+  private final PassLoop passes = new PassLoop("reconcile", this::countedPass);
 
-  // Guarded by this.
-  private @Nullable ClusterState newest;
-  private boolean changed;
-  private boolean closed;
-
-  /** The newest state that this node matches completely. */
-  private @Nullable ClusterState matched;
-
-  // Used on the thread only.
+  // Used by the passes only.
   private final PreservedPorts preservedPorts = new PreservedPorts();
-  private final RemovedServices removedServices = new RemovedServices();
-  private final CompiledNetworks networks;
-  private final CompiledPorts ports;
-  private @Nullable ForwardingSpec applied;
-  private @Nullable List<IngressPort> published;
-  private Set<String> lostTasks = Set.of();
-
-  private final StateHolder served = new StateHolder();
   private long bridgesCheckedNanos = System.nanoTime();
   private long hostCheckedNanos = System.nanoTime();
   private long devicesCheckedNanos = System.nanoTime();
+  private boolean adopted;
 
   /** {@link Dataplane#lostPorts} before the last check of the devices. */
   private long lostPorts;
 
+  private volatile @Nullable ClusterState newest;
+
+  /** The state of the last pass that got as far as starting tasks. */
+  private volatile ClusterState applied = ClusterState.empty();
+
   private volatile boolean shuttingDown;
-  private volatile String lastProblem = "";
-  private volatile long failingSince;
   private volatile PassStatus status = new PassStatus(0, 0, 0, 0);
 
   /**
    * @param dataDir for data that must survive a restart
-   * @param ingress takes the complete list of this node's published ports, and the IDs of tasks on
-   *     dead nodes; may block
-   * @param announce tells the other nodes what this one has, by network and endpoint, before the
-   *     commands of new tasks start
-   * @param keyed told when the switch uses the keys of a state
    * @param reports the listener that {@code tasks} was made with
+   * @param forwarding gets each state before this does
    */
   public Reconciler(
       String nodeId,
@@ -133,36 +81,27 @@ public final class Reconciler implements StateListener, AutoCloseable {
       Dataplane dataplane,
       TaskRuntime tasks,
       TaskReports reports,
-      BiConsumer<Collection<IngressPort>, Set<String>> ingress,
-      Consumer<Map<String, Map<String, Presence>>> announce,
-      Consumer<ClusterState> keyed)
+      ForwardingLoop forwarding)
       throws IOException {
     this.nodeId = nodeId;
-    this.networks = new CompiledNetworks(nodeId);
     this.dataplane = dataplane;
-    this.ingress = ingress;
-    this.announce = announce;
-    this.keyed = keyed;
+    this.forwarding = forwarding;
     this.plumbing = plumbing;
-    this.ports =
-        new CompiledPorts(
-            nodeId,
-            List.of(
-                Cidr.parse(plumbing.subnets().gateway()), Cidr.parse(plumbing.subnets().local())));
     this.tasks = tasks;
     ReplyPaths replyPaths = new ReplyPaths(preservedPorts);
-    this.taskPass = new TaskPass(nodeId, dataplane, tasks, reports, replyPaths);
-    this.nodeTaps = new NodeTaps(dataplane, plumbing.node().path());
+    this.taskPass =
+        new TaskPass(nodeId, dataplane, tasks, reports, replyPaths, forwarding.taskFacts());
     this.endpointTaps = new EndpointTaps(dataplane, dataDir.resolve("endpoints.json"), replyPaths);
     this.seen = new SeenVersion(dataDir.resolve("seen-version"));
-    this.allowLists = new AllowLists(plumbing.allowLists());
     reports.onChange(this::onTask);
-    this.thread =
-        Thread.ofPlatform().daemon().name("reconcile").unstarted(Supervisor.restarting(this::run));
   }
 
   public void start() {
-    thread.start();
+    if (!forwarding.taskFacts().isEmpty()) {
+      // Forwarding has resumed, and must learn of tasks that end before the first state.
+      forwarding.follow(() -> taskPass.facts(shuttingDown));
+    }
+    passes.start();
   }
 
   /** Starts no task until {@link #onCurrent}; for the first start after a boot. */
@@ -173,13 +112,13 @@ public final class Reconciler implements StateListener, AutoCloseable {
   /** From now on starts no task, and has the nodes send no new connections to those that run. */
   public void prepareShutdown() {
     shuttingDown = true;
-    wake();
+    forwarding.passes().wake();
   }
 
   /** Notes that a manager confirms this version of the state. */
   public void onCurrent(long version) {
     if (seen.onCurrent(version)) {
-      wake();
+      passes.wake();
     }
   }
 
@@ -192,46 +131,26 @@ public final class Reconciler implements StateListener, AutoCloseable {
       return "this node has not received the cluster state from a manager since boot, and will"
           + " not start tasks until it does";
     }
-    String last = lastProblem;
-    return !last.isEmpty() && System.nanoTime() - failingSince > PERSISTENT_NANOS
-        ? "the cluster state is not fully applied: " + last
-        : "";
+    String problem = passes.problem();
+    return problem.isEmpty() ? forwarding.passes().problem() : problem;
   }
 
+  /** Does not block. One thread at a time. */
   @Override
-  public synchronized void onState(ClusterState state) {
+  public void onState(ClusterState state) {
     if (state.cluster() == null) {
       return; // not in a cluster; leave() removes everything
     }
     ClusterState last = newest;
     newest = state;
     if (last == null || !last.hasSameRecords(state)) {
-      wake();
-    } else if (!changed && matched != null && matched.hasSameRecords(last)) {
-      serve(state);
+      passes.wake();
     }
   }
 
-  /** Notes that this node matches the state. */
-  private synchronized void serve(ClusterState state) {
-    matched = state;
-    served.onState(state);
-  }
-
-  /** Ends a complete pass. Versions since then that changed nothing here need none of their own. */
-  private synchronized void complete(ClusterState state) {
-    ClusterState now = newest;
-    serve(now != null && now.hasSameRecords(state) ? now : state);
-  }
-
-  /**
-   * Runs {@code heartbeat}, unless the thread has died. A check on the thread itself would fail
-   * during a long pass, which waits for programs and Engines.
-   */
-  public synchronized void runIfAlive(Runnable heartbeat) {
-    if (thread.isAlive() || closed) {
-      heartbeat.run();
-    }
+  /** Runs {@code heartbeat}, unless the thread has died. */
+  public void runIfAlive(Runnable heartbeat) {
+    passes.runIfAlive(heartbeat);
   }
 
   /** The endpoints in users' namespaces on this node. */
@@ -239,159 +158,80 @@ public final class Reconciler implements StateListener, AutoCloseable {
     return endpointTaps.endpoints();
   }
 
-  /** The state whose tables and ports are in place. */
-  public StateHolder served() {
-    return served;
-  }
-
   /**
    * Runs another pass for a change of a task that no pass made. What a pass changes, its later
    * steps see, and the report of an end brings a new state.
    */
   private void onTask() {
-    if (!Thread.currentThread().equals(thread)) {
-      wake();
+    if (!passes.isCaller()) {
+      forwarding.passes().wake();
+      passes.wake();
     }
-  }
-
-  private synchronized void wake() {
-    changed = true;
-    notifyAll();
-  }
-
-  private void run() {
-    long retry = FIRST_RETRY_MILLIS;
-    boolean failed = false;
-    try {
-      for (; ; ) {
-        ClusterState state = next(failed ? retry : IDLE_MILLIS);
-        retry = failed ? Math.min(2 * retry, LAST_RETRY_MILLIS) : FIRST_RETRY_MILLIS;
-        if (state != null) {
-          long began = System.nanoTime();
-          failed = !pass(state);
-          count(failed, System.nanoTime() - began);
-        }
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // closed
-    }
-  }
-
-  private void count(boolean failed, long nanos) {
-    PassStatus before = status;
-    status =
-        new PassStatus(
-            before.passes() + 1,
-            before.failures() + (failed ? 1 : 0),
-            before.seconds() + nanos / 1e9,
-            0);
-  }
-
-  /** Counters of the kernel's rules for published ports. */
-  public Map<String, Long> counters() {
-    return Map.of(AllowListFilter.DROPPED, plumbing.allowLists().dropped());
   }
 
   public PassStatus status() {
     PassStatus now = status;
-    ClusterState state = served.get();
-    return new PassStatus(
-        now.passes(), now.failures(), now.seconds(), state == null ? 0 : state.version());
+    ClusterState done = applied;
+    ClusterState state = newest;
+    // Versions that changed nothing here need no pass.
+    long version = (state != null && state.hasSameRecords(done) ? state : done).version();
+    return new PassStatus(now.passes(), now.failures(), now.seconds(), version);
   }
 
-  /** The newest state, when something changed or after {@code millis}. */
-  private synchronized @Nullable ClusterState next(long millis) throws InterruptedException {
-    long until = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
-    while (!changed) {
-      long left = until - System.nanoTime();
-      if (left <= 0) {
-        break;
-      }
-      TimeUnit.NANOSECONDS.timedWait(this, left);
+  private void countedPass() throws IOException {
+    ClusterState state = newest;
+    if (state == null) {
+      return;
     }
-    if (closed) {
-      throw new InterruptedException("closed");
-    }
-    changed = false;
-    return newest;
-  }
-
-  /** Runs a pass; returns true when the node matches the state. */
-  private boolean pass(ClusterState state) {
-    ErrorList problems = new ErrorList();
+    long began = System.nanoTime();
+    int failures = 1;
     try {
-      boolean stale = seen.isStale(state, taskPass.own(state)) || shuttingDown;
-      long began = System.nanoTime();
-      // A check asks the kernel several times for each device, so most passes make none.
-      long lost = dataplane.lostPorts();
-      boolean checkDevices = lost != lostPorts || began - devicesCheckedNanos >= HOST_CHECK_NANOS;
-      if (!shuttingDown) { // or the draining tasks would end as shut down, not as failed
-        taskPass.stop(state, stale);
-      }
-      preservedPorts.update(state, System.nanoTime());
-      ClusterState forwarded = removedServices.keep(state);
-      ForwardingSpec spec = networks.compile(forwarded, taskPass::hasPlaceHere, preservedPorts);
-      if (!spec.equals(applied)) {
-        dataplane.apply(spec);
-        applied = spec;
-      }
-      keyed.accept(state);
-      problems.attempt(() -> plumbing.bridges().isolateContainers(PolicyCompiler.enforces(spec)));
-      problems.attempt(() -> nodeTaps.attach(spec, forwarded, checkDevices));
-      problems.attempt(() -> taskPass.connect(state, stale, checkDevices));
-      problems.attempt(() -> endpointTaps.attach(state, nodeId));
-      announce.accept(presences(spec, state));
-      problems.attempt(() -> allowLists.enforce(state, taskPass.notEnded(), ports.compile(state)));
-      taskPass.launch(state, stale, id -> allowLists.mayStart(state, id));
-      publish(state);
-      served.onState(state);
-      problems.attempt(() -> taskPass.removeEnded(state, stale));
-      problems.attempt(() -> nodeTaps.removeOthers(spec));
-      problems.attempt(this::restoreHost);
-      taskPass.repeatReports(state, stale);
-      problems.attempt(() -> taskPass.restartUnheard(state, stale, this::wake));
-      problems.throwIfAny();
-      if (checkDevices) {
-        // Only now: a check that failed somewhere is repeated by the next pass.
-        devicesCheckedNanos = began;
-        lostPorts = lost;
-      }
-      complete(state);
-      lastProblem = "";
-      return true;
-    } catch (IOException | RuntimeException e) {
-      failed(state, e);
-      return false;
+      pass(state, began);
+      failures = 0;
+    } finally {
+      PassStatus before = status;
+      status =
+          new PassStatus(
+              before.passes() + 1,
+              before.failures() + failures,
+              before.seconds() + (System.nanoTime() - began) / 1e9,
+              0);
     }
   }
 
-  /** Logs a repeated problem once. */
-  private void failed(ClusterState state, Exception e) {
-    String problem = e instanceof IOException ? String.valueOf(e.getMessage()) : e.toString();
-    if (lastProblem.isEmpty()) {
-      failingSince = System.nanoTime();
+  private void pass(ClusterState state, long began) throws IOException {
+    ErrorList problems = new ErrorList();
+    preservedPorts.update(state, began);
+    if (!adopted) {
+      adopted = true;
+      problems.attempt(() -> taskPass.adopt(state));
+      forwarding.follow(() -> taskPass.facts(shuttingDown));
     }
-    if (e instanceof RuntimeException) {
-      Failures.record("thread reconcile", e);
-    } else if (!problem.equals(lastProblem)) {
-      LOG.warn("state version {} is not fully applied, will retry: {}", state.version(), problem);
-    }
-    lastProblem = problem;
-  }
+    boolean stale = seen.isStale(state, taskPass.own(state)) || shuttingDown;
+    // A check asks the kernel several times for each device, so most passes make none.
+    long lost = dataplane.lostPorts();
+    boolean checkDevices = lost != lostPorts || began - devicesCheckedNanos >= HOST_CHECK_NANOS;
 
-  /** This node's tasks and endpoints on each of its networks. */
-  private Map<String, Map<String, Presence>> presences(ForwardingSpec spec, ClusterState state) {
-    Map<String, Map<String, Presence>> all = new HashMap<>();
-    spec.networks().forEach(network -> all.put(network.id(), new HashMap<>()));
-    taskPass.presences(state, shuttingDown, all);
-    for (EndpointRecord endpoint : state.endpoints().values()) {
-      if (endpoint.nodeId().equals(nodeId)) {
-        Attachment at = endpoint.attachment();
-        all.computeIfAbsent(at.networkId(), id -> new HashMap<>())
-            .put(endpoint.id(), new Presence(at.address(), at.mac(), Answers.NOTHING, 0));
-      }
+    if (!shuttingDown) { // or the draining tasks would end as shut down, not as failed
+      taskPass.stop(state, stale);
     }
-    return all;
+    problems.attempt(() -> taskPass.connect(state, stale, checkDevices));
+    problems.attempt(forwarding::update);
+    problems.attempt(plumbing::saveRules);
+    problems.attempt(() -> endpointTaps.attach(state, nodeId));
+    taskPass.launch(state, stale, forwarding::mayStart);
+    applied = state;
+    problems.attempt(() -> taskPass.removeEnded(state, stale));
+    problems.attempt(this::restoreHost);
+    taskPass.repeatReports(state, stale);
+    problems.attempt(() -> taskPass.restartUnheard(state, stale, passes::wake));
+
+    problems.throwIfAny();
+    if (checkDevices) {
+      // Only now: a check that failed somewhere is repeated by the next pass.
+      devicesCheckedNanos = began;
+      lostPorts = lost;
+    }
   }
 
   /** Restores what others have changed on the host. */
@@ -409,45 +249,27 @@ public final class Reconciler implements StateListener, AutoCloseable {
     problems.throwIfAny();
   }
 
-  private void publish(ClusterState state) {
-    List<IngressPort> compiled = allowLists.newest(state, ports.compile(state));
-    Set<String> lost = IngressCompiler.lost(state);
-    if (!compiled.equals(published) || !lost.equals(lostTasks)) {
-      ingress.accept(compiled, lost);
-      published = compiled;
-      lostTasks = lost;
-    }
-  }
-
   /** Stops the passes; removes nothing. */
   @Override
   public void close() {
-    synchronized (this) {
-      closed = true;
-      wake();
-    }
-    Uninterruptibles.joinUninterruptibly(thread);
+    passes.close();
   }
 
   /**
-   * For a node that left its cluster: ends its tasks and removes everything that this daemon made,
-   * including its files. Blocks until that is done. The supervisor cannot be used afterwards.
+   * For a node that left its cluster: ends its tasks and removes their devices and files. Blocks
+   * until that is done. The supervisor cannot be used afterwards.
    *
    * @throws LinuxException with everything that could not be removed
    */
   public void leave() throws LinuxException {
     close();
     ErrorList problems = new ErrorList();
-    ingress.accept(List.of(), Set.of());
     tasks.ids().forEach(tasks::stop);
     problems.attempt(this::awaitEnd);
     for (String id : tasks.ids()) {
       problems.attempt(() -> taskPass.remove(id, true));
     }
     problems.attempt(endpointTaps::removeAll);
-    problems.attempt(() -> nodeTaps.removeOthers(ForwardingSpec.EMPTY));
-    dataplane.apply(ForwardingSpec.EMPTY);
-    problems.attempt(plumbing::remove);
     problems.attempt(seen::forget);
     problems.throwIfAny();
   }

@@ -1,5 +1,7 @@
 package io.meshd.daemon.reconcile;
 
+import io.meshd.daemon.forwarding.ForwardingCompiler;
+import io.meshd.daemon.forwarding.PreservedPorts;
 import io.meshd.daemon.host.linux.Link;
 import io.meshd.daemon.host.linux.ReplyRoutes;
 import io.meshd.daemon.state.Attachment;

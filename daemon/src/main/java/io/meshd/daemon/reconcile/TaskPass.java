@@ -1,10 +1,10 @@
 package io.meshd.daemon.reconcile;
 
+import io.meshd.daemon.forwarding.PortNames;
+import io.meshd.daemon.forwarding.TaskFacts;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.NodeBridges;
-import io.meshd.daemon.peers.Presence;
 import io.meshd.daemon.peers.Presence.Answers;
-import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
@@ -23,10 +23,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 
 /** The steps of a reconcile pass that concern this node's tasks, in the order in which they run. */
@@ -44,17 +44,30 @@ final class TaskPass {
   private final OwnTasks own;
 
   /** Tasks whose TAPs were attached and addressed in this run of the daemon. */
-  private final Set<String> connected = new HashSet<>();
+  private final Set<String> connected = ConcurrentHashMap.newKeySet();
 
   /** Tasks whose reply routes are installed. Only these are announced as backends. */
-  private final Set<String> repliesRouted = new HashSet<>();
+  private final Set<String> repliesRouted = ConcurrentHashMap.newKeySet();
+
+  /** The facts that the previous daemon left, for tasks that this one has not looked at. */
+  private volatile Map<String, TaskFacts> inherited;
 
   TaskPass(
       String nodeId,
       Dataplane dataplane,
       TaskRuntime tasks,
       TaskReports reports,
-      ReplyPaths replyPaths) {
+      ReplyPaths replyPaths,
+      Map<String, TaskFacts> inherited) {
+    this.inherited = inherited;
+    // The routes are still there, and a container's namespace is known only when its Engine
+    // answers.
+    inherited.forEach(
+        (id, facts) -> {
+          if (facts.answers() != Answers.NOTHING) {
+            repliesRouted.add(id);
+          }
+        });
     this.nodeId = nodeId;
     this.own = new OwnTasks(nodeId);
     this.dataplane = dataplane;
@@ -66,6 +79,20 @@ final class TaskPass {
   /** This node's tasks in the state; the same list while none of them changes. */
   List<TaskRecord> own(ClusterState state) {
     return own.in(state);
+  }
+
+  /**
+   * Connects the tasks of an earlier daemon that still have a place here, and prepares no other.
+   */
+  void adopt(ClusterState state) throws IOException {
+    try {
+      connect(state, /* stale= */ true, /* checkDevices= */ false);
+    } finally {
+      // The state may be older than the previous daemon's, and lack its youngest tasks.
+      Map<String, TaskFacts> younger = new HashMap<>(inherited);
+      younger.keySet().removeIf(id -> !isNewerThan(id, state));
+      inherited = younger;
+    }
   }
 
   /** 1. Begins to stop tasks that should no longer run here; does not wait for them. */
@@ -108,18 +135,6 @@ final class TaskPass {
     return other.serviceId().equals(record.serviceId())
         && other.reachable()
         && other.status().state().compareTo(TaskState.STARTING) >= 0;
-  }
-
-  /**
-   * Whether this node forwards for one of its tasks: while it should run here, and while it drains
-   * or shuts down. A task that was replaced while no daemon ran gets no TAP any more.
-   */
-  boolean hasPlaceHere(TaskRecord task) {
-    TaskStatus status = tasks.status(task.id());
-    if (status != null && status.phase().terminal()) {
-      return false;
-    }
-    return task.reachable() || (status != null && forwardedFor(task.id()));
   }
 
   /** Whether this run of the daemon connected the task, or an earlier one had begun to drain it. */
@@ -271,32 +286,31 @@ final class TaskPass {
     }
   }
 
-  /** Collects what the other nodes should know of this node's tasks, by network and task. */
-  void presences(ClusterState state, boolean drainAll, Map<String, Map<String, Presence>> into) {
-    for (TaskRecord record : own(state)) {
-      if (!hasPlaceHere(record)) {
-        continue;
-      }
-      TaskStatus status = tasks.status(record.id());
-      if (status == null || !forwardedFor(record.id())) {
+  /** By task ID. Any thread may call this, and it waits for no task. */
+  Map<String, TaskFacts> facts(boolean drainAll) {
+    Map<String, TaskFacts> before = inherited;
+    Map<String, TaskFacts> all = new HashMap<>();
+    for (String id : tasks.ids()) {
+      TaskStatus status = tasks.status(id);
+      if (status == null) {
         continue;
       }
       Answers answers =
           status.phase() != TaskStatus.Phase.RUNNING
                   || status.pid() == null
-                  || !repliesRouted.contains(record.id())
+                  || !repliesRouted.contains(id)
               ? Answers.NOTHING
-              : record.desiredState() == TaskState.RUNNING
-                      && !drainAll
-                      && !tasks.isDraining(record.id())
-                  ? Answers.NEW_FLOWS
-                  : Answers.OLD_FLOWS;
-      long since = answers == Answers.NOTHING ? 0 : status.at().toEpochMilli();
-      for (Attachment attachment : record.attachments()) {
-        into.computeIfAbsent(attachment.networkId(), id -> new HashMap<>())
-            .put(record.id(), new Presence(attachment.address(), attachment.mac(), answers, since));
-      }
+              : drainAll || tasks.isDraining(id) ? Answers.OLD_FLOWS : Answers.NEW_FLOWS;
+      TaskFacts old = before.get(id);
+      all.put(
+          id,
+          new TaskFacts(
+              status.phase().terminal(),
+              forwardedFor(id) || (old != null && old.connected()),
+              answers,
+              answers == Answers.NOTHING ? 0 : status.at().toEpochMilli()));
     }
+    return all;
   }
 
   /** 4. Removes the devices of ended tasks, and the logs of tasks that left the state. */

@@ -1,11 +1,7 @@
 /**
- * Makes this node match the state: task namespaces, TAPs, forwarding tables, listeners. Reads
- * state, drives tasks, ingress and the data plane; proposes nothing.
- *
- * <p>Reconciler does this in passes, whose steps its comment lists. The compilers
- * (ForwardingCompiler, IngressCompiler) derive tables from the state and change nothing. A node
- * goes on forwarding for removed services and networks until their tasks have ended
- * (RemovedServices).
+ * Makes this node's tasks and endpoints match the state: their namespaces, interfaces and
+ * processes. Reconciler does this in passes, whose steps its comment lists. It follows the
+ * managers' state alone, never gossip, and proposes nothing.
  *
  * <p>A worker whose manager is gone keeps what it has, also after a restart, from its disk. A task
  * that ends while no leader has taken a report for five seconds runs again on its node by its

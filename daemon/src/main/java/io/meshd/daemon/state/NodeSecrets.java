@@ -39,6 +39,19 @@ public final class NodeSecrets {
     return of(state, NOBODY);
   }
 
+  /** The same as {@link #of}, without secrets, configs and the tasks that are on no node now. */
+  public static ClusterState forForwarding(ClusterState state, String nodeId) {
+    Map<String, TaskRecord> placed = new HashMap<>();
+    for (TaskRecord task : state.tasks().values()) {
+      if (!task.nodeId().isEmpty() && !task.status().state().terminal()) {
+        placed.put(task.id(), withSpec(task, task.spec()));
+      }
+    }
+    return of(
+        state.redacted().with(state.services(), RecordMap.of(placed)).with(PayloadStore.EMPTY),
+        nodeId);
+  }
+
   /** The delta between two versions, as that node gets it. */
   public static StateDelta between(ClusterState from, ClusterState to, String nodeId) {
     return between(StateDelta.between(from, to), from, to, nodeId);

@@ -20,7 +20,8 @@ import org.slf4j.LoggerFactory;
  *
  * Every step is on disk before it is reported, except those of {@link #advance}. The public methods
  * return soon and can be repeated. All state is guarded by {@code this}, whose waiters are notified
- * of each change; only {@link #latest} reads without the lock.
+ * of each change; {@link #stored} and {@link #status} read without the lock, because a step may
+ * wait for the disk.
  */
 public abstract class ManagedTask {
   private static final Logger LOG = LoggerFactory.getLogger(ManagedTask.class);
@@ -33,7 +34,7 @@ public abstract class ManagedTask {
   private volatile StoredTask stored;
 
   /** That of {@link #stored}: it is asked for several times in every reconcile pass. */
-  private TaskStatus status;
+  private volatile TaskStatus status;
 
   private boolean draining;
   private boolean stopping;
@@ -44,16 +45,11 @@ public abstract class ManagedTask {
     this.listener = listener;
   }
 
-  public final synchronized StoredTask stored() {
+  public final StoredTask stored() {
     return stored;
   }
 
-  /** As {@link #stored}, but does not wait for a step in progress, which may write to disk. */
-  protected final StoredTask latest() {
-    return stored;
-  }
-
-  public final synchronized TaskStatus status() {
+  public final TaskStatus status() {
     return status;
   }
 

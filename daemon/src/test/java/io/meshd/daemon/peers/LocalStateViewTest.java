@@ -49,10 +49,12 @@ class LocalStateViewTest {
       }
       PeerFacts facts = new PeerFacts(lives, announced, unattended, draining, recentlyDead);
 
-      ClusterState live = own.of(machine.state(), facts);
+      ClusterState live = own.view(machine.state(), null, facts).live();
 
       assertEquals(whole.next(part, facts), live, "step " + i);
-      assertTrue(live.hasSameRecords(own.of(machine.state(), facts)), "nothing has changed");
+      assertTrue(
+          live.hasSameRecords(own.view(machine.state(), null, facts).live()),
+          "nothing has changed");
       corrected += live.tasks().equals(part.tasks()) ? 0 : 1;
     }
     assertTrue(corrected > STEPS / 20, "states with corrected tasks: " + corrected);

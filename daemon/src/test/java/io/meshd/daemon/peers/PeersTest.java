@@ -27,7 +27,8 @@ class PeersTest {
   void nodeFailureAndReturnEndThePauseOfOtherChanges() throws Exception {
     TestCluster cluster = twoNodes();
     try (Peers peers =
-        new Peers("n1", LOOPBACK, 0, LOOPBACK, delivered::add, _ -> endlessPause())) {
+        new Peers(
+            "n1", LOOPBACK, 0, LOOPBACK, view -> delivered.add(view.live()), _ -> endlessPause())) {
       for (var status : List.of(NodeRecord.NodeState.DOWN, NodeRecord.NodeState.READY)) {
         cluster.done(TestCluster.createNetwork(status + "-id", "net-" + status));
         peers.onState(cluster.state());

@@ -1,8 +1,11 @@
 package io.meshd.daemon.peers;
 
+import io.meshd.daemon.state.Assignment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.gossip.wire.Bytes;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /** A node's view of the others by gossip, whose records come at once. */
 public final class SimulatedPeers {
@@ -31,6 +34,25 @@ public final class SimulatedPeers {
 
   /** The node's part of the state, corrected by what was heard. */
   public ClusterState own(ClusterState state) {
-    return own.of(state, table.facts());
+    return view(state).live();
+  }
+
+  public PeerView view(ClusterState state) {
+    return own.view(state, state, table.facts());
+  }
+
+  /** Receives the end of another node's endpoint. */
+  public void withdraw(String owner, String network, String id) {
+    table.record(network, owner, PresenceCodec.BACKEND + id, null);
+    table.record(network, owner, PresenceCodec.ENDPOINT + id, null);
+  }
+
+  public void resume(ClusterState part, List<Assignment> assignments, Set<String> withdrawn) {
+    own.resume(part, assignments, withdrawn);
+  }
+
+  /** The number of assignments that were refused. */
+  public long rejected() {
+    return own.rejectedAssignments();
   }
 }

@@ -2,13 +2,13 @@ package io.meshd.daemon.peers;
 
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.TaskRecord;
-import java.util.Set;
-import java.util.stream.Collectors;
+import java.util.HashMap;
+import java.util.Map;
 
 /** Corrects every record of a state anew: the slow form of what {@link LocalStateView} does. */
 public final class WholeLiveState {
   private final String self;
-  private Set<String> awaited = Set.of();
+  private Map<String, LiveState.Heard> heard = Map.of();
 
   public WholeLiveState(String self) {
     this.self = self;
@@ -21,14 +21,15 @@ public final class WholeLiveState {
 
   public ClusterState next(ClusterState state, PeerFacts facts) {
     LiveState live = new LiveState(state, facts, self);
-    awaited =
-        state.tasks().values().stream()
-            .filter(task -> live.isAwaited(task, awaited.contains(task.id())))
-            .map(TaskRecord::id)
-            .collect(Collectors.toSet());
+    Map<String, LiveState.Heard> before = heard;
+    heard = new HashMap<>();
     var tasks = state.tasks();
     for (TaskRecord task : state.tasks().values()) {
-      TaskRecord corrected = live.task(task, awaited.contains(task.id()));
+      LiveState.Heard now = live.heard(task, before.get(task.id()));
+      if (now != null) {
+        heard.put(task.id(), now);
+      }
+      TaskRecord corrected = live.task(task, now);
       if (!corrected.equals(task)) {
         tasks = tasks.plus(task.id(), corrected);
       }

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Services.PortConfig;
-import io.meshd.daemon.host.linux.AllowListFilter;
 import io.meshd.daemon.host.linux.ScratchNamespaces;
 import io.meshd.daemon.state.ClusterState;
 import java.nio.file.Files;
@@ -63,16 +62,14 @@ class AllowListsTest {
         awaitServed(node, cluster.state().version());
         assertFalse(answers(client, 8081));
         assertFalse(answers(client, 8080));
-        await()
-            .until(
-                () -> node.reconciler().counters().getOrDefault(AllowListFilter.DROPPED, 0L) > 0);
+        await().until(() -> node.dropped() > 0);
         node.stop();
         assertFalse(answers(client, 8080));
 
         node.start();
-        cluster.unwatch(node.reconciler());
+        cluster.unwatch(node);
         awaitServed(node, cluster.state().version());
-        node.reconciler().onState(older);
+        node.onState(older);
         await().until(() -> node.reconciler().status().version() == older.version());
         assertFalse(answers(client, 8081));
         assertFalse(answers(client, 8080));
@@ -80,7 +77,7 @@ class AllowListsTest {
         Path file = scratch.folder().resolve("n1-data/allow-lists.json");
         assertTrue(Files.exists(file));
         allow(null);
-        cluster.watch(node.reconciler());
+        cluster.watch(node);
         await().until(() -> answers(client, 8080) && answers(client, 8081));
         await().until(() -> !Files.exists(file));
       }

@@ -2,6 +2,7 @@ package io.meshd.daemon.reconcile;
 
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
+import io.meshd.daemon.forwarding.ForwardingCompiler;
 import io.meshd.daemon.state.Allocation;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterRecord;
@@ -28,8 +29,8 @@ import org.jspecify.annotations.Nullable;
 import org.pcollections.HashTreePMap;
 
 /** The state of a cluster as a leader would keep it, changed by the test and by nodes' reports. */
-final class LeaderState {
-  static final String TIME = "2025-01-01T00:00:00Z";
+public final class LeaderState {
+  public static final String TIME = "2025-01-01T00:00:00Z";
   private final String idPrefix = String.format("mt%x", ProcessHandle.current().pid());
   private final List<StateListener> listeners = new ArrayList<>();
   private int count;
@@ -66,20 +67,20 @@ final class LeaderState {
           new Allocation(Map.of(), 4096, Map.of()),
           PayloadStore.EMPTY);
 
-  synchronized ClusterState state() {
+  public synchronized ClusterState state() {
     return state;
   }
 
-  synchronized void watch(StateListener listener) {
+  public synchronized void watch(StateListener listener) {
     listeners.add(listener);
     listener.onState(state);
   }
 
-  synchronized void unwatch(StateListener listener) {
+  public synchronized void unwatch(StateListener listener) {
     listeners.remove(listener);
   }
 
-  synchronized void change(UnaryOperator<ClusterState> change) {
+  public synchronized void change(UnaryOperator<ClusterState> change) {
     ClusterState next = change.apply(state);
     state =
         new ClusterState(
@@ -97,11 +98,11 @@ final class LeaderState {
   }
 
   /** Sets whether a leader takes reports. */
-  void leader(boolean there) {
+  public void leader(boolean there) {
     leader = there;
   }
 
-  void report(List<Command.Report> reports) throws IOException {
+  public void report(List<Command.Report> reports) throws IOException {
     if (!leader) {
       throw new IOException("no leader");
     }
@@ -110,7 +111,7 @@ final class LeaderState {
     }
   }
 
-  void node(String id, String vtep) {
+  public void node(String id, String vtep) {
     Nodes.NodeSpec spec = new Nodes.NodeSpec(null, Map.of(), "worker", "active");
     NodeRecord node =
         new NodeRecord(
@@ -129,11 +130,11 @@ final class LeaderState {
     change(s -> s.with(s.nodes().plus(id, node), s.tasks(), s.endpoints()));
   }
 
-  void nodeStatus(String id, NodeRecord.NodeState status) {
+  public void nodeStatus(String id, NodeRecord.NodeState status) {
     changeNode(id, node -> node.withStatus(status));
   }
 
-  void changeNode(String id, UnaryOperator<NodeRecord> edit) {
+  public void changeNode(String id, UnaryOperator<NodeRecord> edit) {
     change(
         s -> {
           NodeRecord node = edit.apply(java.util.Objects.requireNonNull(s.nodes().get(id)));
@@ -150,7 +151,7 @@ final class LeaderState {
   }
 
   /** The third byte is the number: network(1) is 10.0.1.0/24 with VNI 4097. */
-  String network(int number, Map<String, String> options) {
+  public String network(int number, Map<String, String> options) {
     String id = idPrefix + "net" + number + "xxxxxxxxxxxxxxxx";
     NetworkRecord network =
         new NetworkRecord(
@@ -188,7 +189,7 @@ final class LeaderState {
   }
 
   /** Adds IPv6 to network 1: fd00:1::/64. */
-  void ipv6(String network) {
+  public void ipv6(String network) {
     change(
         s -> {
           NetworkRecord old = java.util.Objects.requireNonNull(s.networks().get(network));
@@ -226,7 +227,7 @@ final class LeaderState {
   }
 
   /** Makes the network one of a Docker Swarm with these services. */
-  void swarm(String network, SwarmNetwork.Service... services) {
+  public void swarm(String network, SwarmNetwork.Service... services) {
     change(
         s ->
             new ClusterState(
@@ -246,7 +247,7 @@ final class LeaderState {
                 PayloadStore.EMPTY));
   }
 
-  void nodeAddress(String node, String network, String address) {
+  public void nodeAddress(String node, String network, String address) {
     change(
         s ->
             new ClusterState(
@@ -265,15 +266,16 @@ final class LeaderState {
                 PayloadStore.EMPTY));
   }
 
-  void service(String id, Services.PortConfig... ports) {
+  public void service(String id, Services.PortConfig... ports) {
     service(id, null, ports);
   }
 
-  void service(String id, Services.@Nullable EndpointSpec endpoint, Services.PortConfig... ports) {
+  public void service(
+      String id, Services.@Nullable EndpointSpec endpoint, Services.PortConfig... ports) {
     service(id, endpoint, List.of(), ports);
   }
 
-  void service(
+  public void service(
       String id,
       Services.@Nullable EndpointSpec endpoint,
       List<Services.VirtualIp> virtualIps,
@@ -310,15 +312,15 @@ final class LeaderState {
                 PayloadStore.EMPTY));
   }
 
-  static Services.PortConfig port(String protocol, int target, int published, String mode) {
+  public static Services.PortConfig port(String protocol, int target, int published, String mode) {
     return new Services.PortConfig(null, protocol, target, published, mode);
   }
 
-  String task(String node, String service, List<Attachment> attachments, String... command) {
+  public String task(String node, String service, List<Attachment> attachments, String... command) {
     return task(node, service, TaskState.RUNNING, spec("process", command), attachments);
   }
 
-  String task(
+  public String task(
       String node,
       String service,
       TaskState desired,
@@ -348,7 +350,7 @@ final class LeaderState {
     return id;
   }
 
-  static Services.TaskSpec spec(String runtime, String... command) {
+  public static Services.TaskSpec spec(String runtime, String... command) {
     return new Services.TaskSpec(
         io.meshd.daemon.state.TestCluster.container(null, List.of(command))
             .withStopGracePeriod(1_000_000_000L),
@@ -361,18 +363,18 @@ final class LeaderState {
         runtime);
   }
 
-  void desire(String taskId, TaskState desired) {
+  public void desire(String taskId, TaskState desired) {
     changeTask(taskId, t -> t.with(desired, t.status()));
   }
 
-  void status(String taskId, TaskState status) {
+  public void status(String taskId, TaskState status) {
     changeTask(
         taskId,
         t -> t.with(t.desiredState(), new TaskRecord.Status(status, TIME, null, null, null, null)));
   }
 
   /** The task's process runs, and listens on these of its published ports so far. */
-  void opening(String taskId, String... ports) {
+  public void opening(String taskId, String... ports) {
     changeTask(
         taskId,
         t ->
@@ -391,19 +393,19 @@ final class LeaderState {
                     List.of(ports))));
   }
 
-  void removeTask(String taskId) {
+  public void removeTask(String taskId) {
     change(s -> s.with(s.nodes(), s.tasks().minus(taskId), s.endpoints()));
   }
 
-  @Nullable TaskRecord taskRecord(String taskId) {
+  public @Nullable TaskRecord taskRecord(String taskId) {
     return state().tasks().get(taskId);
   }
 
-  void endpoint(String id, String node, Path netns, String device, Attachment attachment) {
+  public void endpoint(String id, String node, Path netns, String device, Attachment attachment) {
     endpoint(id, null, node, netns, device, attachment);
   }
 
-  void endpoint(
+  public void endpoint(
       String id,
       @Nullable String service,
       String node,
@@ -416,11 +418,11 @@ final class LeaderState {
     change(s -> s.with(s.nodes(), s.tasks(), s.endpoints().plus(id, endpoint)));
   }
 
-  void removeEndpoint(String id) {
+  public void removeEndpoint(String id) {
     change(s -> s.with(s.nodes(), s.tasks(), s.endpoints().minus(id)));
   }
 
-  static Attachment attachment(String network, String address) {
+  public static Attachment attachment(String network, String address) {
     return new Attachment(
         network,
         address,

@@ -1,11 +1,14 @@
 package io.meshd.daemon.reconcile;
 
+import io.meshd.daemon.forwarding.ForwardingLoop;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.NetworkNamespaces;
 import io.meshd.daemon.host.linux.NodePlumbing;
 import io.meshd.daemon.host.linux.ScratchNamespaces;
 import io.meshd.daemon.host.linux.SocketKeeper;
 import io.meshd.daemon.ingress.Ingress;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.tasks.PayloadFolders;
 import io.meshd.daemon.tasks.process.TaskSupervisor;
 import io.meshd.dataplane.Dataplane;
@@ -24,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * One node of a test with real parts. Its "host" is a namespace with the underlay address, which
  * contains the node namespace, bridges and tasks.
  */
-final class ReconcileNode implements AutoCloseable {
+final class ReconcileNode implements StateListener, AutoCloseable {
   final String id;
   final Path host;
   final Path netnsBase;
@@ -35,6 +38,8 @@ final class ReconcileNode implements AutoCloseable {
   private @Nullable Ingress ingress;
   private @Nullable TaskReports reports;
   private @Nullable TaskSupervisor tasks;
+  private @Nullable NodePlumbing plumbing;
+  private @Nullable ForwardingLoop forwarding;
   private @Nullable Reconciler reconciler;
 
   ReconcileNode(LeaderState cluster, Path folder, Path host, String id, String vtep) {
@@ -76,19 +81,32 @@ final class ReconcileNode implements AutoCloseable {
             id,
             telling);
     tasks = supervisor;
-    Reconciler passes =
-        new Reconciler(
-            id, dataDir, made, plane, supervisor, telling, mesh::apply, here -> {}, state -> {});
+    ForwardingLoop loop = new ForwardingLoop(id, made, plane, mesh, (_, _, _) -> {});
+    forwarding = loop;
+    plumbing = made;
+    Reconciler passes = new Reconciler(id, dataDir, made, plane, supervisor, telling, loop);
     reconciler = passes;
     passes.start();
-    cluster.watch(passes);
+    cluster.watch(this);
+  }
+
+  @Override
+  public void onState(ClusterState state) {
+    Objects.requireNonNull(forwarding).onState(state);
+    reconciler().onState(state);
+  }
+
+  /** Packets that the kernel has dropped by allow-lists. */
+  long dropped() {
+    return Objects.requireNonNull(plumbing).allowLists().dropped();
   }
 
   /** Stops like meshd: tasks and devices stay. */
   void stop() {
     if (reconciler != null) {
-      cluster.unwatch(reconciler);
+      cluster.unwatch(this);
       reconciler.close();
+      Objects.requireNonNull(forwarding).close();
     }
     if (reports != null) {
       reports.close();
@@ -110,8 +128,11 @@ final class ReconcileNode implements AutoCloseable {
 
   void leave() throws IOException {
     if (reconciler != null) {
-      cluster.unwatch(reconciler);
+      cluster.unwatch(this);
+      ForwardingLoop loop = Objects.requireNonNull(forwarding);
+      loop.unpublish();
       reconciler.leave();
+      loop.remove();
     }
     stop();
   }

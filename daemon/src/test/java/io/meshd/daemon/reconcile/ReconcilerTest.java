@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.api.Services;
+import io.meshd.daemon.forwarding.OverlayNetwork;
 import io.meshd.daemon.host.linux.BridgePort;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.ScratchNamespaces;
@@ -105,6 +107,41 @@ class ReconcilerTest {
     }
     String node = ip(n1.nodeNetns(), "address");
     assertTrue(node.contains("inet 10.0.1.2/32"), node);
+  }
+
+  @Test
+  void portsAndAllowListsFollowWhileWriteToDiskHangs() throws Exception {
+    Path pages = Files.createDirectories(scratch.folder().resolve("pages"));
+    Files.writeString(pages.resolve("index.html"), "it works");
+    running(cluster.task("n1", "first", List.of(), "sleep", "1000"));
+    await().until(() -> n1.reconciler().status().version() == cluster.state().version());
+    // Opening a FIFO for writing blocks until it has a reader.
+    Path fifo = scratch.folder().resolve("n1-data/seen-version.new");
+    assertEquals(0, ScratchNamespaces.in(n1.host, "/usr/bin/mkfifo", fifo.toString()).exit());
+    String waiting = cluster.task("n1", "second", List.of(), "sleep", "1000");
+    try {
+      cluster.nodeAddress("n1", net, "10.0.1.2");
+      cluster.service("web", LeaderState.port("tcp", 80, 8080, "ingress"));
+      running(task("n2", "10.0.1.4", "busybox", "httpd", "-f", "-h", pages.toString()));
+      await().until(() -> get(n1.host, 8080).equals("it works"));
+
+      cluster.service(
+          "web",
+          new Services.PortConfig(
+              null, "tcp", 80, 8080, "ingress", null, null, List.of("192.0.2.1"), null));
+      String url = "http://10.99.0.1:8080/";
+      await()
+          .until(
+              () ->
+                  ScratchNamespaces.in(
+                              n2.host, "/usr/bin/curl", "-s", "--noproxy", "*", "-m", "1", url)
+                          .exit()
+                      != 0);
+      assertNull(n1.tasks().status(waiting));
+    } finally {
+      var _ = ScratchNamespaces.in(n1.host, "/bin/cat", fifo.toString());
+    }
+    running(waiting);
   }
 
   @Test
@@ -295,7 +332,7 @@ class ReconcilerTest {
     String young = task("n1", "10.0.1.4", "sleep", "1000");
     running(young);
     for (ClusterState old : List.of(before, then)) {
-      n1.reconciler().onState(old);
+      n1.onState(old);
       // The forwarding devices are those of the old state, so the pass is complete.
       await()
           .atMost(Duration.ofSeconds(60))
@@ -308,7 +345,7 @@ class ReconcilerTest {
     assertNull(n1.tasks().status(ended));
     assertEquals(
         TaskState.RUNNING, Objects.requireNonNull(cluster.taskRecord(young)).status().state());
-    n1.reconciler().onState(cluster.state());
+    n1.onState(cluster.state());
     // The node takes this state a moment later.
     String ping =
         task("n2", "10.0.1.5", "sh", "-c", "until ping -c 1 -W 1 10.0.1.4; do sleep 0.1; done");

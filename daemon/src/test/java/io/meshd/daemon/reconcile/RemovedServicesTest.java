@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.api.Services;
+import io.meshd.daemon.forwarding.OverlayNetwork;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.ScratchNamespaces;
 import io.meshd.daemon.state.ClusterState;

@@ -3,6 +3,7 @@ package io.meshd.daemon.reconcile;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Services;
+import io.meshd.daemon.forwarding.PreservedPorts;
 import io.meshd.daemon.host.linux.ScratchNamespaces;
 import io.meshd.daemon.state.Attachment;
 import java.nio.file.Path;

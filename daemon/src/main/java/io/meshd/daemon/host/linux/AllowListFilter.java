@@ -32,6 +32,9 @@ public final class AllowListFilter {
   private final HostTables tables;
   private final Path file;
 
+  /** The lists in the file; null if unknown. */
+  private volatile @Nullable Lists saved;
+
   // Guarded by this.
   private Lists stored;
 
@@ -85,8 +88,9 @@ public final class AllowListFilter {
     stored = Lists.NONE;
     try {
       Lists found = DurableFiles.read(file, Lists.class);
+      saved = found == null ? Lists.NONE : found;
       if (found == null) {
-        installed = Set.of();
+        installed = hasTable() ? null : Set.of();
       } else {
         stored = found;
         install(found);
@@ -102,31 +106,66 @@ public final class AllowListFilter {
   }
 
   /**
-   * Enforces and stores these lists; does nothing if they have not changed.
+   * Puts these lists into the kernel, without touching the disk.
    *
-   * @throws IOException if the kernel may lack a list, or the next daemon may not find it
+   * @throws IOException if the kernel may lack a list
    */
-  public synchronized void apply(Lists lists) throws IOException {
+  public synchronized void enforce(Lists lists) throws IOException {
     if (installed != null && lists.hasListsOf(stored)) {
       return;
     }
+    stored = lists;
     try {
-      // The file exists whenever the table may, so that the next daemon removes the table.
-      if (lists.hasListsOf(Lists.NONE)) {
-        install(lists);
-        DurableFiles.delete(file);
-      } else {
-        ErrorList errors = new ErrorList();
-        errors.attempt(() -> DurableFiles.write(file, Json.bytes(lists)));
-        errors.attempt(() -> install(lists)); // also with a full disk
-        errors.throwIfAny();
-      }
+      install(lists);
     } catch (IOException e) {
       installed = null;
       throw new IOException(
           "cannot apply the allow-lists of published ports: " + e.getMessage(), e);
-    } finally {
-      stored = lists;
+    }
+  }
+
+  /** Writes the enforced lists for the next daemon, if they have changed. One thread at a time. */
+  void save() throws IOException {
+    Lists lists = stored();
+    if (lists.equals(saved)) {
+      return;
+    }
+    try {
+      if (lists.hasListsOf(Lists.NONE)) {
+        DurableFiles.delete(file);
+      } else {
+        DurableFiles.write(file, Json.bytes(lists));
+      }
+    } catch (IOException e) {
+      throw new IOException(
+          "cannot store the allow-lists of published ports: " + e.getMessage(), e);
+    }
+    saved = lists;
+  }
+
+  /** Whether the task has no lists, or has them in the kernel and on disk. */
+  public synchronized boolean protects(String taskId) {
+    List<Port> ports = stored.tasks().get(taskId);
+    Lists onDisk = saved;
+    return ports == null
+        || (installed != null && onDisk != null && ports.equals(onDisk.tasks().get(taskId)));
+  }
+
+  /** Enforces and stores these lists. */
+  void apply(Lists lists) throws IOException {
+    ErrorList errors = new ErrorList();
+    errors.attempt(() -> enforce(lists));
+    errors.attempt(this::save);
+    errors.throwIfAny();
+  }
+
+  /** The previous daemon may have been killed before it wrote the file. */
+  private boolean hasTable() {
+    try {
+      var _ = NftTable.packets(hostNetns, TABLE, AllowListRules.COUNTER);
+      return true;
+    } catch (IOException _) {
+      return false;
     }
   }
 

@@ -57,6 +57,7 @@ public final class NodeBridges {
   private final Path isolationFile;
 
   private volatile boolean isolated;
+  private volatile boolean savedIsolation;
 
   /** The bridges' subnets, such as 172.17.0.0/16. */
   @JsonIgnoreProperties(ignoreUnknown = true)
@@ -99,6 +100,7 @@ public final class NodeBridges {
     Subnets subnets = subnets();
     ensured = subnets;
     isolated = Files.exists(isolationFile);
+    savedIsolation = isolated;
     tables.replace("inet", TABLE, rules(subnets, isolated));
     firewall.expectBridgeFilter(isolated);
     firewall.install();
@@ -119,12 +121,21 @@ public final class NodeBridges {
     Subnets subnets = Objects.requireNonNull(ensured, "the bridges were never made");
     tables.replace("inet", TABLE, rules(subnets, wanted));
     firewall.expectBridgeFilter(wanted);
+    isolated = wanted;
+  }
+
+  /** Stores the last {@link #isolateContainers} for the next daemon. */
+  void saveIsolation() throws IOException {
+    boolean wanted = isolated;
+    if (wanted == savedIsolation) {
+      return;
+    }
     if (wanted) {
       DurableFiles.write(isolationFile, new byte[0]);
     } else {
       Files.deleteIfExists(isolationFile);
     }
-    isolated = wanted;
+    savedIsolation = wanted;
   }
 
   /**

@@ -50,6 +50,14 @@ public record NodePlumbing(
     return new NodePlumbing(namespaces, node, bridges, hostNetns, bridges.ensure(), allowLists);
   }
 
+  /** Stores the firewall rules that the next daemon installs before it has a state. */
+  public void saveRules() throws LinuxException {
+    ErrorList errors = new ErrorList();
+    errors.attempt(allowLists::save);
+    errors.attempt(bridges::saveIsolation);
+    errors.throwIfAny();
+  }
+
   /** Removes all parts; the tasks must have ended. */
   public void remove() throws LinuxException {
     ErrorList errors = new ErrorList();

@@ -200,7 +200,7 @@ final class ProcessTask extends ManagedTask {
 
   /** Whether a check cannot wait: the process is starting or gone, or the logs have grown. */
   boolean needsCheck() {
-    StoredTask now = latest();
+    StoredTask now = stored();
     Integer pid = now.pid();
     return now.phase() == Phase.STARTING
         || (now.phase() == Phase.RUNNING

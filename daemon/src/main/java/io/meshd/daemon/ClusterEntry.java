@@ -1,0 +1,170 @@
+package io.meshd.daemon;
+
+import io.meshd.api.Swarm;
+import io.meshd.daemon.backup.Backup;
+import io.meshd.daemon.command.Ids;
+import io.meshd.daemon.config.AdvertiseAddress;
+import io.meshd.daemon.config.MeshdConfig;
+import io.meshd.daemon.control.SelfDescription;
+import io.meshd.daemon.control.join.ClusterBootstrap;
+import io.meshd.daemon.control.join.JoinClient;
+import io.meshd.daemon.host.disk.DurableFiles;
+import io.meshd.daemon.http.ApiException;
+import io.meshd.daemon.membership.ControlListener;
+import io.meshd.daemon.membership.ManagerMember;
+import io.meshd.daemon.membership.MembershipRequests;
+import io.meshd.daemon.membership.RestoreRequest;
+import io.meshd.daemon.security.IdentityStore;
+import io.meshd.daemon.security.NodeIdentity;
+import io.meshd.daemon.security.UnlockKey;
+import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.Outcome;
+import io.meshd.daemon.state.StateMachine;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Takes a node that is in no cluster into one: by init, join or restore. The caller holds the lock
+ * of the {@link NodeMembership}.
+ */
+final class ClusterEntry {
+  private static final Logger LOG = LoggerFactory.getLogger(ClusterEntry.class);
+
+  private final NodeMembership node;
+  private final MeshdConfig config;
+  private final IdentityStore identities;
+  private final ControlListener control;
+  private final SelfDescription.Source description;
+  private final Ids ids = Ids.random();
+
+  ClusterEntry(
+      NodeMembership node,
+      MeshdConfig config,
+      IdentityStore identities,
+      ControlListener control,
+      SelfDescription.Source description) {
+    this.node = node;
+    this.config = config;
+    this.identities = identities;
+    this.control = control;
+    this.description = description;
+  }
+
+  String init(Swarm.InitRequest request) throws IOException, InterruptedException {
+    node.requireInactive();
+    String listen =
+        MembershipRequests.otherListenAddress(request.listenAddr(), config.listenAddr());
+    int port = node.listenAddress(listen).getPort();
+    ClusterBootstrap bootstrap =
+        ClusterBootstrap.of(MembershipRequests.plan(request, description.read(), port), ids);
+    NodeIdentity identity = located(bootstrap.identity()).withListenAddress(listen);
+    List<Command> entries = new ArrayList<>(List.of(bootstrap.init(), bootstrap.node()));
+    UnlockKey lock = Boolean.TRUE.equals(request.autoLockManagers()) ? UnlockKey.drawn() : null;
+    if (lock != null) {
+      entries.add(new Command.SetUnlockKey(bootstrap.init().at(), lock.toString()));
+    }
+    // Tried first, so that a refused request changes nothing on the host.
+    if (new StateMachine().apply(bootstrap.init()) instanceof Outcome.Refused refused) {
+      throw new ApiException(refused.reason().httpStatus(), refused.message());
+    }
+    return startFirstManager(identity, lock, entries, "created");
+  }
+
+  List<String> join(Swarm.JoinRequest request) throws IOException, InterruptedException {
+    node.requireInactive();
+    String listen =
+        MembershipRequests.otherListenAddress(request.listenAddr(), config.listenAddr());
+    int port = node.listenAddress(listen).getPort();
+    JoinClient.Applicant applicant =
+        MembershipRequests.applicant(request, description.read(), port);
+    requireFreePorts(listen);
+    JoinClient.Joined joined =
+        JoinClient.join(MembershipRequests.managers(request), request.joinToken(), applicant);
+    NodeIdentity identity = located(joined.identity()).withListenAddress(listen);
+    deleteOldFiles();
+    // Saved before the log counts on this node's vote, which has to return after a crash.
+    identities.save(identity);
+    try {
+      node.enter(identity, node::member);
+    } catch (IOException | InterruptedException | RuntimeException e) {
+      identities.delete();
+      throw e;
+    }
+    LOG.info("node {} joined cluster {}", identity.nodeId(), identity.clusterId());
+    return MembershipRequests.warnings(request, identity.advertiseAddress(), joined.seenAddress());
+  }
+
+  String restore(byte[] file, @Nullable String advertiseAddr, @Nullable String unlockKey)
+      throws IOException, InterruptedException {
+    node.requireInactive();
+    Backup backup =
+        RestoreRequest.read(file, advertiseAddr, unlockKey, config.listenAddr().getPort());
+    String listen =
+        MembershipRequests.restoredListenAddress(
+            backup.head().controlAddress(), config.listenAddr());
+    return startFirstManager(
+        located(backup.identity()).withListenAddress(listen),
+        backup.unlockKey(),
+        RestoreRequest.commands(backup),
+        "restored");
+  }
+
+  /**
+   * Starts the first manager of a cluster. Saves the identity last: after a crash before that, the
+   * log on disk belongs to no node and is deleted by the next membership.
+   */
+  private String startFirstManager(
+      NodeIdentity identity, @Nullable UnlockKey lock, List<Command> entries, String verb)
+      throws IOException, InterruptedException {
+    requireFreePorts(identity.listenAddress());
+    deleteOldFiles();
+    var _ = identities.lock(lock);
+    node.enter(
+        identity,
+        context -> {
+          ManagerMember member = control.openFirstManager(context, node.logFolder());
+          if (member.write(entries) instanceof Outcome.Refused refused) {
+            member.close();
+            DurableFiles.deleteFolder(node.logFolder());
+            throw new ApiException(refused.reason().httpStatus(), refused.message());
+          }
+          return member;
+        });
+    ActiveNode now = node.requireActive();
+    try {
+      identities.save(identity.withManagers(now.member().managers()));
+    } catch (IOException e) {
+      node.end(now); // otherwise the node would forget its cluster at the next start
+      throw e;
+    }
+    LOG.info("node {} {} cluster {}", identity.nodeId(), verb, identity.clusterId());
+    return identity.nodeId();
+  }
+
+  /** Notes in a new identity whether the node has its address only by translation. */
+  private static NodeIdentity located(NodeIdentity identity) {
+    return identity.withTranslated(!AdvertiseAddress.isHere(identity.vtep()));
+  }
+
+  /** Deletes the files of an earlier membership. */
+  private void deleteOldFiles() throws IOException {
+    identities.begin();
+    DurableFiles.deleteFolder(node.logFolder());
+    node.files().delete();
+  }
+
+  /**
+   * Checks that no other program, such as a Docker Swarm on this machine, has the ports for control
+   * and gossip. This comes before a join: if the node could not start after it, the managers would
+   * list a node that is down.
+   */
+  private void requireFreePorts(@Nullable String listen) throws IOException {
+    ControlListener.requireFree(node.listenAddress(listen));
+    ControlListener.requireFree(new InetSocketAddress(config.gossipPort()));
+  }
+}
