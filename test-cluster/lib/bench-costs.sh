@@ -55,6 +55,15 @@ process_service() {
     "$1" "$2" "${3:+$3,}" '"ContainerSpec":{"Command":["sleep","1000000"]}'
 }
 
+# pending_services TASKS: specs for so many tasks that fit on no node, with 2 KB of environment each.
+pending_services() {
+  local i env
+  for ((i = 0; i < $1 / 100; i++)); do
+    env=$(head -c 1320 /dev/urandom | base64 -w44 | awk '{printf "%s\"V_%02d=%s\"", (NR > 1 ? "," : ""), NR, $0}')
+    process_service "s$i" 100 '"Placement":{"Constraints":["node.hostname==none"]}' | sed "s|\"Command\"|\"Env\":[$env],&|"
+  done
+}
+
 # quartiles COLUMNS: of each column of the lines that come in "lower median upper".
 quartiles() {
   awk -v n="$1" '
