@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -72,6 +73,12 @@ public interface Dataplane extends AutoCloseable {
 
   /** The MTU and quality of the path to each VTEP in the tables. */
   List<PathMtu> paths();
+
+  /**
+   * Returns the VTEPs that do not answer probes. While this is called every few seconds, a failed
+   * path shows within 3 s; with more than 50 VTEPs, that time grows with their number.
+   */
+  Set<IpAddress> watchPaths();
 
   /**
    * Probes every path now: whether it still carries its MTU, and whether it carries more. A path

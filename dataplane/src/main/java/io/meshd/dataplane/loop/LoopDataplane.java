@@ -570,6 +570,11 @@ public final class LoopDataplane implements Dataplane {
   }
 
   @Override
+  public Set<IpAddress> watchPaths() {
+    return prober.watch(System.nanoTime());
+  }
+
+  @Override
   public void confirmPaths() {
     loops.getFirst().executor().execute(timer::probeNow);
   }

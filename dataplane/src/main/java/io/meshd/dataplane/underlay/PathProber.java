@@ -69,6 +69,9 @@ public final class PathProber {
   private static final long MIN_CALM_PAUSE = 5_000_000_000L;
   private static final long MAX_CALM_PAUSE = 30_000_000_000L;
 
+  /** Time after a call of {@link #watch} without the longer pause. */
+  private static final long WATCH_TIME = 5_000_000_000L;
+
   /** Most probes of a path in one tick; the own interface has refused all but the last. */
   private static final int STEPS_PER_TICK = 8;
 
@@ -96,6 +99,7 @@ public final class PathProber {
   private volatile Path[] paths = new Path[0];
   private int answers;
   private long answersSince;
+  private long watchedUntil = System.nanoTime();
 
   /** Sends an {@link OffloadProbe} by the eBPF fast path. */
   @FunctionalInterface
@@ -280,8 +284,18 @@ public final class PathProber {
     long nonce = random.nextLong();
     long pause = Math.max(MIN_QUALITY_PAUSE, vteps * QUALITY_PAUSE);
     long calm = Math.clamp(vteps * CALM_PAUSE, MIN_CALM_PAUSE, MAX_CALM_PAUSE);
-    path.meter.sent(nonce, System.nanoTime(), pause, Math.max(pause, calm));
+    long now = System.nanoTime();
+    path.meter.sent(nonce, now, pause, now - watchedUntil < 0 ? pause : Math.max(pause, calm));
     send(path.vtep, PathProbe.QUESTION, qualityProbeSize, nonce, PathProbe.LENGTH);
+  }
+
+  /** Returns the VTEPs whose last probes were lost, and probes all paths often for a while. */
+  public synchronized Set<IpAddress> watch(long now) {
+    watchedUntil = now + WATCH_TIME;
+    return Arrays.stream(paths)
+        .filter(path -> path.meter.isSilent())
+        .map(path -> path.address)
+        .collect(Collectors.toSet());
   }
 
   /** Probes now instead of at the next interval. */

@@ -27,11 +27,15 @@ public final class PathQualityMeter {
 
   private static final int MAX_DOUBLINGS = 3;
 
+  /** Probes in a row without an answer after which the path is silent. */
+  private static final int SILENT_AFTER = 2;
+
   /** One bit for each probe, the newest lowest; set if the probe was lost. */
   private long lost;
 
   private int counted;
   private int early;
+  private int unanswered;
   private boolean waiting;
   private long nonce;
   private long sent;
@@ -69,6 +73,7 @@ public final class PathQualityMeter {
     } else if (waiting && ++early == MAX_EARLY) {
       quality = new PathQuality(null, 1.0);
     }
+    unanswered += waiting ? 1 : 0;
     waiting = true;
     nonce = probe;
     sent = now;
@@ -82,6 +87,7 @@ public final class PathQualityMeter {
       return;
     }
     waiting = false;
+    unanswered = 0;
     long sample = Math.max(1, now - sent);
     roundTrip = roundTrip == 0 ? sample : roundTrip + (sample - roundTrip) / SMOOTHING;
     count(0);
@@ -94,6 +100,11 @@ public final class PathQualityMeter {
     lost = lost << 1 | bit;
     counted = Math.min(counted + 1, WINDOW);
     quality = new PathQuality(Duration.ofNanos(roundTrip), (double) Long.bitCount(lost) / counted);
+  }
+
+  /** Whether the last probes were all lost. */
+  public boolean isSilent() {
+    return unanswered >= SILENT_AFTER;
   }
 
   /** The current measurement; on any thread. */

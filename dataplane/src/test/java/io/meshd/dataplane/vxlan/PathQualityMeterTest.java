@@ -37,6 +37,16 @@ class PathQualityMeterTest {
   }
 
   @Test
+  void isSilentAfterTwoLostProbesInARowUntilTheNextAnswer() {
+    var _ = run(3, n -> n > 1);
+    assertFalse(meter.isSilent());
+    var _ = run(1, n -> true);
+    assertTrue(meter.isSilent());
+    var _ = run(1, n -> false);
+    assertFalse(meter.isSilent());
+  }
+
+  @Test
   void measuresRoundTripWithoutLoss() {
     assertEquals(PathQuality.UNKNOWN, meter.quality());
     assertEquals(new PathQuality(Duration.ofMillis(2), 0.0), run(3, n -> false));
