@@ -24,6 +24,9 @@ import java.util.TreeMap;
 public record BindError(
     int publishedPort, String protocol, String serviceName, String message, Clients clients) {
 
+  private static final String FLOATING_REMEDY =
+      ", which must listen only on the node's own addresses";
+
   /** The clients that notice the error. */
   public enum Clients {
     /** Clients that ask the address that the node advertises. */
@@ -56,7 +59,11 @@ public record BindError(
           "port "
               + portLabel(port)
               + PortHolder.find(protocol, number)
-                  .map(holder -> " is already in use by " + holder)
+                  .map(
+                      holder ->
+                          " is already in use by "
+                              + holder
+                              + (port.floating() ? FLOATING_REMEDY : ""))
                   .orElse(" cannot be bound: " + reason(cause));
     }
     return new BindError(

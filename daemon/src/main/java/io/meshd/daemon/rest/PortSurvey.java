@@ -169,12 +169,21 @@ public final class PortSurvey {
                   throw ClusterAccess.error(
                       new Outcome.Refused(
                           Outcome.Reason.FAILED_PRECONDITION,
-                          "port %s on node %s is already in use by %s"
-                              .formatted(port, node, holder)),
+                          "port %s on node %s is already in use by %s%s"
+                              .formatted(port, node, holder, remedy(spec, port))),
                       true);
                 }
               });
     }
+  }
+
+  private static String remedy(ServiceSpec spec, String port) {
+    boolean floating =
+        ServiceSpecs.ports(spec).stream()
+            .anyMatch(one -> Port.of(one).name().equals(port) && !FloatingIps.of(one).isEmpty());
+    return floating
+        ? "; to use the port on a floating address, make that program listen only on each node's own addresses (ListenAddress for sshd)"
+        : "";
   }
 
   /**
