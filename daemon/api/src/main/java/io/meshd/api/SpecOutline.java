@@ -4,6 +4,7 @@ import io.meshd.api.Services.ContainerSpec;
 import io.meshd.api.Services.NetworkAttachmentConfig;
 import io.meshd.api.Services.ServiceSpec;
 import io.meshd.api.Services.TaskSpec;
+import io.meshd.api.settings.FloatingConstraints;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -55,14 +56,14 @@ public final class SpecOutline {
   }
 
   /**
-   * Keeps name, mode, networks, ports, the labels that the hostname's template names, and the stack
-   * of a service with a policy, whose rules depend on it.
+   * Keeps name, mode, networks, ports, the labels that the hostname's template names, the {@link
+   * FloatingConstraints}, and the stack of a service with a policy, whose rules depend on it.
    */
   public static ServiceSpec of(ServiceSpec spec) {
     String hostname = spec.taskTemplate().containerSpec().hostname();
     String template = hostname != null && hostname.contains(".Labels") ? hostname : null;
     boolean policy = spec.endpointSpec() != null && spec.endpointSpec().policy() != null;
-    if (spec.labels() == null || (template == null && !policy)) {
+    if (spec.labels() == null) {
       return withLabels(spec, null);
     }
     Map<String, String> named = new TreeMap<>(spec.labels());
@@ -71,7 +72,8 @@ public final class SpecOutline {
         .removeIf(
             key ->
                 !(template != null && template.contains(key))
-                    && !(policy && key.equals(STACK_LABEL)));
+                    && !(policy && key.equals(STACK_LABEL))
+                    && !FloatingConstraints.isKey(key));
     return withLabels(spec, named);
   }
 

@@ -9,6 +9,7 @@ import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.JsonBody;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Constraint;
+import io.meshd.daemon.state.FloatingIps;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskTemplates;
@@ -70,6 +71,7 @@ final class ServiceBody {
       }
       TaskTemplates.requireLabels(spec, storedSpecs(service), state.payloads());
       ContainerValues.check(task, old == null ? null : old.taskTemplate());
+      FloatingIps.checkConstraints(spec);
       Set<String> known = old == null ? Set.of() : Set.copyOf(Constraint.of(old.taskTemplate()));
       Constraint.of(task).stream()
           .filter(constraint -> !known.contains(constraint))

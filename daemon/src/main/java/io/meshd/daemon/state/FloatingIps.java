@@ -2,6 +2,7 @@ package io.meshd.daemon.state;
 
 import io.meshd.api.Services.PortConfig;
 import io.meshd.api.Services.ServiceSpec;
+import io.meshd.api.settings.FloatingConstraints;
 import io.meshd.ipam.Ipv4;
 import io.meshd.ipam.Ipv6;
 import java.net.InetAddress;
@@ -55,6 +56,43 @@ public final class FloatingIps {
         .filter(node -> node.address().equals(address) || node.vtep().equals(address))
         .findFirst()
         .orElse(null);
+  }
+
+  /** Whether a node meets {@link FloatingConstraints}. No node meets an invalid one. */
+  public static boolean mayHold(List<String> constraints, NodeRecord node) {
+    try {
+      return Constraint.allMatch(constraints, node);
+    } catch (Refusal _) {
+      return false;
+    }
+  }
+
+  /**
+   * Rejects {@link FloatingConstraints} that are invalid or have no effect, for clients. The state
+   * machine accepts any label.
+   *
+   * @throws IllegalArgumentException with a message for the user
+   */
+  public static void checkConstraints(ServiceSpec spec) {
+    List<String> constraints = FloatingConstraints.of(spec.labels());
+    for (String text : constraints) {
+      try {
+        var _ = Constraint.parse(text);
+        Constraint.checkAddress(text);
+      } catch (Refusal | IllegalArgumentException e) {
+        throw new IllegalArgumentException(
+            "invalid value \"%s\" of label %s: %s"
+                .formatted(text, FloatingConstraints.KEY, e.getMessage()),
+            e);
+      }
+    }
+    if (!constraints.isEmpty()
+        && ServiceSpecs.ports(spec).stream()
+            .allMatch(port -> port == null || port.floatingIps() == null)) {
+      throw new IllegalArgumentException(
+          "label %s needs a port with a floating address: add one, or remove the label"
+              .formatted(FloatingConstraints.KEY));
+    }
   }
 
   /** Refuses floating addresses that cannot work on any network. */

@@ -8,7 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Services.PortConfig;
+import io.meshd.api.Services.ServiceSpec;
+import io.meshd.api.SpecOutline;
+import io.meshd.api.settings.FloatingConstraints;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -62,6 +66,38 @@ class FloatingIpsTest {
     cluster.done(service("b", "192.0.2.51"));
     assertTrue(cluster.refusal(service("c", "192.0.2.51")).contains("in use by service 'b'"));
     assertTrue(cluster.refusal(service("c", "nowhere")).startsWith("invalid floating address"));
+  }
+
+  private static ServiceSpec constrained(String value, PortConfig... ports) {
+    return SpecOutline.withLabels(
+        with(spec("web", 1), null, ports), Map.of(FloatingConstraints.KEY, value));
+  }
+
+  @Test
+  void nodesWithoutATaskKnowTheConstraints() {
+    ServiceSpec spec =
+        constrained("[node.hostname != host1, 'node.id!=n3']", port("ingress", null, "192.0.2.50"));
+    FloatingIps.checkConstraints(spec);
+    List<String> constraints = FloatingConstraints.of(SpecOutline.of(spec).labels());
+    assertEquals(
+        List.of("n2"),
+        TestCluster.of(3).state().nodes().values().stream()
+            .filter(node -> FloatingIps.mayHold(constraints, node))
+            .map(NodeRecord::id)
+            .toList());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "edge", "node.edge==true", "node.ip==lan", "node.role==worker,"})
+  void refusesInvalidConstraints(String value) {
+    ServiceSpec spec = constrained(value, port("ingress", null, "192.0.2.50"));
+    assertThrows(IllegalArgumentException.class, () -> FloatingIps.checkConstraints(spec));
+  }
+
+  @Test
+  void refusesConstraintsWithoutAFloatingAddress() {
+    ServiceSpec spec = constrained("node.role==worker");
+    assertThrows(IllegalArgumentException.class, () -> FloatingIps.checkConstraints(spec));
   }
 
   private static Command service(String name, String address) {

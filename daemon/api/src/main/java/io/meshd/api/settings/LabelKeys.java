@@ -34,7 +34,9 @@ public final class LabelKeys {
     String lower = key.toLowerCase(Locale.ROOT);
     return lower.contains("mesh")
         && !isMeshds(key)
-        && Arrays.stream(ServiceSetting.values()).anyMatch(one -> lower.endsWith("." + one.word()));
+        && (lower.endsWith(FloatingConstraints.KEY.substring(PREFIX.length()))
+            || Arrays.stream(ServiceSetting.values())
+                .anyMatch(one -> lower.endsWith("." + one.word())));
   }
 
   /** Says what to write in place of a service's unknown key, which is canonical. */
@@ -44,6 +46,9 @@ public final class LabelKeys {
     }
     if (key.equals(PREFIX + "runtime")) {
       return "use the image \"process\" for process tasks";
+    }
+    if (key.contains("constr")) {
+      return "the nearest valid key is " + FloatingConstraints.KEY;
     }
     String wrong = key.substring(0, Math.min(key.length(), 100));
     Matcher port = PORT.matcher(wrong);

@@ -54,7 +54,7 @@ public final class ServiceLabels {
     ServiceLabels all = new ServiceLabels(spec);
     for (Map.Entry<String, JsonNode> label : labels.properties()) {
       try {
-        if (LabelKeys.isMeshds(label.getKey())) {
+        if (LabelKeys.isMeshds(label.getKey()) && !FloatingConstraints.isKey(label.getKey())) {
           all.add(label.getKey(), label.getValue().asText(""));
         }
       } catch (IllegalArgumentException e) {
