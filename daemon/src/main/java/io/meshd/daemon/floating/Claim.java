@@ -4,12 +4,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What a node tells the others about a floating address. In gossip it is the text {@code ROLE COST
- * MAC}; further words come from newer versions and are ignored.
+ * MAC [HEARS]}; further words come from newer versions and are ignored.
  *
- * @param cost 0 for a good holder; higher if the node is drained or does not serve all ports
+ * @param cost 2 for each port that the node does not serve, plus 1 if it is drained
  * @param mac of the node's link in the address's subnet; {@code -} without one
+ * @param hears the MAC from which a standby node gets responses for the address; null without one,
+ *     and from version 0.3
  */
-record Claim(Role role, int cost, String mac) {
+record Claim(Role role, int cost, String mac, @Nullable String hears) {
 
   /** The names are sent to other nodes. */
   enum Role {
@@ -32,7 +34,7 @@ record Claim(Role role, int cost, String mac) {
   }
 
   String text() {
-    return role + " " + cost + " " + mac;
+    return role + " " + cost + " " + mac + (hears == null ? "" : " " + hears);
   }
 
   /** Null for a text that this version cannot read. */
@@ -41,7 +43,11 @@ record Claim(Role role, int cost, String mac) {
     try {
       return words.length < 3
           ? null
-          : new Claim(Role.valueOf(words[0]), Integer.parseInt(words[1]), words[2]);
+          : new Claim(
+              Role.valueOf(words[0]),
+              Integer.parseInt(words[1]),
+              words[2],
+              words.length > 3 && words[3].contains(":") ? words[3] : null);
     } catch (IllegalArgumentException e) {
       return null;
     }

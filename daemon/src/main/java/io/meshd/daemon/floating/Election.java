@@ -40,13 +40,16 @@ record Election(
   private static final int BETTER_STANDBY = 12;
   private static final int FINISH_LIMIT = 8;
   private static final int LEAVE_LIMIT = 20;
-  private static final int ANNOUNCE_INTERVAL = 40;
+  private static final int CONFLICT_CHECK = 12;
+
+  /** Longer than spanning tree blocks a new switch port, which is up to 50 s. */
+  static final int PORT_DELAY = 256;
 
   /** More than {@link #PROBE_INTERVAL}, by which two holders can differ in noticing each other. */
   private static final int PATIENCE = 7;
 
-  /** Only so many standby nodes probe: probes are broadcasts. */
-  private static final int PROBERS = 3;
+  /** Only so many standby nodes watch the holder. */
+  static final int PROBERS = 3;
 
   /**
    * What a node knows at a tick.
@@ -57,6 +60,7 @@ record Election(
    * @param present whether the node's kernel has the address
    * @param idle whether no TCP connection to the address is open; read in the role FINISHING
    * @param minority whether the node lately had no contact with half of the cluster
+   * @param barred whether the node must not take the address now
    */
   record View(
       String address,
@@ -68,10 +72,18 @@ record Election(
       boolean present,
       boolean idle,
       boolean minority,
+      boolean barred,
       boolean stopping) {
 
     boolean anyIs(Role role) {
       return others.values().stream().anyMatch(claim -> claim.role() == role);
+    }
+
+    /** The number of standby nodes that get responses from this MAC. */
+    long witnesses(@Nullable String holder) {
+      return others.values().stream()
+          .filter(claim -> holder != null && holder.equals(claim.hears()))
+          .count();
     }
 
     /** The number of standby nodes that come before this one. */
@@ -127,7 +139,7 @@ record Election(
     int rank = view.rank();
     int invited = view.anyIs(Role.LEAVING) && !view.anyIs(Role.HOLDING) ? waited + 1 : 0;
     if (invited > rank * PER_RANK || silent >= SILENCE + rank * PER_RANK) {
-      return begin(Role.HOLDING);
+      return begin(view.barred() ? Role.STANDBY : Role.HOLDING);
     }
     return rank < PROBERS
         ? new Election(role, ticks, silent, rival, 0, invited)
@@ -158,13 +170,14 @@ record Election(
   }
 
   /**
-   * How long a holder keeps a contested address. A node that was cut off yields first, as clients
-   * most likely use the other; then the higher MAC. In the end every node yields: the rival may be
-   * a machine that never does.
+   * How long a holder keeps a contested address. A node that was cut off, or that fewer standby
+   * nodes hear, yields first, as clients most likely use the other; then the higher MAC. In the end
+   * every node yields: the rival may be a machine that never does.
    */
   private int patience(View view, String mac) {
     boolean lowerMac = rival != null && mac.compareTo(rival) < 0;
-    return PATIENCE * (1 + (view.minority() ? 0 : 2) + (lowerMac ? 1 : 0));
+    boolean weaker = view.minority() || view.witnesses(mac) < view.witnesses(rival);
+    return PATIENCE * (1 + (weaker ? 0 : 2) + (lowerMac ? 1 : 0));
   }
 
   private Election leave(View view) {
@@ -178,18 +191,32 @@ record Election(
     return this;
   }
 
-  /** Whether to ask the link now who has the address. */
-  boolean probes() {
+  /**
+   * Whether to ask now who has the address. A holder asks only while it may have a rival, because
+   * RFC 5227 section 2.1 forbids periodic probes.
+   */
+  boolean probes(View view) {
+    boolean inDoubt = ticks < CONFLICT_CHECK || view.minority() || view.anyIs(Role.HOLDING);
     return switch (role) {
       case STANDBY -> silent >= PROBE_INTERVAL - 1;
-      case HOLDING -> contested > 0 || ticks % PROBE_INTERVAL == PROBE_INTERVAL - 1;
+      case HOLDING -> contested > 0 || (inDoubt && ticks % PROBE_INTERVAL == PROBE_INTERVAL - 1);
       case UNABLE, FINISHING, LEAVING -> false;
     };
   }
 
-  /** Whether to tell the link now that this node has the address: at first often, then rarely. */
+  /** The MAC that responds to this standby node, which asks it by unicast; null without one. */
+  @Nullable String hears() {
+    return role == Role.STANDBY && silent <= PROBE_INTERVAL ? rival : null;
+  }
+
+  /** Whether to tell the link now that this node has the address: at doubling intervals. */
   boolean announces() {
-    boolean early = ticks > 1 && ticks < ANNOUNCE_INTERVAL && Integer.bitCount(ticks) == 1;
-    return role == Role.HOLDING && contested == 0 && (early || ticks % ANNOUNCE_INTERVAL == 0);
+    boolean due = ticks != 1 && ticks <= PORT_DELAY && Integer.bitCount(ticks) <= 1;
+    return role == Role.HOLDING && contested == 0 && due;
+  }
+
+  /** Makes a holder repeat its announcements. */
+  Election announceAgain() {
+    return role == Role.HOLDING ? new Election(role, 1, silent, rival, contested, waited) : this;
   }
 }

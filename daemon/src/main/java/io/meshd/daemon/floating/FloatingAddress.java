@@ -1,13 +1,14 @@
 package io.meshd.daemon.floating;
 
+import io.meshd.api.settings.FloatingConstraints;
 import io.meshd.daemon.floating.Claim.Role;
+import io.meshd.daemon.floating.Participant.Situation;
 import io.meshd.daemon.host.linux.HostAddress;
-import io.meshd.daemon.host.linux.Link;
 import io.meshd.daemon.state.FloatingIps;
 import io.meshd.daemon.state.NodeRecord;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,27 +16,28 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Carries out this node's {@link Election} for one address on its link. Not thread-safe. */
+/**
+ * Carries out the decisions of this node's {@link Participant} for one address on its link. Not
+ * thread-safe.
+ */
 final class FloatingAddress {
   private static final Logger LOG = LoggerFactory.getLogger(FloatingAddress.class);
   private static final Duration LIFETIME = Duration.ofSeconds(4);
 
-  /** Ticks after which a problem is logged: gossip needs a moment to name a new holder. */
-  private static final int WARN_AFTER = 20;
+  /** An address that is missing with more lifetime left was removed by another program. */
+  private static final Duration RESTORE_ABOVE = Duration.ofSeconds(1);
+
+  /** Ticks for which a holder waits for a network manager to restore the node's own address. */
+  private static final int RECONFIGURE_LIMIT = 12;
 
   /** Ticks without another attempt after the kernel has refused the address. */
   private static final int RETRY_AFTER = 40;
 
   private final String address;
   private final String self;
+  private final HolderReport report;
 
-  /** The nodes' IDs by their MACs. Outlasts their claims, as a kernel outlasts its daemon. */
-  private final Map<String, String> nodeByMac = new HashMap<>();
-
-  /** Whether MACs that claimed the address are this node's: its other links respond too. */
-  private final Map<String, Boolean> ownMacs = new HashMap<>();
-
-  private Election election = Election.START;
+  private @Nullable Participant participant;
   private @Nullable Placement placement;
   private @Nullable NeighborSocket socket;
 
@@ -48,48 +50,33 @@ final class FloatingAddress {
   /** Why this node cannot hold the address; read only then. */
   private String obstacle = "";
 
-  private int cost;
   private int pause;
-  private int unheldTicks;
-  private int problemTicks;
+  private int ticksSincePlaced;
   private long taken;
-
-  /**
-   * This node's situation at a tick.
-   *
-   * @param addresses those of all interfaces; null if they were not read at this tick
-   * @param minority see {@link Election.View}
-   */
-  record Node(
-      Map<String, NodeRecord> nodes,
-      @Nullable List<HostAddress> addresses,
-      boolean drained,
-      boolean minority,
-      boolean stopping) {}
 
   FloatingAddress(String address, String self) {
     this.address = address;
     this.self = self;
+    report = new HolderReport(address);
   }
 
   /**
    * Makes one step of the election.
    *
-   * @param others read before this call, so that a node's announcement is heard before its claim
-   * @param unserved how many of the address's {@code ports} are not bound here or have no task
+   * @param now read before this call, so that a node's announcement is heard before its claim
+   * @param addresses those of all interfaces; null if they were not read at this tick
    */
-  void tick(Node node, Map<String, Claim> others, int ports, int unserved) {
-    others.forEach((id, claim) -> nodeByMac.put(claim.mac(), id));
-    cost = 2 * unserved + (node.drained ? 1 : 0);
+  void tick(Situation now, Collection<NodeRecord> nodes, @Nullable List<HostAddress> addresses) {
     if (pause > 0) {
       pause--;
       return;
     }
-    if (node.addresses != null) {
-      place(node, node.addresses, node.minority && unserved == ports);
+    ticksSincePlaced++;
+    if (addresses != null) {
+      place(nodes, addresses);
     }
     try {
-      step(node, others);
+      step(now, addresses != null);
     } catch (IOException e) {
       obstacle = String.valueOf(e.getMessage());
       pause = RETRY_AFTER;
@@ -97,23 +84,24 @@ final class FloatingAddress {
     }
   }
 
-  private void place(Node node, List<HostAddress> all, boolean useless) {
+  private void place(Collection<NodeRecord> nodes, List<HostAddress> all) {
     present =
         all.stream()
             .filter(a -> a.floating() && a.address().equals(address))
             .findAny()
             .orElse(null);
     try {
-      NodeRecord owner = FloatingIps.nodeAt(address, node.nodes.values());
+      NodeRecord owner = FloatingIps.nodeAt(address, nodes);
       if (owner != null) {
         throw new IOException("it is the address of node " + owner.hostname());
       }
-      if (useless) {
-        throw new IOException("this node has lost contact with the cluster and reaches no task");
+      if (isBeingReconfigured(all)) {
+        return;
       }
       Placement found = Placement.find(address, all);
+      ticksSincePlaced = 0;
       if (!found.equals(placement)) {
-        if (present != null && present.device() != found.device().index()) {
+        if (present == null || present.device() != found.device().index()) {
           remove();
         }
         closeSocket();
@@ -122,6 +110,7 @@ final class FloatingAddress {
                 found.device().index(),
                 new NeighborFrames(address, found.own(), found.device().mac()));
         placement = found;
+        participant = new Participant(address, self, found.device().mac());
       }
     } catch (IOException e) {
       obstacle = String.valueOf(e.getMessage());
@@ -129,41 +118,55 @@ final class FloatingAddress {
     }
   }
 
-  private void step(Node node, Map<String, Claim> others) throws IOException {
+  /** Whether the holder's link is up, but has just lost the node's own address. */
+  private boolean isBeingReconfigured(List<HostAddress> all) throws IOException {
+    Placement place = placement;
+    return place != null
+        && claim().role().hasAddress()
+        && ticksSincePlaced <= RECONFIGURE_LIMIT
+        && all.stream().noneMatch(own -> own.address().equals(place.own()))
+        && HostAddress.floating(place.device().index(), address).readDevice().running();
+  }
+
+  private void step(Situation now, boolean listed) throws IOException {
     Placement place = placement;
     NeighborSocket link = socket;
-    if (place == null || link == null) {
+    Participant own = participant;
+    if (place == null || link == null || own == null) {
       return;
     }
-    Role before = election.role();
-    boolean had = present != null;
-    election =
-        election.next(
-            new Election.View(
-                address,
-                self,
-                place.device().mac(),
-                cost,
-                others,
-                link.claimant(this::isOwn),
-                had,
-                before == Role.FINISHING && !SynFilter.hasConnections(address),
-                node.minority,
-                node.stopping));
-    if (!election.role().hasAddress()) {
-      remove();
-    } else if (!had || node.addresses != null) {
-      renew(HostAddress.floating(place.device().index(), address), LIFETIME);
+    Role before = own.claim().role();
+    String heard = link.claimant();
+    HostAddress held = HostAddress.floating(place.device().index(), address);
+    if (present == null && heard == null && livesLongerThan(RESTORE_ABOVE)) {
+      LOG.info("adding floating address {} again: another program removed it", address);
+      renew(held, LIFETIME);
     }
-    if (present != null && election.announces()) {
+    boolean had = present != null;
+    boolean idle = before == Role.FINISHING && !SynFilter.hasConnections(address);
+    Participant.Output output = own.tick(now, link.messages(), heard, had, idle);
+    if (!own.claim().role().hasAddress()) {
+      remove();
+    } else if (!had || listed) {
+      renew(held, LIFETIME);
+    }
+    if (present != null && output.announce()) {
       link.announce();
     }
-    if (election.probes()) {
-      link.probe();
+    if (output.probe()) {
+      link.probe(own.claim().hears());
     }
-    if (election.role() != before) {
-      changed(before, had, place, node);
+    String message = output.message();
+    if (message != null) {
+      link.broadcast(message);
     }
+    if (own.claim().role() != before) {
+      changed(own, before, had, place, now);
+    }
+  }
+
+  private boolean livesLongerThan(Duration time) {
+    return expiry != null && expiry - System.nanoTime() > time.toNanos();
   }
 
   /**
@@ -182,89 +185,58 @@ final class FloatingAddress {
     }
   }
 
-  private void changed(Role before, boolean had, Placement place, Node node) {
-    Role role = election.role();
+  private void changed(Participant own, Role before, boolean had, Placement place, Situation now) {
+    Role role = own.claim().role();
     if (role == Role.HOLDING) {
       taken += had ? 0 : 1;
       LOG.info(
           "{} floating address {} on {}", had ? "keeping" : "took", address, place.device().name());
     } else if (role == Role.FINISHING) {
-      String why = node.drained ? "this node is drained" : "another node serves more of its ports";
-      LOG.info(
-          "handing over floating address {}: {}", address, node.stopping ? "meshd stops" : why);
+      LOG.info("handing over floating address {}: {}", address, reasonToLeave(now));
     } else if (before == Role.HOLDING && !had) {
       LOG.warn("lost floating address {}: it expired, or another program removed it", address);
     } else if (before == Role.HOLDING && role == Role.STANDBY) {
-      LOG.warn("released floating address {}: {} has it too", address, election.rival());
+      LOG.warn("released floating address {}: {} has it too", address, own.rival());
     } else if (before.hasAddress() && !role.hasAddress()) {
-      LOG.info("released floating address {}", address);
+      LOG.info("released floating address {}: {}", address, reasonToLeave(now));
     }
   }
 
-  private boolean isOwn(String mac) {
-    if (ownMacs.size() > 64) {
-      ownMacs.clear();
+  private static String reasonToLeave(Situation now) {
+    if (now.retiring()) {
+      return "meshd stops, or this node does not meet the address's constraints";
     }
-    try {
-      Boolean own = ownMacs.get(mac);
-      if (own == null) {
-        own = Link.list(null).stream().anyMatch(link -> link.mac().equals(mac));
-        ownMacs.put(mac, own);
-      }
-      return own;
-    } catch (IOException e) {
-      return false; // asked again at the next frame
+    if (now.contact().cutOff()) {
+      return "this node is cut off from most nodes";
     }
+    return now.drained() ? "this node is drained" : "another node serves more of its ports";
   }
 
   Claim claim() {
-    return new Claim(election.role(), cost, placement == null ? "-" : placement.device().mac());
+    return participant == null ? new Claim(Role.UNABLE, 0, "-", null) : participant.claim();
   }
 
   /** Describes the address, and logs a problem that lasts. Call it once per tick. */
-  FloatingStatus report(String services, Map<String, Claim> others, Map<String, NodeRecord> nodes) {
+  FloatingStatus report(
+      AddressUsers users, Map<String, Claim> others, Map<String, NodeRecord> nodes) {
     Map<String, Claim> all = new HashMap<>(others);
     all.put(self, claim());
-    String rival = election.rival();
-    List<String> holders = new ArrayList<>();
-    for (NodeRecord node : nodes.values()) {
-      Claim claim = all.get(node.id());
-      boolean responds = rival != null && node.id().equals(nodeByMac.get(rival));
-      if (claim == null ? responds : claim.role().hasAddress() && claim.role() != Role.LEAVING) {
-        holders.add(node.hostname());
-      }
+    NodeRecord own = nodes.get(self);
+    String why = null;
+    if (participant == null) {
+      why = obstacle;
+    } else if (own != null && !users.allow(own)) {
+      why = "it does not meet the label " + FloatingConstraints.KEY;
+    } else if (participant.waitsForLink()) {
+      why = "the holder has not responded on this node's link yet";
     }
-    holders.sort(null);
-    unheldTicks = holders.isEmpty() ? unheldTicks + 1 : 0;
-    boolean foreign = rival != null && (!nodeByMac.containsKey(rival) || unheldTicks > WARN_AFTER);
-    String text = "is held by " + String.join(" and ", holders);
-    String fix = null;
-    if (holders.size() > 1) {
-      fix = "connect these nodes to the same link, and let it pass ARP and neighbor discovery";
-    } else if (holders.isEmpty() && foreign) {
-      text = "is in use by another machine (" + rival + "), so no node takes it";
-      fix = "choose an unused address outside the DHCP range, or remove it from that machine";
-    } else if (holders.isEmpty() && all.values().stream().allMatch(c -> c.role() == Role.UNABLE)) {
-      text = "cannot be held by any node";
-      fix = "choose an unused address in the subnet of a node's Ethernet interface";
-    } else if (holders.isEmpty()) {
-      text = "is moving to another node";
-    }
-    text = "floating address %s of %s %s".formatted(address, services, text);
-    if (placement == null) {
-      text += "; this node cannot hold it: " + obstacle;
-    }
-    problemTicks = fix == null ? 0 : problemTicks + 1;
-    if (problemTicks == WARN_AFTER) {
-      LOG.warn("{}", text);
-    }
-    return new FloatingStatus(address, present != null, taken, text, fix);
+    return report.next(users, all, nodes.values(), why, present != null, taken);
   }
 
   /** Leaves the address to the next daemon, which has {@code time} to renew it. */
   void keepFor(Duration time) {
     try {
-      if (present != null && election.role() != Role.LEAVING) {
+      if (present != null && claim().role() != Role.LEAVING) {
         renew(present, time);
         present = null;
       }
@@ -280,7 +252,6 @@ final class FloatingAddress {
     }
     remove();
     closeSocket();
-    election = Election.START;
   }
 
   private void remove() {
@@ -301,5 +272,6 @@ final class FloatingAddress {
     }
     socket = null;
     placement = null;
+    participant = null;
   }
 }

@@ -1,15 +1,15 @@
 package io.meshd.daemon.floating;
 
-import io.meshd.api.Services.PortConfig;
 import io.meshd.daemon.host.linux.HostAddress;
 import io.meshd.daemon.ingress.PortStatus;
 import io.meshd.daemon.peers.PeerFacts.Life;
 import io.meshd.daemon.peers.Peers;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.FloatingIps;
+import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.NodeRecord;
-import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.StateListener;
+import io.meshd.daemon.state.TaskRecord;
+import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.sys.Failures;
 import java.io.IOException;
 import java.time.Duration;
@@ -41,35 +41,37 @@ public final class FloatingAddresses implements StateListener, AutoCloseable {
 
   private static final Duration HANDOVER_LIMIT = Duration.ofSeconds(10);
 
-  /** Ticks for which a node counts as cut off after gossip has healed. */
-  private static final int MINORITY_TICKS = 40;
-
   private final String self;
   private final Peers peers;
   private final Supplier<@Nullable List<PortStatus>> ports;
+  private final Supplier<Set<IpAddress>> silentVteps;
   private final AtomicBoolean running = new AtomicBoolean();
 
   private volatile ClusterState state = ClusterState.empty();
-  private volatile Map<String, Users> wanted = Map.of();
+  private volatile Map<String, AddressUsers> wanted = Map.of();
   private volatile List<FloatingStatus> statuses = List.of();
 
-  /** Names of the ports that are bound here and have a task; null until that is known. */
-  private volatile @Nullable Set<String> served;
+  /** The ports that are bound here; null until that is known. */
+  private volatile @Nullable List<PortStatus> bound;
 
   // Guarded by this.
   private final Map<String, FloatingAddress> addresses = new TreeMap<>();
   private final SynFilter filter = new SynFilter();
   private CompletableFuture<?> portsRead = CompletableFuture.completedFuture(null);
   private long refreshed = System.nanoTime() - REFRESH.toNanos();
-  private int minority;
   private boolean stopping;
   private boolean closed;
 
-  /** The services of an address, and their ports as {@link PortStatus#port} names them. */
-  private record Users(Set<String> services, Set<String> ports) {}
-
-  /** {@code ports}: this node's published ports, or null before they are set up; may block. */
-  public FloatingAddresses(String self, Peers peers, Supplier<@Nullable List<PortStatus>> ports) {
+  /**
+   * @param ports this node's published ports, or null before they are set up; may block
+   * @param silentVteps the VTEPs that do not answer this node's probes
+   */
+  public FloatingAddresses(
+      String self,
+      Peers peers,
+      Supplier<@Nullable List<PortStatus>> ports,
+      Supplier<Set<IpAddress>> silentVteps) {
+    this.silentVteps = silentVteps;
     this.self = self;
     this.peers = peers;
     this.ports = ports;
@@ -82,24 +84,9 @@ public final class FloatingAddresses implements StateListener, AutoCloseable {
     boolean changed = newest.services() != state.services();
     state = newest;
     if (changed) {
-      wanted = usersByAddress(newest);
+      wanted = AddressUsers.byAddress(newest.services().values());
       startIfNeeded();
     }
-  }
-
-  private static Map<String, Users> usersByAddress(ClusterState state) {
-    Map<String, Users> all = new TreeMap<>();
-    for (ServiceRecord service : state.services().values()) {
-      for (PortConfig port : service.ports()) {
-        for (String address : FloatingIps.of(port)) {
-          Users users =
-              all.computeIfAbsent(address, _ -> new Users(new TreeSet<>(), new HashSet<>()));
-          users.services.add(service.name());
-          users.ports.add(FloatingIps.portName(address, port));
-        }
-      }
-    }
-    return all;
   }
 
   private void startIfNeeded() {
@@ -136,7 +123,7 @@ public final class FloatingAddresses implements StateListener, AutoCloseable {
   }
 
   private void tick() throws IOException {
-    Map<String, Users> now = wanted;
+    Map<String, AddressUsers> now = wanted;
     addresses.forEach(
         (ip, address) -> {
           if (!now.containsKey(ip)) {
@@ -149,11 +136,19 @@ public final class FloatingAddresses implements StateListener, AutoCloseable {
     if (refresh && portsRead.isDone()) {
       portsRead = CompletableFuture.runAsync(this::readPorts, Thread::startVirtualThread);
     }
-    Set<String> serving = served;
-    if (serving == null) {
+    List<PortStatus> listening = bound;
+    if (listening == null) {
       return;
     }
-    FloatingAddress.Node node = situation(refresh);
+    if (refresh) {
+      refreshed = System.nanoTime();
+    }
+    List<HostAddress> listed = refresh || lacksHeldAddress() ? HostAddress.list() : null;
+    Map<String, NodeRecord> nodes = state.nodes();
+    Set<String> silent = silentNodes(nodes);
+    Contact contact = contact(nodes, silent);
+    NodeRecord own = nodes.get(self);
+    boolean drained = own == null || own.spec().availability().equals("drain");
     Map<String, String> claims = new HashMap<>();
     List<FloatingStatus> reports = new ArrayList<>();
     Set<String> moving = new TreeSet<>();
@@ -161,11 +156,20 @@ public final class FloatingAddresses implements StateListener, AutoCloseable {
         (ip, users) -> {
           FloatingAddress address =
               addresses.computeIfAbsent(ip, _ -> new FloatingAddress(ip, self));
-          Map<String, Claim> others = others(ip, node);
-          int unserved = (int) users.ports.stream().filter(p -> !serving.contains(p)).count();
-          address.tick(node, others, users.ports.size(), unserved);
+          Map<String, Claim> others = others(ip, nodes);
+          boolean excluded = own == null ? !users.constraints().isEmpty() : !users.allow(own);
+          address.tick(
+              new Participant.Situation(
+                  contact,
+                  others,
+                  users.ports().size(),
+                  unserved(users, listening, silent),
+                  drained,
+                  stopping || excluded),
+              nodes.values(),
+              listed);
           claims.put(ip, address.claim().text());
-          reports.add(address.report(String.join(", ", users.services), others, node.nodes()));
+          reports.add(address.report(users, others, nodes));
           if (address.claim().role().handsOver()) {
             moving.add(ip);
           }
@@ -179,42 +183,67 @@ public final class FloatingAddresses implements StateListener, AutoCloseable {
   private void readPorts() {
     List<PortStatus> all = ports.get();
     if (all != null) {
-      served =
-          all.stream()
-              .filter(port -> port.bound() && !port.backends().isEmpty())
-              .map(PortStatus::port)
-              .collect(Collectors.toSet());
+      bound = all.stream().filter(PortStatus::bound).toList();
     }
   }
 
-  private FloatingAddress.Node situation(boolean refresh) throws IOException {
-    Map<String, NodeRecord> nodes = state.nodes();
-    long lost =
-        nodes.keySet().stream()
-            .map(peers::life)
-            .filter(life -> life == Life.SUSPECTED || life == Life.GONE)
-            .count();
-    minority = 2 * lost >= nodes.size() ? MINORITY_TICKS : Math.max(0, minority - 1);
-    NodeRecord own = nodes.get(self);
-    if (refresh) {
-      refreshed = System.nanoTime();
-    }
-    return new FloatingAddress.Node(
-        nodes,
-        refresh ? HostAddress.list() : null,
-        own == null || own.spec().availability().equals("drain"),
-        minority > 0,
-        stopping);
+  /** Checked at every tick: a removed address must be back before the standby nodes miss it. */
+  private boolean lacksHeldAddress() {
+    List<String> held =
+        statuses.stream().filter(FloatingStatus::held).map(FloatingStatus::address).toList();
+    return !held.isEmpty() && !HostAddress.floatingNow().containsAll(held);
   }
 
-  private Map<String, Claim> others(String address, FloatingAddress.Node node) {
+  /** IDs of the nodes that do not answer on the VXLAN port. */
+  private Set<String> silentNodes(Map<String, NodeRecord> nodes) {
+    Set<IpAddress> vteps = silentVteps.get();
+    return nodes.values().stream()
+        .filter(node -> !vteps.isEmpty() && vteps.contains(IpAddress.parse(node.vtep())))
+        .map(NodeRecord::id)
+        .collect(Collectors.toSet());
+  }
+
+  private Contact contact(Map<String, NodeRecord> nodes, Set<String> silent) {
+    Set<String> lost = new HashSet<>(silent);
+    for (String id : nodes.keySet()) {
+      Life life = peers.life(id);
+      if (life == Life.SUSPECTED || life == Life.GONE) {
+        lost.add(id);
+      }
+    }
+    return new Contact(lost, nodes.size());
+  }
+
+  /** How many of an address's ports are not bound here, or have backends on silent nodes only. */
+  private int unserved(AddressUsers users, List<PortStatus> listening, Set<String> silent) {
+    Set<String> names = new HashSet<>(users.ports());
+    for (PortStatus port : listening) {
+      if (names.contains(port.port())
+          && port.backends().stream().anyMatch(backend -> !silent.contains(nodeOf(backend.id())))) {
+        names.remove(port.port());
+      }
+    }
+    return names.size();
+  }
+
+  /** The ID of a backend's node; empty if the state lacks the backend. */
+  private String nodeOf(String backend) {
+    TaskRecord task = state.tasks().get(backend);
+    if (task != null) {
+      return task.nodeId();
+    }
+    EndpointRecord endpoint = state.endpoints().get(backend);
+    return endpoint == null ? "" : endpoint.nodeId();
+  }
+
+  private Map<String, Claim> others(String address, Map<String, NodeRecord> nodes) {
     Map<String, Claim> claims = new HashMap<>();
     peers
         .floating(address)
         .forEach(
             (id, text) -> {
               Claim claim = Claim.parse(text);
-              if (claim != null && peers.life(id) == Life.ALIVE && node.nodes().containsKey(id)) {
+              if (claim != null && peers.life(id) == Life.ALIVE && nodes.containsKey(id)) {
                 claims.put(id, claim);
               }
             });

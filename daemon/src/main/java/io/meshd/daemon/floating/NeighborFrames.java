@@ -2,15 +2,24 @@ package io.meshd.daemon.floating;
 
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The Ethernet frames that ask for an address and announce it: ARP (RFC 5227 section 2) for IPv4,
- * neighbor discovery (RFC 4861 sections 4.3, 4.4 and 7.2.6) for IPv6.
+ * neighbor discovery (RFC 4861 sections 4.3, 4.4 and 7.2.6) for IPv6. A third kind has a message of
+ * {@link Candidates}.
  */
 final class NeighborFrames {
+  /** Local Experimental EtherType 1 of IEEE 802. The {@link #suffix} follows, then ASCII text. */
+  static final short MESSAGE = (short) 0x88b5;
+
+  /** The offset of the first byte after the EtherType. */
+  static final int PAYLOAD = 14;
+
+  private static final String BROADCAST = "ff:ff:ff:ff:ff:ff";
   private static final HexFormat MAC = HexFormat.ofDelimiter(":");
   private static final short ARP = 0x0806;
   private static final short IPV6 = (short) 0x86dd;
@@ -68,6 +77,25 @@ final class NeighborFrames {
     return discovery(SOLICITATION, 0, own, solicitedNode);
   }
 
+  /** Asks one machine whether it still has the address (RFC 1122 2.3.2.1, RFC 4861 7.3.1). */
+  byte[] poll(String holder) {
+    byte[] frame = ipv4() ? arp(own) : discovery(SOLICITATION, 0, own, address);
+    return ByteBuffer.wrap(frame).put(MAC.parseHex(holder)).array();
+  }
+
+  byte[] message(String text) {
+    byte[] bytes = text.getBytes(StandardCharsets.US_ASCII);
+    ByteBuffer frame = ByteBuffer.allocate(PAYLOAD + Integer.BYTES + bytes.length);
+    frame.put(MAC.parseHex(BROADCAST)).put(mac).putShort(MESSAGE);
+    return frame.putInt(suffix()).put(bytes).array();
+  }
+
+  /** The text of a {@link #message}, without Ethernet's padding. */
+  static String text(byte[] frame) {
+    int from = PAYLOAD + Integer.BYTES;
+    return new String(frame, from, frame.length - from, StandardCharsets.US_ASCII).trim();
+  }
+
   /** Makes the neighbors send the address's packets to this node. */
   byte[] announcement() {
     return ipv4()
@@ -89,7 +117,7 @@ final class NeighborFrames {
 
   private byte[] arp(byte[] sender) {
     ByteBuffer frame = ByteBuffer.allocate(42);
-    frame.put(MAC.parseHex("ff:ff:ff:ff:ff:ff")).put(mac).putShort(ARP);
+    frame.put(MAC.parseHex(BROADCAST)).put(mac).putShort(ARP);
     frame.putInt(0x0001_0800).putInt(0x0604_0001); // Ethernet, IPv4, their lengths, request
     return frame.put(mac).put(sender).put(new byte[6]).put(address).array();
   }

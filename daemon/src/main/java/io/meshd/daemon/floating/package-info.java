@@ -5,9 +5,10 @@
  *
  * <p>The link decides whether the address is free: a node takes it only if nobody responds to ARP
  * or neighbor solicitations for it, or if the holder hands it over. That notices a power loss
- * faster than gossip, and the address stays where it is while only gossip fails or the holder's
- * daemon is replaced. It also keeps nodes from taking another machine's address. Gossip orders the
- * candidates and carries the request to take over. {@code Election} has the rules.
+ * faster than gossip, and the address stays where it is while the holder's daemon is replaced. It
+ * also keeps nodes from taking another machine's address. Gossip orders the candidates and carries
+ * the request to take over. {@code Election} and {@code Participant} have the rules. A holder that
+ * is cut off from the cluster finds a successor on the link ({@code Candidates}).
  *
  * <p>The holder renews the address every second, with a lifetime of four seconds, so the kernel
  * removes it when the daemon is killed or hangs. Before a restart the lifetime is 30 seconds.

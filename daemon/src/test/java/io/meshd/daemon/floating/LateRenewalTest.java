@@ -12,15 +12,19 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A holder stalls, after it has listed its addresses, until the kernel has removed them. */
+/**
+ * Another program removes a holder's addresses. Then the holder stalls, after it has listed its
+ * addresses, until the kernel has removed them.
+ */
 @Tag("root")
 class LateRenewalTest {
   @Test
-  void stalledHolderDoesNotBringBackExpiredAddress() throws Exception {
+  void holderBringsBackRemovedAddressButNotExpiredOne() throws Exception {
     try (ScratchNamespaces scratch = new ScratchNamespaces()) {
       Path node = scratch.make("node");
       ScratchNamespaces.ip(
@@ -50,9 +54,18 @@ class LateRenewalTest {
     private final FloatingAddress continuing = new FloatingAddress("192.0.2.50", "n1");
     private final FloatingAddress restarting = new FloatingAddress("192.0.2.51", "n1");
 
-    void main() throws IOException {
+    void main() throws IOException, InterruptedException {
       Awaitility.setDefaultTimeout(Duration.ofSeconds(90));
-      List<HostAddress> beforeStall = await().until(this::tickBoth, a -> floating(a).size() == 2);
+      for (HostAddress address : await().until(this::tickBoth, a -> floating(a).size() == 2)) {
+        address.delete(); // as a network manager does, which restores only the node's own address
+      }
+      assertEquals(2, floating(tickBoth()).size());
+      assertEquals(Role.HOLDING, continuing.claim().role());
+      assertEquals(
+          0,
+          new ProcessBuilder("ip", "addr", "add", "192.0.2.1/24", "dev", "eth0").start().waitFor());
+
+      List<HostAddress> beforeStall = tickBoth();
       // The kernel may remove an address some milliseconds early.
       await().during(Duration.ofMillis(250)).until(() -> floating(HostAddress.list()).isEmpty());
 
@@ -71,7 +84,10 @@ class LateRenewalTest {
     }
 
     private static void tick(FloatingAddress address, List<HostAddress> listed) {
-      address.tick(new FloatingAddress.Node(Map.of(), listed, false, false, false), Map.of(), 1, 0);
+      address.tick(
+          new Participant.Situation(new Contact(Set.of(), 1), Map.of(), 1, 0, false, false),
+          List.of(),
+          listed);
     }
 
     private static List<String> floating(List<HostAddress> all) {
