@@ -67,6 +67,20 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "No task is ready for published port {{ $labels.port }} of service {{ $labels.service }}"
+      - alert: MeshdFloatingAddressNotHeld
+        expr: sum by (address) (meshd_floating_address_held) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No node holds floating address {{ $labels.address }}"
+          description: "`meshctl doctor` shows the cause."
+      - alert: MeshdFloatingAddressConflict
+        expr: sum by (address) (meshd_floating_address_held) > 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} nodes hold floating address {{ $labels.address }}"
+          description: "These nodes do not hear each other's ARP or neighbor discovery. Check their switch ports and VLANs."
       - alert: MeshdConnectionsFail
         expr: >-
           sum by (instance, reason) (rate(meshd_ingress_failed_connections_total{reason=~"no_backend|all_backends|limit|share|memory|internal"}[5m])) > 0.1

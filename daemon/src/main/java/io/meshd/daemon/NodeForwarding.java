@@ -141,7 +141,9 @@ final class NodeForwarding implements AutoCloseable {
       loop = opened.add(new ForwardingLoop(nodeId, plumbing, dataplane, ingress, this::onTables));
       assignments = opened.add(new OwnAssignments(nodeId, loop::repeat));
       presences = new OwnPresences(nodeId, assignments);
-      floating = opened.add(new FloatingAddresses(nodeId, peers, this::appliedPorts));
+      floating =
+          opened.add(
+              new FloatingAddresses(nodeId, peers, this::appliedPorts, dataplane::watchPaths));
     } catch (IOException | RuntimeException e) {
       opened.close();
       throw e;

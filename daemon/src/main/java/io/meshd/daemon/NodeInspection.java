@@ -35,7 +35,11 @@ record NodeInspection(
   /** Explains the way of a packet through this node. */
   NodeTrace trace() {
     return new NodeTrace(
-        forwarding.dataplane(), forwarding.names(), forwarding.ingress(), this::missingServer);
+        forwarding.dataplane(),
+        forwarding.names(),
+        forwarding.ingress(),
+        this::missingServer,
+        forwarding.floating().statuses());
   }
 
   /** Says why no process of the task accepts packets to that port, or null if one does. */
@@ -71,7 +75,11 @@ record NodeInspection(
   /** {@code counters}: those of the whole daemon. */
   Overviews.Reading reading(Map<String, Long> counters) {
     return NodeReading.of(
-        forwarding.dataplane(), forwarding.ingress().ports(), forwarding.peers().view(), counters);
+        forwarding.dataplane(),
+        forwarding.ingress().ports(),
+        forwarding.peers().view(),
+        counters,
+        forwarding.floating().statuses());
   }
 
   /**

@@ -68,11 +68,19 @@ class PackageArrowsTest {
           Map.entry(
               "observe.metrics",
               Set.of("command", "http", "ingress", "raft", "reconcile", "state")),
-          Map.entry("observe.overview", Set.of("control", "http", "ingress", "state")),
+          Map.entry("observe.overview", Set.of("control", "floating", "http", "ingress", "state")),
           Map.entry("observe.page", Set.of("host.disk", "http")),
           Map.entry(
               "observe.trace",
-              Set.of("command", "control", "dns", "forwarding", "http", "ingress", "state")),
+              Set.of(
+                  "command",
+                  "control",
+                  "dns",
+                  "floating",
+                  "forwarding",
+                  "http",
+                  "ingress",
+                  "state")),
           Map.entry(
               "observe.traffic",
               Set.of(

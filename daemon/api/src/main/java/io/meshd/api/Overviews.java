@@ -114,13 +114,17 @@ public final class Overviews {
    * @param port 8080/tcp, or 10.0.0.1:8080/tcp
    * @param mode ingress or host; ports in host mode have no load figures
    * @param refusedBy hostnames of nodes where another program holds the port
+   * @param heldBy hostnames of the nodes that hold the port's floating address; null for other
+   *     ports, and while that is unknown
    */
+  @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Port(
       @JsonProperty("Port") String port,
       @JsonProperty("TargetPort") int targetPort,
       @JsonProperty("Mode") String mode,
       @JsonProperty("Load") Load load,
-      @JsonProperty("RefusedBy") List<String> refusedBy) {}
+      @JsonProperty("RefusedBy") List<String> refusedBy,
+      @JsonProperty("HeldBy") @Nullable List<String> heldBy) {}
 
   /**
    * A task of the service, or an endpoint attached to it.
@@ -196,13 +200,28 @@ public final class Overviews {
       @JsonProperty("Node") @Nullable String node,
       @JsonProperty("Text") String text) {}
 
-  /** {@code GET /mesh/v1/local/reading}: what a node reports to a manager about itself. */
+  /**
+   * {@code GET /mesh/v1/local/reading}: what a node reports to a manager about itself.
+   *
+   * @param holders node IDs by floating address, as this node sees them; null up to version 0.3
+   */
+  @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Reading(
       @JsonProperty("Members") List<Member> members,
       @JsonProperty("Paths") List<Path> paths,
       @JsonProperty("Ports") List<PortReading> ports,
       @JsonProperty("Backends") List<BackendReading> backends,
-      @JsonProperty("Counters") Map<String, Long> counters) {}
+      @JsonProperty("Counters") Map<String, Long> counters,
+      @JsonProperty("Holders") @Nullable Map<String, List<String>> holders) {
+    public Reading(
+        List<Member> members,
+        List<Path> paths,
+        List<PortReading> ports,
+        List<BackendReading> backends,
+        Map<String, Long> counters) {
+      this(members, paths, ports, backends, counters, null);
+    }
+  }
 
   /** A member, as the node sees it by gossip. */
   @JsonInclude(JsonInclude.Include.NON_NULL)

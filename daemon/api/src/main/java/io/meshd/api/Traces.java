@@ -49,6 +49,7 @@ public final class Traces {
         "no_way_out", "the source is attached only to internal networks, which have no egress"),
     NO_NETWORK("no_network", "the source is not attached to any swarm network"),
     PORT_NOT_PUBLISHED("port_not_published", "no service publishes that port"),
+    NO_HOLDER("no_holder", "no node holds the floating address"),
     NODE_SILENT("node_silent", "a node on the path does not respond to the manager"),
     NO_ADDRESS("no_address", "the node has no address on the tasks' network"),
     NOT_LISTENING("not_listening", "nothing is listening on that port in the task"),
@@ -117,9 +118,10 @@ public final class Traces {
     @JsonSubTypes.Type(value = Send.class, name = "send"),
     @JsonSubTypes.Type(value = Receive.class, name = "receive"),
     @JsonSubTypes.Type(value = Connect.class, name = "connect"),
-    @JsonSubTypes.Type(value = Listen.class, name = "listen")
+    @JsonSubTypes.Type(value = Listen.class, name = "listen"),
+    @JsonSubTypes.Type(value = Floating.class, name = "floating")
   })
-  public sealed interface Question permits Name, Send, Receive, Connect, Listen {}
+  public sealed interface Question permits Name, Send, Receive, Connect, Listen, Floating {}
 
   /** Asks what the name server at a gateway answers to a client. Addresses are dotted IPv4. */
   public record Name(
@@ -183,13 +185,34 @@ public final class Traces {
       @JsonProperty("Destination") @Nullable String destination)
       implements Question {}
 
+  /** Asks who holds a floating address. A manager asks only itself. */
+  public record Floating(@JsonProperty("Address") String address) implements Question {}
+
+  /**
+   * Answer to {@link Floating}; absent while the node does not know the address.
+   *
+   * @param nodes IDs
+   * @param text a sentence that names the holders, or says why there is none
+   */
+  public record Holders(
+      @JsonProperty("Nodes") List<String> nodes, @JsonProperty("Text") String text) {}
+
   /** Answer to a {@link Question}; only the part that was asked for is set. */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Found(
       @JsonProperty("Names") @Nullable Names names,
       @JsonProperty("Frame") @Nullable Frame frame,
       @JsonProperty("Port") @Nullable Port port,
-      @JsonProperty("Server") @Nullable Server server) {}
+      @JsonProperty("Server") @Nullable Server server,
+      @JsonProperty("Holders") @Nullable Holders holders) {
+    public Found(
+        @Nullable Names names,
+        @Nullable Frame frame,
+        @Nullable Port port,
+        @Nullable Server server) {
+      this(names, frame, port, server, null);
+    }
+  }
 
   /**
    * Answer to {@link Listen}.

@@ -43,7 +43,14 @@ class MetricsTest {
   @BeforeAll
   void startServiceAndPrometheus() throws IOException {
     cluster.createNetwork("measured");
-    services.createPageServer("web", "--network", "measured", "-p", "8080:80");
+    services.createPageServer(
+        "web",
+        "--network",
+        "measured",
+        "-p",
+        "8080:80",
+        "-p",
+        "published=8081,target=80,floating-ip=10.97.0.1");
     services.awaitConverged("web");
     cluster.awaitPage("n3", 8080);
     Path config = cluster.state().resolve("prometheus.yml");
@@ -94,6 +101,14 @@ class MetricsTest {
               assertTrue(number("min(meshd_reconcile_passes_total)") > 0);
               assertTrue(number("count(meshd_gossip_round_trip_seconds > 0) by (job)") >= 4);
             });
+  }
+
+  @Test
+  void alertNamesFloatingAddressWithoutHolder() {
+    await()
+        .until(
+            () ->
+                number("ALERTS{alertname='MeshdFloatingAddressNotHeld',address='10.97.0.1'}") == 1);
   }
 
   @Test

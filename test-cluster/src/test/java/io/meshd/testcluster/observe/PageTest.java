@@ -44,8 +44,26 @@ public class PageTest {
   @BeforeAll
   void startServicesAndBrowser() throws IOException {
     cluster.createNetwork("shown");
-    services.start("worse", List.of("--network", "shown", "--restart-condition", "none"), HOSTILE);
-    services.createPageServer("web", "--network", "shown", "--replicas", "3", "-p", "8080:80");
+    services.start(
+        "worse",
+        List.of(
+            "--network",
+            "shown",
+            "--restart-condition",
+            "none",
+            "-p",
+            "published=8081,target=80,floating-ip=10.97.0.1"),
+        HOSTILE);
+    services.createPageServer(
+        "web",
+        "--network",
+        "shown",
+        "--replicas",
+        "3",
+        "-p",
+        "8080:80",
+        "-p",
+        "published=8081,target=80,floating-ip=10.99.0.50");
     awaitNoLoss();
     Path folder = Files.createDirectories(cluster.state().resolve("browser"));
     browser = new Browser(cluster.interactive("client", Browser.command(folder.toString())));
@@ -108,6 +126,17 @@ public class PageTest {
     savePicture("page-phone");
     browser.size(1300, 900, false);
     assertEquals(List.of(), browser.complaints());
+  }
+
+  @Test
+  void pageNamesHolderOfFloatingAddressOrItsAbsence() {
+    awaitValue(
+        "/10.99.0.50:8081.tcp .held by n[123]/.test("
+            + text("#service-" + id("web") + " .ports")
+            + ")",
+        "true");
+    awaitValue(
+        text("#problems") + ".includes('10.97.0.1:8081/tcp of worse is held by no node')", "true");
   }
 
   @Test

@@ -22,6 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Floating addresses in subnets that only the workers and the client have. The tests of {@code
@@ -36,6 +38,7 @@ class FloatingAddressTest {
   private static final List<String> SERVERS = List.of(IPV4 + ":8080", "[" + IPV6 + "]:8080");
   private static final List<String> WORKERS = List.of("n2", "n3");
   private static final String LABEL = "io.meshd.port.8080.floating-ip";
+  private static final String CONSTRAINTS = "io.meshd.floating-constraints";
 
   private final Cluster cluster = Cluster.shared(FloatingAddressTest.class);
   private final ServiceCommands services = new ServiceCommands(cluster);
@@ -166,6 +169,105 @@ class FloatingAddressTest {
       }
     } finally {
       client.destroy();
+    }
+  }
+
+  @Test
+  void constraintsMoveAddressesAndTraceNamesTheHolder() {
+    String target = other(holder());
+    cluster.meshctl(
+        List.of(
+            "service",
+            "update",
+            "-d",
+            "--label-add",
+            CONSTRAINTS + "=node.hostname==" + target,
+            "web"));
+    try {
+      awaitOnlyHolder(target);
+      for (String server : SERVERS) {
+        CommandWait.await("the trace begins at the holder")
+            .until(
+                () -> cluster.meshctl("n1", "trace", "client", server),
+                trace -> trace.ok() && trace.out().contains("is held by " + target));
+      }
+    } finally {
+      cluster.meshctl(List.of("service", "update", "-d", "--label-rm", CONSTRAINTS, "web"));
+    }
+  }
+
+  /** Drops a node's matching packets in both directions while {@code meanwhile} runs. */
+  private void block(String node, String match, Runnable meanwhile) {
+    cluster.sh(
+        node,
+        """
+        nft 'table netdev blocked {
+          chain in { type filter hook ingress device eth0 priority 0; %1$s drop; }
+          chain out { type filter hook egress device eth0 priority 0; %1$s drop; }
+        }'
+        """
+            .formatted(match));
+    try {
+      meanwhile.run();
+    } finally {
+      cluster.sh(node, "nft delete table netdev blocked");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ip daddr 10.99.0.0/24", "udp dport 4789"})
+  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  void addressesLeaveHolderThatIsCutOffButHasItsLink(String match) {
+    String first = settledHolder();
+    block(
+        first,
+        match,
+        () -> {
+          long begun = System.nanoTime();
+          CommandWait.await("the address moves").until(() -> has(other(first), IPV4));
+          Duration took = Duration.ofNanos(System.nanoTime() - begun);
+          System.out.println(match + ": moved after " + took);
+          assertTrue(took.toSeconds() < 15, took.toString());
+          awaitOnlyHolder(other(first));
+          assertStays(other(first));
+        });
+    assertStays(other(first));
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  void standbyNodeWatchesHolderByUnicast() {
+    String standby = other(settledHolder());
+    for (String requests :
+        List.of("arp dst host " + IPV4, "icmp6 and ip6[40] = 135 and ip6[63] = 0x50")) {
+      String frames =
+          cluster.sh(standby, "tcpdump -Z root -penl -c 4 -Q out -i eth0 '" + requests + "'");
+      assertFalse(frames.contains("> ff:ff:") || frames.contains("> 33:33:"), frames);
+    }
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  void portOfAHostProgramIsRefusedWithTheRemedy() {
+    Process server =
+        cluster.background(
+            cluster.state().resolve("host-server"), "n1", "busybox", "httpd", "-f", "-p", "2222");
+    try {
+      CommandWait.await("the program listens")
+          .until(() -> !cluster.sh("n1", "ss -Htln sport = 2222").isBlank());
+      CommandResult refused =
+          cluster.meshctl(
+              "n1",
+              "service",
+              "update",
+              "-d",
+              "--publish-add",
+              "published=2222,target=80,floating-ip=" + IPV4,
+              "web");
+      assertTrue(refused.err().contains("listen only on each node's own addresses"), refused.err());
+    } finally {
+      server.descendants().forEach(ProcessHandle::destroy);
+      server.destroy();
     }
   }
 
@@ -329,6 +431,8 @@ class FloatingAddressTest {
       assertEquals(List.of(), holders("10.98.0.254"));
       String trace = cluster.meshctl("n1", "trace", "192.0.2.1", second + ":8080").orFail();
       assertTrue(trace.contains("8080/tcp of service second"), trace);
+      String unheld = cluster.meshctl("n1", "trace", "client", "10.97.0.1:8080").out();
+      assertTrue(unheld.contains("no node holds the floating address"), unheld);
       CommandResult own =
           cluster.meshctl(
               "n1", "service", "update", "-d", "--label-add", LABEL + "=10.99.0.2", "second");

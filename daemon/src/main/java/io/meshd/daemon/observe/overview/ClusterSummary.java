@@ -27,6 +27,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -60,6 +61,9 @@ final class ClusterSummary {
   private final Map<String, Load> ports = new HashMap<>();
   private final Map<String, List<String>> refused = new HashMap<>();
 
+  /** By floating address, the IDs of the nodes that any current reading names as holders. */
+  private final Map<String, Set<String>> holders = new HashMap<>();
+
   /**
    * The last reading of a node.
    *
@@ -79,6 +83,9 @@ final class ClusterSummary {
         (id, last) -> {
           if (last.reading() != null) {
             add(id, last.reading());
+            if (last.silent() == null && !isDown(id)) {
+              addHolders(last.reading());
+            }
           }
         });
   }
@@ -127,6 +134,13 @@ final class ClusterSummary {
       if (!port.bound() && !down) {
         refused.computeIfAbsent(port.port(), p -> new ArrayList<>()).add(hostname(nodeId));
       }
+    }
+  }
+
+  private void addHolders(Reading reading) {
+    Map<String, List<String>> seen = reading.holders();
+    if (seen != null) {
+      seen.forEach((ip, ids) -> holders.computeIfAbsent(ip, _ -> new HashSet<>()).addAll(ids));
     }
   }
 
@@ -268,21 +282,24 @@ final class ClusterSummary {
   private Stream<Port> rows(Services.PortConfig port) {
     List<String> floating = FloatingIps.of(port);
     if (!floating.isEmpty()) {
-      return floating.stream().map(address -> port(port, FloatingIps.portName(address, port)));
+      return floating.stream()
+          .map(address -> port(port, FloatingIps.portName(address, port), holders.get(address)));
     }
     int published = ServiceSpecs.publishedPort(port);
     String number = (published == 0 ? "*" : published) + "/" + ServiceSpecs.protocol(port);
-    return Stream.of(port(port, port.hostIp() == null ? number : port.hostIp() + ":" + number));
+    return Stream.of(
+        port(port, port.hostIp() == null ? number : port.hostIp() + ":" + number, null));
   }
 
-  private Port port(Services.PortConfig port, String name) {
+  private Port port(Services.PortConfig port, String name, @Nullable Set<String> heldBy) {
     boolean host = ServiceSpecs.host(port);
     return new Port(
         name,
         port.targetPort(),
         host ? "host" : "ingress",
         host ? Load.NONE : ports.getOrDefault(name, Load.NONE),
-        host ? List.of() : refused.getOrDefault(name, List.of()).stream().sorted().toList());
+        host ? List.of() : refused.getOrDefault(name, List.of()).stream().sorted().toList(),
+        heldBy == null ? null : heldBy.stream().map(id -> hostname(id)).sorted().toList());
   }
 
   private BackendSummary backend(TaskRecord task, Services.Balancing balancing) {

@@ -7,6 +7,7 @@ import io.meshd.api.Overviews.Member;
 import io.meshd.api.Overviews.Path;
 import io.meshd.api.Overviews.PortReading;
 import io.meshd.api.Overviews.Reading;
+import io.meshd.daemon.floating.FloatingStatus;
 import io.meshd.daemon.ingress.PortStatus;
 import io.meshd.dataplane.BackendFlows;
 import io.meshd.dataplane.Dataplane;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Compiles what this node reports to a manager for the overview. */
@@ -41,7 +43,8 @@ public final class NodeReading {
       Dataplane dataplane,
       List<PortStatus> ports,
       Mesh.@Nullable Gossip gossip,
-      Map<String, Long> counters) {
+      Map<String, Long> counters,
+      List<FloatingStatus> floating) {
     return new Reading(
         gossip == null
             ? List.of()
@@ -51,7 +54,9 @@ public final class NodeReading {
         dataplane.paths().stream().map(NodeReading::path).toList(),
         ports.stream().map(NodeReading::port).toList(),
         backends(dataplane, ports),
-        reported(counters));
+        reported(counters),
+        floating.stream()
+            .collect(Collectors.toMap(FloatingStatus::address, FloatingStatus::holders)));
   }
 
   private static Path path(PathMtu path) {

@@ -1,38 +1,37 @@
 package io.meshd.daemon.observe.trace;
 
+import io.meshd.api.Traces;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.FloatingIps;
 import io.meshd.daemon.state.NodeRecord;
-import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The first step of a trace to a floating IPv4 address. The state does not name the holder, but
- * every node has the address's listeners, so any node can stand in for it.
- */
+/** The first step of a trace to a floating address: finds the node that holds it. */
 final class FloatingTrace {
   private FloatingTrace() {}
 
   /** Adds a hop and returns the node to continue on; null if the address is not a floating one. */
-  static @Nullable NodeRecord enter(TraceRun run, ClusterState state, String address) {
+  static @Nullable NodeRecord enter(TraceRun run, ClusterState state, String address)
+      throws TraceRun.Stop, InterruptedException {
     boolean floating =
-        !address.contains(":")
-            && state.services().values().stream()
-                .flatMap(service -> service.ports().stream())
-                .anyMatch(port -> FloatingIps.of(port).contains(address));
-    NodeRecord node =
-        state.nodes().values().stream()
-            .filter(NodeRecord::up)
-            .min(Comparator.comparing(NodeRecord::hostname))
-            .orElse(null);
-    if (!floating || node == null) {
+        state.services().values().stream()
+            .flatMap(service -> service.ports().stream())
+            .anyMatch(port -> FloatingIps.of(port).contains(address));
+    if (!floating) {
       return null;
     }
-    run.hop(
-        node.id(),
-        "listener",
-        "%s is a floating address, traced as if %s held it; `meshctl doctor --all` names the holder"
-            .formatted(address, node.hostname()));
+    Traces.Holders holders = run.ask(run.self(), new Traces.Floating(address)).holders();
+    if (holders == null || holders.nodes().isEmpty()) {
+      run.hop(
+          run.self(),
+          "listener",
+          holders == null ? "floating address " + address + " is not set up yet" : holders.text());
+      throw TraceRun.end(Traces.End.NO_HOLDER);
+    }
+    String names =
+        String.join(" and ", holders.nodes().stream().map(run.lookup()::hostname).toList());
+    NodeRecord node = run.node(holders.nodes().getFirst());
+    run.hop(node.id(), "listener", "floating address %s is held by %s".formatted(address, names));
     return node;
   }
 }

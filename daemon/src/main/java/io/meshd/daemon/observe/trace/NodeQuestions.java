@@ -32,6 +32,11 @@ public final class NodeQuestions {
     this.here = here;
   }
 
+  /** This node's ID. */
+  String self() {
+    return nodes.control().membership().nodeId();
+  }
+
   void addTo(Routes routes) {
     routes.add(Access.MANAGERS, "GET", LOCAL_TRACE, this::answer);
   }

@@ -3,6 +3,7 @@ package io.meshd.daemon.observe.trace;
 import io.meshd.api.Traces;
 import io.meshd.daemon.dns.NameTrial;
 import io.meshd.daemon.dns.NodeNames;
+import io.meshd.daemon.floating.FloatingStatus;
 import io.meshd.daemon.forwarding.PortNames;
 import io.meshd.daemon.ingress.Ingress;
 import io.meshd.daemon.ingress.IngressPort;
@@ -35,6 +36,7 @@ public final class NodeTrace {
   private final NodeNames names;
   private final Ingress ingress;
   private final Servers servers;
+  private final List<FloatingStatus> floating;
 
   /** Finds out whether this node's tasks listen. */
   @FunctionalInterface
@@ -48,11 +50,17 @@ public final class NodeTrace {
         String taskId, String protocol, int port, @Nullable InetAddress destination);
   }
 
-  public NodeTrace(Dataplane dataplane, NodeNames names, Ingress ingress, Servers servers) {
+  public NodeTrace(
+      Dataplane dataplane,
+      NodeNames names,
+      Ingress ingress,
+      Servers servers,
+      List<FloatingStatus> floating) {
     this.dataplane = dataplane;
     this.names = names;
     this.ingress = ingress;
     this.servers = servers;
+    this.floating = floating;
   }
 
   /**
@@ -80,7 +88,16 @@ public final class NodeTrace {
       }
       case Traces.Connect connect -> new Traces.Found(null, null, connect(connect), null);
       case Traces.Listen listen -> new Traces.Found(null, null, null, server(listen));
+      case Traces.Floating asked -> new Traces.Found(null, null, null, null, holders(asked));
     };
+  }
+
+  private Traces.@Nullable Holders holders(Traces.Floating asked) {
+    return floating.stream()
+        .filter(status -> status.address().equals(asked.address()))
+        .map(status -> new Traces.Holders(status.holders(), status.text()))
+        .findAny()
+        .orElse(null);
   }
 
   private Traces.Server server(Traces.Listen listen) {

@@ -48,6 +48,11 @@ final class TraceRun {
     return lookup;
   }
 
+  /** The ID of the manager that makes the trace. */
+  String self() {
+    return nodes.self();
+  }
+
   List<Hop> hops() {
     return hops;
   }

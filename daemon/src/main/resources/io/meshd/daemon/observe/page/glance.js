@@ -2,7 +2,7 @@
 
 import { element, keyed } from './dom.js';
 import { sum } from './rates.js';
-import { bytesPerSecond, count, isShort, loss, ofBackend, ofEdge, ofNode, perSecond, roundTrip } from './words.js';
+import { bytesPerSecond, count, hasHolderProblem, heldBy, isShort, loss, ofBackend, ofEdge, ofNode, perSecond, roundTrip } from './words.js';
 
 /** Problems listed per kind; the rest are only counted. */
 const MOST_OF_A_KIND = 5;
@@ -63,6 +63,15 @@ export function problems(section, overview) {
       text: `Service ${service.Name}: ${service.Running} of ${service.Wanted} tasks running${why(service)}`,
       at: `service-${service.ID}`,
     })),
+    ...few(
+      overview.Services.flatMap((service) => service.Ports.filter(hasHolderProblem).map((port) => ({ service, port }))),
+      'floating addresses',
+      ({ service, port }) => ({
+        grade: 'bad',
+        text: `Floating address ${port.Port} of ${service.Name} is ${heldBy(port)}`,
+        at: `service-${service.ID}`,
+      }),
+    ),
     ...few(
       overview.Services.flatMap((service) =>
         service.Ports.filter((port) => port.RefusedBy.length).map((port) => ({ service, port })),

@@ -2,7 +2,7 @@
 
 import { element, keyed, number, rows } from './dom.js';
 import { sum } from './rates.js';
-import { ago, bytesPerSecond, count, ofBackend, ofService, perSecond } from './words.js';
+import { ago, bytesPerSecond, count, heldBy, ofBackend, ofService, perSecond } from './words.js';
 
 /** With more services than this, all start collapsed. */
 const MOST_OPEN = 8;
@@ -71,7 +71,7 @@ function update(block, service, nodes, rates, now) {
   };
   part('.scale', `${service.Running} of ${service.Wanted}`).className = `scale state ${ofService(service)}`;
   part('.load', `${count(total('Open'))} open, ${perSecond(rate('Begun'))} new/s`);
-  part('.ports', ports.map((port) => port.Port).join(' '));
+  part('.ports', ports.map((port) => (port.HeldBy ? `${port.Port} (${heldBy(port)})` : port.Port)).join(' '));
   keyed(block.querySelector('.blocks'), backends.slice(0, 100), (one) => one.ID, () => element('i'), (i, one) => {
     i.className = ofBackend(one);
   });

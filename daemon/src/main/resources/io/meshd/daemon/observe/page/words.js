@@ -65,8 +65,14 @@ export function ofBackend(backend) {
 
 export const isShort = (service) => service.Running < service.Wanted;
 
+/** Whether a port's floating address has no holder, or several. */
+export const hasHolderProblem = (port) => port.HeldBy !== undefined && port.HeldBy.length !== 1;
+
+export const heldBy = (port) => `held by ${port.HeldBy.join(' and ') || 'no node'}`;
+
 /** A service of which anything needs attention is not good. */
 export function ofService(service) {
+  if (service.Ports.some(hasHolderProblem)) return 'bad';
   if (isShort(service) && service.Running === 0) return 'bad';
   const troubled =
     isShort(service) ||
