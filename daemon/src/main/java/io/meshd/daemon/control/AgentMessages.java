@@ -96,12 +96,17 @@ public final class AgentMessages {
    * {@code POST /mesh/v1/agent/report}; an empty list is a heartbeat.
    *
    * @param relayed in a follower's heartbeat: IDs of the workers whose heartbeats came to it
+   * @param impairment in a heartbeat: why the caller cannot start tasks
+   * @param relayedImpairments the same for the nodes whose heartbeats came to a follower, by ID
    */
   public record ReportCall(
       List<Command.Report> reports,
-      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<String> relayed) {
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<String> relayed,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) @Nullable String impairment,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY)
+          @Nullable Map<String, String> relayedImpairments) {
     public ReportCall(List<Command.Report> reports) {
-      this(reports, null);
+      this(reports, null, null, null);
     }
   }
 }

@@ -4,7 +4,6 @@ import io.meshd.dataplane.sys.AlignedSleep;
 import io.meshd.dataplane.sys.Supervisor;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +13,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Tells the leader each second that this node is alive. An empty report finds the leader; then a
  * {@link HeartbeatConnection} to it carries the beats for as long as it works. Managers of older
- * versions have none and get a report each second.
+ * versions have none and get a report each second. So does the leader of an impaired node, because
+ * only a report can give the reason.
  */
 public final class Heartbeat implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Heartbeat.class);
@@ -25,23 +25,30 @@ public final class Heartbeat implements AutoCloseable {
 
   private final RemoteReports managers;
   private final BooleanSupplier leads;
-  private final Supplier<List<String>> relayed;
+  private final Supplier<NodeLiveness.Relayed> relayed;
+  private final Supplier<String> impairment;
   private final Thread thread;
   private @Nullable HeartbeatConnection line;
   private long nextLine = System.nanoTime();
 
   /** The heartbeat of a worker. */
-  public Heartbeat(RemoteReports managers) {
-    this(managers, () -> false, List::of);
+  public Heartbeat(RemoteReports managers, Supplier<String> impairment) {
+    this(managers, impairment, () -> false, () -> NodeLiveness.Relayed.NONE);
   }
 
   /**
    * The heartbeat of a manager.
    *
+   * @param impairment why this node cannot start tasks, or empty; must not block
    * @param leads whether this node is the leader itself, which needs no beats
-   * @param relayed takes the IDs of the workers whose beats came here instead of to the leader
+   * @param relayed takes the beats that came here instead of to the leader
    */
-  public Heartbeat(RemoteReports managers, BooleanSupplier leads, Supplier<List<String>> relayed) {
+  public Heartbeat(
+      RemoteReports managers,
+      Supplier<String> impairment,
+      BooleanSupplier leads,
+      Supplier<NodeLiveness.Relayed> relayed) {
+    this.impairment = impairment;
     this.relayed = relayed;
     this.managers = managers;
     this.leads = leads;
@@ -59,8 +66,8 @@ public final class Heartbeat implements AutoCloseable {
       for (; ; ) {
         if (leads.getAsBoolean()) {
           closeLine();
-        } else if (!beatOnLine()) {
-          report();
+        } else {
+          beat(impairment.get());
         }
         relay();
         AlignedSleep.await(INTERVAL);
@@ -72,14 +79,23 @@ public final class Heartbeat implements AutoCloseable {
     }
   }
 
+  private void beat(String reason) throws InterruptedException {
+    if (!reason.isEmpty()) {
+      closeLine();
+    }
+    if (!beatOnLine()) {
+      report(reason);
+    }
+  }
+
   private void relay() throws InterruptedException {
-    List<String> workers = relayed.get();
+    NodeLiveness.Relayed others = relayed.get();
     try {
-      if (!workers.isEmpty() && !leads.getAsBoolean()) {
-        managers.relayHeartbeats(workers);
+      if (!others.equals(NodeLiveness.Relayed.NONE) && !leads.getAsBoolean()) {
+        managers.heartbeat(impairment.get(), others);
       }
     } catch (IOException e) {
-      LOG.debug("cannot relay the heartbeats of {} to the leader: {}", workers, ErrorText.of(e));
+      LOG.debug("cannot relay the heartbeats of {} to the leader: {}", others, ErrorText.of(e));
     }
   }
 
@@ -97,14 +113,14 @@ public final class Heartbeat implements AutoCloseable {
     }
   }
 
-  private void report() throws InterruptedException {
+  private void report(String reason) throws InterruptedException {
     try {
-      managers.send(List.of());
+      managers.heartbeat(reason, NodeLiveness.Relayed.NONE);
     } catch (IOException e) {
       LOG.debug("cannot send a heartbeat to any manager: {}", ErrorText.of(e));
       return;
     }
-    if (System.nanoTime() - nextLine < 0) {
+    if (!reason.isEmpty() || System.nanoTime() - nextLine < 0) {
       return;
     }
     try {

@@ -25,8 +25,9 @@ import org.jspecify.annotations.Nullable;
  *   its daemon has announced its stop                 DISCONNECTED for the grace period; for
  *                                                     longer when a successor follows
  *   it called within the grace period, and gossip
- *   has not declared it dead                          READY
- *   a manager with autolock that only gossips         UNKNOWN: it keeps its tasks, gets no new ones
+ *   has not declared it dead                          READY; UNKNOWN and impaired once it has said
+ *                                                     for that period that it cannot start tasks
+ *   a manager with autolock that only gossips         UNKNOWN and impaired
  *   no call, or dead in gossip, for three periods     DOWN
  *   dead in gossip                                    UNKNOWN and silent
  *   alive in gossip                                   unchanged
@@ -74,7 +75,7 @@ final class LivenessRule {
   static final String NO_GOSSIP =
       FAILURE + ": the node reaches the leader, but does not respond to gossip (TCP and UDP 7946)";
   static final String LOCKED =
-      "the manager is locked, or cannot reach the leader: it keeps its tasks and gets no new ones";
+      "the manager is locked, or cannot reach the leader" + NodeRecord.IMPAIRED;
 
   /** The status that a node should have. */
   record Verdict(String nodeId, NodeState status, @Nullable String message) {}
@@ -86,6 +87,9 @@ final class LivenessRule {
    *     meanwhile, and learns of the successor last
    */
   private record Pause(long since, long until, boolean returned) {}
+
+  /** Why a node cannot start tasks, and when it first and last gave a reason. */
+  private record Impairment(String reason, long first, long last) {}
 
   /** What the leader knows about one node. */
   private static final class Signs {
@@ -99,6 +103,7 @@ final class LivenessRule {
 
     boolean departed;
     @Nullable Pause pause;
+    @Nullable Impairment impairment;
     GossipStatus gossip = GossipStatus.UNKNOWN;
     long gossipSince;
   }
@@ -156,6 +161,13 @@ final class LivenessRule {
       node.pause = new Pause(pause.since, now + REPLACEMENT, true);
     }
     heard(nodeId, now);
+  }
+
+  /** Records why a node cannot start tasks; empty if it can. */
+  synchronized void setImpairment(String nodeId, String reason, long now) {
+    Signs node = of(nodeId);
+    long first = node.impairment == null ? now : node.impairment.first;
+    node.impairment = reason.isEmpty() ? null : new Impairment(reason, first, now);
   }
 
   synchronized void left(String nodeId) {
@@ -254,6 +266,12 @@ final class LivenessRule {
       return new Verdict(id, NodeState.DISCONNECTED, null);
     }
     if (calling && !dead) {
+      Impairment impairment = node.impairment;
+      // During an election every manager is impaired for a moment.
+      if (impairment != null
+          && (record.impaired() || impairment.last - later(since, impairment.first) >= grace)) {
+        return new Verdict(id, NodeState.UNKNOWN, impairment.reason + NodeRecord.IMPAIRED);
+      }
       boolean early =
           alive && record.status() == NodeState.DISCONNECTED && !isKnownAlive(node, now);
       return early ? unchanged : new Verdict(id, NodeState.READY, null);
@@ -264,7 +282,9 @@ final class LivenessRule {
     long silence = now - later(since, node.lastCall);
     if (alive && mayBeLocked(record, state)) {
       node.lastLocked = now;
-      return silence > grace ? new Verdict(id, NodeState.UNKNOWN, LOCKED) : unchanged;
+      // The calls of a manager that is cut off from the leader come by a detour, and less often.
+      long patience = node.impairment == null ? grace : limit;
+      return silence > patience ? new Verdict(id, NodeState.UNKNOWN, LOCKED) : unchanged;
     }
     boolean searching = node.starting || later(since, node.lastCall) == since;
     // Swarm's new leader, too, gives each node twice the time for its first call.

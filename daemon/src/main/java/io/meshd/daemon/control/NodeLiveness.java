@@ -11,6 +11,7 @@ import io.meshd.dataplane.sys.Supervisor;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -37,6 +38,18 @@ public final class NodeLiveness implements AutoCloseable {
     DEAD
   }
 
+  /**
+   * The heartbeats that a follower passes on to the leader.
+   *
+   * @param impairments of workers and managers, by node ID
+   */
+  public record Relayed(List<String> workers, Map<String, String> impairments) {
+    static final Relayed NONE = new Relayed(List.of(), Map.of());
+  }
+
+  /** Bounds what a node can write into its status. */
+  private static final int MAX_REASON = 500;
+
   private final Supplier<@Nullable Proposer> proposer;
   private final LivenessRule rule;
   private final long graceNanos;
@@ -44,6 +57,8 @@ public final class NodeLiveness implements AutoCloseable {
 
   /** Workers whose heartbeat this manager got as a follower, and has yet to pass on. */
   private final Set<String> toRelay = ConcurrentHashMap.newKeySet();
+
+  private final Map<String, String> impairmentsToRelay = new ConcurrentHashMap<>();
 
   private volatile Function<String, GossipStatus> gossip = id -> GossipStatus.UNKNOWN;
   private long lastCheck;
@@ -128,11 +143,27 @@ public final class NodeLiveness implements AutoCloseable {
     toRelay.add(nodeId);
   }
 
-  /** The IDs that {@link #relay} got since the last call. */
-  public List<String> takeRelayed() {
+  /** Records what a heartbeat says: why the node cannot start tasks, or empty if it can. */
+  public void setImpairment(String nodeId, String reason) {
+    rule.setImpairment(nodeId, shortened(reason), System.nanoTime());
+  }
+
+  /** Keeps the heartbeat of an impaired worker or manager for the leader. */
+  public void relayImpairment(String nodeId, String reason) {
+    impairmentsToRelay.put(nodeId, shortened(reason));
+  }
+
+  private static String shortened(String reason) {
+    return reason.substring(0, Math.min(reason.length(), MAX_REASON)).replaceAll("\\p{Cc}", " ");
+  }
+
+  /** The heartbeats that were kept for the leader since the last call. */
+  public Relayed takeRelayed() {
     List<String> taken = List.copyOf(toRelay);
     taken.forEach(toRelay::remove);
-    return taken;
+    Map<String, String> impairments = Map.copyOf(impairmentsToRelay);
+    impairments.keySet().forEach(impairmentsToRelay::remove);
+    return new Relayed(taken, impairments);
   }
 
   private void wakeUnlessReady(String nodeId) {

@@ -63,9 +63,17 @@ public final class RemoteReports {
     report(new AgentMessages.ReportCall(reports));
   }
 
-  /** Tells the leader that these workers have sent their heartbeats to this follower. */
-  void relayHeartbeats(List<String> workers) throws IOException, InterruptedException {
-    report(new AgentMessages.ReportCall(List.of(), workers));
+  /**
+   * Sends a heartbeat.
+   *
+   * @param impairment why this node cannot start tasks, or empty
+   * @param relayed the heartbeats that this follower got in place of the leader
+   */
+  void heartbeat(String impairment, NodeLiveness.Relayed relayed)
+      throws IOException, InterruptedException {
+    report(
+        new AgentMessages.ReportCall(
+            List.of(), relayed.workers(), impairment, relayed.impairments()));
   }
 
   private void report(AgentMessages.ReportCall call) throws IOException, InterruptedException {

@@ -36,6 +36,7 @@ import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -78,7 +79,7 @@ public final class ControlRoutes {
    * @param forwarder passes calls to the leader that only the leader can answer
    * @param members of the managers' log
    * @param managers null while this node does not lead
-   * @param hasLeader whether this manager has a leader, so that its state is the newest
+   * @param hasLeader whether this manager applies a leader's log, so that its state is the newest
    */
   public ControlRoutes(
       StateFeed feed,
@@ -221,7 +222,7 @@ public final class ControlRoutes {
     String nodeId = member(exchange);
     AgentMessages.ReportCall call = exchange.json(AgentMessages.ReportCall.class);
     if (call.reports().isEmpty()) {
-      heartbeat(nodeId, Objects.requireNonNullElse(call.relayed(), List.of()));
+      heartbeat(nodeId, call);
     } else {
       liveness.heard(nodeId);
     }
@@ -229,18 +230,29 @@ public final class ControlRoutes {
     exchange.respond(200, null);
   }
 
-  private void heartbeat(String nodeId, List<String> relayed) {
+  private void heartbeat(String nodeId, AgentMessages.ReportCall call) {
     Map<String, NodeRecord> nodes = feed.current().nodes();
     NodeRecord caller = nodes.get(nodeId);
     boolean manager = caller != null && caller.manager();
+    String impairment = Objects.requireNonNullElse(call.impairment(), "");
+    liveness.setImpairment(nodeId, impairment);
     liveness.returned(nodeId);
+    if (proposer.get() == null && hasLeader.getAsBoolean() && !impairment.isEmpty()) {
+      liveness.relayImpairment(nodeId, impairment);
+    }
     if (proposer.get() == null && !manager) {
       liveness.relay(nodeId); // not a manager's, which gets no state unless it reaches the leader
     }
     var _ = leading(); // a follower refuses heartbeats, so that the node finds the leader
     if (manager) {
-      // They may be a second old, so they do not end a pause that the worker announced since.
-      relayed.stream().filter(nodes::containsKey).forEach(liveness::heard);
+      Map<String, String> relayed =
+          new HashMap<>(Objects.requireNonNullElse(call.relayedImpairments(), Map.of()));
+      Objects.requireNonNullElse(call.relayed(), List.<String>of())
+          .forEach(worker -> relayed.putIfAbsent(worker, ""));
+      relayed.keySet().retainAll(nodes.keySet());
+      relayed.forEach(liveness::setImpairment);
+      // They may be a second old, so they do not end a pause that the node announced since.
+      relayed.keySet().forEach(liveness::heard);
     }
   }
 
@@ -251,7 +263,10 @@ public final class ControlRoutes {
     HeartbeatReceiver.open(
         channel,
         node -> proposer.get() != null && feed.current().nodes().containsKey(node),
-        liveness::returned);
+        node -> {
+          liveness.setImpairment(node, "");
+          liveness.returned(node);
+        });
   }
 
   private void renew(Exchange exchange) {

@@ -14,6 +14,7 @@ import io.meshd.daemon.control.LeaderForwarder;
 import io.meshd.daemon.control.ManagerAddresses;
 import io.meshd.daemon.control.Managers;
 import io.meshd.daemon.control.NodeLiveness;
+import io.meshd.daemon.control.OpenProblems;
 import io.meshd.daemon.control.RemoteReports;
 import io.meshd.daemon.control.SelfDescription;
 import io.meshd.daemon.control.TaskReportHandler;
@@ -23,6 +24,7 @@ import io.meshd.daemon.control.certs.CertificateRenewal;
 import io.meshd.daemon.control.certs.KeyRotator;
 import io.meshd.daemon.control.certs.ManagerLock;
 import io.meshd.daemon.control.watch.StateFeed;
+import io.meshd.daemon.host.disk.DiskProbe;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.observe.metrics.MetricsSnapshot;
 import io.meshd.daemon.orchestrate.Orchestrator;
@@ -48,6 +50,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -68,6 +71,8 @@ public final class ManagerMember extends ClusterMember {
 
   /** After so long without the other managers, the node works with the state on disk. */
   private static final Duration ALONE_LIMIT = Duration.ofSeconds(10);
+
+  private static final Duration DISK_RETRY = Duration.ofSeconds(1);
 
   private final StateMachine machine = new StateMachine();
   private final AssignmentSigner signer = new AssignmentSigner(machine::state);
@@ -92,6 +97,7 @@ public final class ManagerMember extends ClusterMember {
   private final RoleProbe probe;
   private final ManagerExit exit;
   private final ManagerLock lock;
+  private final DiskProbe disk;
   private volatile String halted = "";
   private volatile boolean closed;
 
@@ -135,7 +141,9 @@ public final class ManagerMember extends ClusterMember {
     StateFeed feed = new StateFeed();
     machine.subscribe(feed);
     reportHandler = new TaskReportHandler(this::reportProposer);
-    heartbeat = new Heartbeat(remote, log::isLeader, liveness::takeRelayed);
+    disk = new DiskProbe(context.files().dataDir());
+    states.subscribe(_ -> disk.request());
+    heartbeat = new Heartbeat(remote, this::impairment, log::isLeader, liveness::takeRelayed);
     forwarder = new LeaderForwarder(this::leaderFirst, this::leaderAddress, client);
     controlRoutes =
         new ControlRoutes(
@@ -148,7 +156,7 @@ public final class ManagerMember extends ClusterMember {
             forwarder,
             log::members,
             this::managersSeen,
-            () -> !closed && log.leader() != null && states.live());
+            () -> !closed && hasLeader() && states.live());
     AuthorityFollower authority = new AuthorityFollower(credentials, context.store()::saveRoots);
     renewal = new CertificateRenewal(credentials, this::sign, context.store()::saveCertificate);
     rotation = new AuthorityRotation(this::proposer);
@@ -168,11 +176,40 @@ public final class ManagerMember extends ClusterMember {
     log.onBroken(
         words -> {
           LOG.error("reopening the Raft log after a failure: {}", words);
-          context.reopenLog().run();
+          Thread.ofPlatform()
+              .daemon()
+              .name("log-disk-wait")
+              .start(Supervisor.restarting(() -> onceWritable(context.reopenLog())));
         });
     log.onHalted(words -> halted = words);
     exit = new ManagerExit(identity.nodeId(), log, proposer, remote);
     log.onRemoved(() -> context.onRole().accept(NodeRole.WORKER));
+  }
+
+  /** Waits for the log's disk. Meanwhile this member's heartbeats keep the node's tasks. */
+  private void onceWritable(Runnable reopen) {
+    OpenProblems problems = new OpenProblems();
+    while (!closed) {
+      String problem = DiskProbe.tryWrite(log.directory());
+      if (problem.isEmpty()) {
+        reopen.run();
+        return;
+      }
+      if (problems.isNew("disk", problem)) {
+        LOG.error("cannot open the Raft log: {}", problem);
+      }
+      LockSupport.parkNanos(DISK_RETRY.toNanos());
+    }
+  }
+
+  /** Why this node cannot start tasks, or empty. */
+  private String impairment() {
+    String ofLog = log.problem();
+    if (!ofLog.isEmpty()) {
+      disk.request();
+    }
+    String ofDisk = disk.problem();
+    return ofDisk.isEmpty() ? ofLog : ofDisk;
   }
 
   /** Sets where the leader learns which nodes hold which keys, for their rotation. */
@@ -391,8 +428,8 @@ public final class ManagerMember extends ClusterMember {
     if (!halted.isEmpty()) {
       return "this manager has stopped participating in Raft: " + halted;
     }
-    if (hasLeader()) {
-      return "";
+    if (log.leader() != null) {
+      return log.problem();
     }
     String invalid = credentials().invalidity();
     if (!invalid.isEmpty()) {
@@ -446,8 +483,9 @@ public final class ManagerMember extends ClusterMember {
     }
   }
 
+  /** Whether this manager has a leader and applies its log, so that it can catch up. */
   public boolean hasLeader() {
-    return log.leader() != null;
+    return log.problem().isEmpty();
   }
 
   /** Returns when the other managers have removed this one from the log, or after two seconds. */

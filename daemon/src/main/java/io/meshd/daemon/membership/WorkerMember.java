@@ -10,6 +10,7 @@ import io.meshd.daemon.control.SelfDescription;
 import io.meshd.daemon.control.certs.AuthorityFollower;
 import io.meshd.daemon.control.certs.CertificateRenewal;
 import io.meshd.daemon.control.watch.StateWatch;
+import io.meshd.daemon.host.disk.DiskProbe;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
@@ -42,7 +43,9 @@ public final class WorkerMember extends ClusterMember {
     managers = new ManagerAddresses(identity().managers(), context::keepManagers);
     watch = new StateWatch(managers, client, context.cache());
     remote = new RemoteReports(managers, client);
-    heartbeat = new Heartbeat(remote);
+    DiskProbe disk = new DiskProbe(context.files().dataDir());
+    watch.subscribe(_ -> disk.request());
+    heartbeat = new Heartbeat(remote, disk::problem);
     authority = new AuthorityFollower(credentials, context.store()::saveRoots);
     renewal = new CertificateRenewal(credentials, remote::renew, context.store()::saveCertificate);
     self =

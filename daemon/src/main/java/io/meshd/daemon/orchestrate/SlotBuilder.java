@@ -26,6 +26,9 @@ final class SlotBuilder {
   /** Time after which a node that is down counts as lost (swarmkit's defaultNodeDownPeriod). */
   static final Duration NODE_LOST_AFTER = Duration.ofHours(24);
 
+  /** Time for an impaired node to recover before its unstarted tasks go elsewhere. */
+  private static final Duration IMPAIRED_WAIT = Duration.ofSeconds(5);
+
   private final ClusterState state;
   private final ServiceRecord service;
   private final Plan plan;
@@ -62,7 +65,32 @@ final class SlotBuilder {
     return slot;
   }
 
+  /**
+   * Whether the task waits for an impaired node, and another node may run it instead. One that must
+   * never be restarted stays, because it may have started without a report.
+   */
+  private boolean isStranded(TaskRecord task) {
+    NodeRecord node = state.nodes().get(task.nodeId());
+    if (node == null
+        || !node.impaired()
+        || task.status().state().compareTo(TaskState.STARTING) >= 0
+        || ServiceSpecs.global(service.spec())
+        || RestartTiming.neverRestarts(task.spec())) {
+      return false;
+    }
+    Instant until = plan.time(node.updatedAt()).plus(IMPAIRED_WAIT);
+    if (until.isAfter(plan.now())) {
+      plan.wakeAt(until);
+      return false;
+    }
+    return true;
+  }
+
   private void keepOrEvict(Slot slot, TaskRecord task) {
+    if (isStranded(task)) {
+      end(slot, task);
+      return;
+    }
     if (task.nodeId().isEmpty() || mayStay(task) || mayFinish(task) || mayStillRun(task)) {
       slot.live.add(task);
       return;
@@ -169,7 +197,7 @@ final class SlotBuilder {
   private void stop(Slot slot, TaskRecord task) {
     Instant until = plan.time(task.updatedAt()).plus(stopTimeout(task));
     if (until.isAfter(plan.now())) {
-      if (!leftByScaling(task) && !hasSuccessor(slot, task)) {
+      if (!leftByScaling(task) && !hasSuccessor(slot, task) && !isStranded(task)) {
         slot.stopping.add(task);
       }
       plan.wakeAt(until);

@@ -342,7 +342,7 @@ public final class AtomixLog implements ReplicatedLog {
     raft.setLastApplied(0);
     new LeaderReads(raft, messages, settings.electionTimeout()).serve();
     changes.serve();
-    monitor.start();
+    monitor.start(rules::leaderCommit);
     if (rejoin != null) {
       LOG.warn("this manager is rejoining the Raft cluster. {}", rejoin.advice());
       Thread.ofVirtual().name("raft-rejoin").start(raft.guard().once(() -> rejoin(rejoin)));
@@ -647,6 +647,28 @@ public final class AtomixLog implements ReplicatedLog {
   public @Nullable String leader() {
     MemberId id = leaderId();
     return id == null || monitor.isStalled() ? null : id.id();
+  }
+
+  /** Why this member does not apply a leader's log, or empty. Never waits for the disk. */
+  public String problem() {
+    CompletableFuture<String> stop = haltReason.isDone() ? haltReason : failureReason;
+    if (stop.isDone()) {
+      return "the manager has stopped participating in Raft (" + stop.join() + ")";
+    }
+    if (monitor.isStalled()) {
+      return "the manager's Raft thread is blocked";
+    }
+    if (leaderId() == null) {
+      return "the manager does not receive the Raft log from the leader";
+    }
+    if (monitor.isBehind()) {
+      return disk.hadRoom() ? "the manager is behind the leader's Raft log" : disk.message();
+    }
+    return "";
+  }
+
+  public Path directory() {
+    return settings.directory();
   }
 
   private @Nullable MemberId leaderId() {

@@ -15,7 +15,7 @@ final class DiskSpace {
   private final File folder;
   private final long forRequests;
   private final long forWrites;
-  private boolean room = true;
+  private volatile boolean room = true;
 
   /**
    * @param forRequests free bytes required to accept new requests
@@ -43,6 +43,11 @@ final class DiskSpace {
         LOG.error("{}: no further changes are accepted", message());
       }
     }
+    return room;
+  }
+
+  /** The last result of {@link #hasRoom}. */
+  boolean hadRoom() {
     return room;
   }
 

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,6 +33,9 @@ final class ServerMonitor {
   /** Election timeouts without a check until {@link #isStalled}. */
   private static final int LEASE_TIMEOUTS = 6;
 
+  /** Checks without progress until {@link #isBehind}. Unlike a time, they skip a suspension. */
+  private static final int BEHIND_CHECKS = 20;
+
   private final SealedContext raft;
   private final FollowerContact contact;
   private final RemovedMembers removedMembers;
@@ -47,6 +51,9 @@ final class ServerMonitor {
   private long roleSince = System.nanoTime();
   private volatile long checkedNanos = System.nanoTime();
   private int heartbeats;
+  private long applied;
+  private long checksWithoutProgress;
+  private volatile boolean behind;
   private @Nullable Scheduled timer;
 
   ServerMonitor(
@@ -70,10 +77,18 @@ final class ServerMonitor {
     this.known = RaftMembership.names(raft);
   }
 
-  void start() {
+  void start(LongSupplier leaderCommit) {
     checkedNanos = System.nanoTime();
     Duration interval = raft.getHeartbeatInterval();
-    timer = raft.getThreadContext().schedule(interval, interval, this::check);
+    timer =
+        raft.getThreadContext()
+            .schedule(
+                interval,
+                interval,
+                () -> {
+                  check();
+                  checkProgress(leaderCommit.getAsLong());
+                });
   }
 
   void stop() {
@@ -99,6 +114,20 @@ final class ServerMonitor {
   boolean isStalled() {
     return System.nanoTime() - checkedNanos > LEASE_TIMEOUTS * raft.getElectionTimeout().toNanos()
         && RaftMembership.voting(raft).size() > 1;
+  }
+
+  /** Whether committed entries have waited for seconds, and none was applied. On any thread. */
+  boolean isBehind() {
+    return behind;
+  }
+
+  private void checkProgress(long leaderCommit) {
+    long before = applied;
+    applied = raft.getLastApplied();
+    long committed = raft.isLeader() ? raft.getCommitIndex() : leaderCommit;
+    checksWithoutProgress =
+        applied == before && applied < committed ? checksWithoutProgress + 1 : 0;
+    behind = checksWithoutProgress >= BEHIND_CHECKS && known.size() > 1;
   }
 
   private void check() {

@@ -55,6 +55,7 @@ final class ServerRules {
   private volatile @Nullable SealedContext raft;
   private volatile @Nullable TimeLimit answerLimit;
   private volatile long firstLedIndex;
+  private volatile long leaderCommit;
   private volatile boolean silent;
 
   /** The current change of the members, if this member leads. */
@@ -144,7 +145,13 @@ final class ServerRules {
     return response;
   }
 
+  /** The commit index that a leader sent last, even with entries that were refused. */
+  long leaderCommit() {
+    return leaderCommit;
+  }
+
   CompletableFuture<AppendResponse> append(AppendRequest request) {
+    leaderCommit = request.commitIndex();
     if (!request.entries().isEmpty() && !disk.hasRoom()) {
       return CompletableFuture.failedFuture(new IOException(disk.message()));
     }

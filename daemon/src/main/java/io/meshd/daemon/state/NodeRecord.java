@@ -49,6 +49,9 @@ public record NodeRecord(
   /** Status message of {@link #silent} nodes. Stored in the log, and compared by other nodes. */
   public static final String SILENT = "no response: traffic avoids the node, its tasks are kept";
 
+  /** End of the status message of {@link #impaired} nodes. Stored in the log. */
+  public static final String IMPAIRED = ": it keeps its tasks and gets no new ones";
+
   /** Status message of {@link #unattended} nodes. */
   private static final String UNATTENDED = "no daemon, but its kernel carries frames";
 
@@ -81,6 +84,14 @@ public record NodeRecord(
   /** Whether the node does not respond, but not for long enough to be down and lose its tasks. */
   public boolean silent() {
     return status == NodeState.UNKNOWN && SILENT.equals(statusMessage);
+  }
+
+  /**
+   * Whether the node's running tasks serve, but it cannot start others: it is locked, does not
+   * apply the Raft log, or cannot write to its disk.
+   */
+  public boolean impaired() {
+    return status == NodeState.UNKNOWN && statusMessage != null && statusMessage.endsWith(IMPAIRED);
   }
 
   /** Whether the node is down or {@link #silent}. */

@@ -195,7 +195,7 @@ final class ControlTest extends ManagerAndNodes {
   @Test
   void silentNodeIsDownUntilItCallsAgain() throws Exception {
     NodeIdentity node = manager.join("w1");
-    Heartbeat heartbeat = closing(new Heartbeat(reports(node)));
+    Heartbeat heartbeat = closing(new Heartbeat(reports(node), () -> ""));
     heartbeat.start();
     await().atMost(LIMIT).until(() -> statusOf(node.nodeId()) == NodeState.READY);
     await().atMost(LIMIT).until(() -> statusOf(manager.identity.nodeId()) == NodeState.READY);
@@ -214,7 +214,7 @@ final class ControlTest extends ManagerAndNodes {
               assertEquals("heartbeat failure", down.statusMessage());
             });
     assertEquals(NodeState.READY, statusOf(manager.identity.nodeId()));
-    closing(new Heartbeat(reports(node))).start();
+    closing(new Heartbeat(reports(node), () -> "")).start();
     await().atMost(LIMIT).until(() -> statusOf(node.nodeId()) == NodeState.READY);
   }
 
@@ -236,7 +236,7 @@ final class ControlTest extends ManagerAndNodes {
   void leavingNodeIsDownAtOnce() throws Exception {
     NodeIdentity node = manager.join("w1");
     RemoteReports reports = reports(node);
-    closing(new Heartbeat(reports)).start(); // so that silence does not take it down
+    closing(new Heartbeat(reports, () -> "")).start(); // so that silence does not take it down
     await().atMost(LIMIT).until(() -> statusOf(node.nodeId()) == NodeState.READY);
     reports.leave();
     await().atMost(LIMIT).until(() -> statusOf(node.nodeId()) == NodeState.DOWN);

@@ -134,7 +134,7 @@ final class HeartbeatConnectionTest extends ManagerAndNodes {
 
   @Test
   void heartbeatMovesToRestartedManager() throws Exception {
-    closing(new Heartbeat(reports(managers()))).start();
+    closing(new Heartbeat(reports(managers()), () -> "")).start();
     // Gossip keeps the node READY until the restart, also when a beat is late.
     manager.liveness.useGossip(_ -> GossipStatus.ALIVE);
     await().atMost(LIMIT).until(() -> statusOf(node.nodeId()) == NodeState.READY);

@@ -224,4 +224,23 @@ final class LivenessRuleTest {
     set("n3", GossipStatus.DEAD, false);
     assertEquals(List.of("1 n3 silent", "16 n3 DOWN", "31 n2 DOWN"), pass(60));
   }
+
+  @Test
+  void lastingImpairmentMakesNodeUnknownButNeverDown() {
+    rule.setImpairment("n2", "disk full", now);
+    assertEquals(List.of(), pass(3));
+    rule.setImpairment("n2", "disk full", now);
+    assertEquals(List.of("1 n2 UNKNOWN"), pass(100));
+    assertEquals("disk full" + NodeRecord.IMPAIRED, node("n2").statusMessage());
+    rule.setImpairment("n2", "", now);
+    assertEquals(List.of("1 n2 READY"), pass(5));
+  }
+
+  @Test
+  void impairmentBeforeElectionDoesNotCount() {
+    rule.setImpairment("n2", "no leader", now - 60 * SECOND);
+    rule.begin(now);
+    rule.setImpairment("n2", "no leader", now);
+    assertEquals(List.of(), pass(2));
+  }
 }

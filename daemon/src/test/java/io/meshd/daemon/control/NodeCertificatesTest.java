@@ -209,7 +209,7 @@ final class NodeCertificatesTest extends ManagerAndNodes {
     watch.subscribe(renewal);
     watch.start();
     renewal.start();
-    closing(new Heartbeat(reports)).start();
+    closing(new Heartbeat(reports, () -> "")).start();
 
     Instant end = first.certificate().getNotAfter().toInstant().plusSeconds(1);
     await().atMost(LIMIT).until(() -> Instant.now().isAfter(end));

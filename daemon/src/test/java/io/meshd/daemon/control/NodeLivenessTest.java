@@ -6,13 +6,16 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.meshd.daemon.control.NodeLiveness.GossipStatus;
+import io.meshd.daemon.host.disk.DiskProbe;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.daemon.state.NodeRecord.NodeState;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -80,8 +83,8 @@ final class NodeLivenessTest {
   void followerKeepsHeartbeatOfWorkerForTheLeader() {
     manager.stepDown();
     assertThrows(IOException.class, () -> remote.send(List.of()));
-    assertEquals(List.of(node.nodeId()), manager.liveness.takeRelayed());
-    assertEquals(List.of(), manager.liveness.takeRelayed());
+    assertEquals(List.of(node.nodeId()), manager.liveness.takeRelayed().workers());
+    assertEquals(List.of(), manager.liveness.takeRelayed().workers());
   }
 
   @Test
@@ -93,8 +96,9 @@ final class NodeLivenessTest {
             new Heartbeat(
                 PatientClients.reports(
                     new ManagerAddresses(List.of(manager.identity.controlAddress()), _ -> {}), own),
+                () -> "",
                 () -> false,
-                () -> List.of(node.nodeId()))) {
+                () -> new NodeLiveness.Relayed(List.of(node.nodeId()), Map.of()))) {
       follower.start();
       assertKeepsStatus(NodeState.READY);
     }
@@ -108,7 +112,7 @@ final class NodeLivenessTest {
     try (ClusterClient other = PatientClients.ofManagers(new NodeCredentials(manager.join("w2")))) {
       PatientClients.reports(
               new ManagerAddresses(List.of(manager.identity.controlAddress()), _ -> {}), other)
-          .relayHeartbeats(List.of(silent));
+          .heartbeat("", new NodeLiveness.Relayed(List.of(silent), Map.of(silent, "disk full")));
     }
     assertKeepsStatus(NodeState.DOWN);
   }
@@ -125,8 +129,22 @@ final class NodeLivenessTest {
     } while (System.nanoTime() - paused >= LivenessRule.MIN_PAUSE.toNanos());
     awaitStatus(NodeState.DISCONNECTED);
     assertKeepsStatus(NodeState.DISCONNECTED);
-    try (Heartbeat heartbeat = new Heartbeat(remote)) {
+    try (Heartbeat heartbeat = new Heartbeat(remote, () -> "")) {
       heartbeat.start();
+      awaitStatus(NodeState.READY);
+    }
+  }
+
+  @Test
+  void nodeIsImpairedWhileItCannotWrite() throws Exception {
+    gossip = GossipStatus.ALIVE;
+    Path missing = folder.resolve("missing");
+    try (Heartbeat heartbeat = new Heartbeat(remote, () -> DiskProbe.tryWrite(missing))) {
+      heartbeat.start();
+      await()
+          .atMost(LIMIT)
+          .until(() -> requireNonNull(manager.state().nodes().get(node.nodeId())).impaired());
+      Files.createDirectory(missing);
       awaitStatus(NodeState.READY);
     }
   }

@@ -90,9 +90,12 @@ final class FullDiskTest {
     await().atMost(HANG).ignoreExceptions().until(() -> "21".equals(managers.propose("n2", "b")));
     managers.proposeAll("n3", "c", 20);
     assertEquals(20, managers.machine("n1").entries().size());
+    await().atMost(HANG).until(() -> managers.log("n1").problem().contains("no space left"));
+    assertEquals("", managers.log("n2").problem());
     free("n1");
     await().atMost(HANG).until(() -> managers.machine("n1").entries().size() == 41);
     managers.assertSameEntries("n2", "n1");
+    await().atMost(HANG).until(() -> managers.log("n1").problem().isEmpty());
   }
 
   /** No entry may be written partially, and none applied after its refusal. */
