@@ -453,7 +453,7 @@ public final class ManagerMember extends ClusterMember {
     return orchestrator.problems();
   }
 
-  /** Why this manager does not take part until it is upgraded, or empty. */
+  /** Why this manager does not take part until it is restarted, or empty. */
   public String halted() {
     return halted;
   }

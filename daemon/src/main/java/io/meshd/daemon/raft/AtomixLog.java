@@ -300,7 +300,14 @@ public final class AtomixLog implements ReplicatedLog {
     raft.setElectionTimeout(settings.electionTimeout());
     raft.setHeartbeatInterval(settings.heartbeat());
     removedMembers.bind(raft);
-    this.fromLeader = new LeaderRequests(raft, elections, membership, persistentVote, disk);
+    this.fromLeader =
+        new LeaderRequests(
+            raft,
+            elections,
+            membership,
+            new FollowerLog(raft, persistentVote, mark.index()),
+            disk,
+            this::halt);
     this.compactor = new LogCompactor(raft, service, contact, disk);
     this.leaderClient = new LeaderClient(this::leaderId, ATTEMPT_LIMIT);
     raft.addLeaderElectionListener(_ -> leaderClient.leaderElected());

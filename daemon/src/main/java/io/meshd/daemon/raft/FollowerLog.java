@@ -7,7 +7,6 @@ import io.atomix.protocols.raft.protocol.RaftResponse;
 import io.atomix.protocols.raft.storage.log.RaftLogReader;
 import io.atomix.protocols.raft.storage.log.RaftLogWriter;
 import io.atomix.protocols.raft.storage.log.entry.RaftLogEntry;
-import io.atomix.storage.StorageException;
 import io.atomix.storage.journal.Indexed;
 import java.io.IOException;
 import java.lang.reflect.Field;
@@ -39,7 +38,13 @@ final class FollowerLog {
   private final RaftLogWriter writer;
   private final RaftLogReader reader;
 
-  FollowerLog(SealedContext raft, PersistentVote persistentVote) {
+  /** The index up to which this log was known to be committed before it was opened. */
+  private final long storedCommit;
+
+  /** {@code applied}: the index of the {@link AcknowledgedMark}. */
+  FollowerLog(SealedContext raft, PersistentVote persistentVote, long applied) {
+    // A log may have stale entries below a leader's snapshot, until a later entry is applied.
+    this.storedCommit = applied > raft.getSnapshotStore().index() ? applied : 0;
     this.raft = raft;
     this.persistentVote = persistentVote;
     this.writer = raft.getLogWriter();
@@ -48,6 +53,7 @@ final class FollowerLog {
 
   AppendResponse append(AppendRequest request) throws IOException {
     long previous = request.prevLogIndex();
+    requireAgreement(previous, request.prevLogTerm());
     long settled = Math.max(raft.getCommitIndex(), raft.getLog().firstIndex() - 1);
     if (previous > settled && !matches(request)) {
       if (request.prevLogTerm() != 0) {
@@ -58,7 +64,7 @@ final class FollowerLog {
       }
       discardLog(request);
     }
-    requireAgreement(previous, request.prevLogTerm());
+
     long index = previous;
     for (RaftLogEntry entry : request.entries()) {
       index++;
@@ -88,12 +94,12 @@ final class FollowerLog {
   private void requireAgreement(long index, long term) {
     if (term != 0
         && index >= raft.getLog().firstIndex()
-        && index <= raft.getCommitIndex()
+        && index <= Math.max(raft.getCommitIndex(), storedCommit)
         && !has(index, term)) {
-      throw new StorageException(
+      throw new ReplicatedLog.HaltException(
           "the leader's log differs from committed entry "
               + index
-              + ": a quorum of the managers has lost data");
+              + ": a quorum of the managers has lost data. To keep this manager's data, stop the others, restart it and run `meshctl swarm init --force-new-cluster`; to discard it, stop meshd and delete its directory raft");
     }
   }
 

@@ -12,6 +12,7 @@ import io.atomix.protocols.raft.protocol.RaftResponse;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.util.List;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,18 +31,21 @@ final class LeaderRequests implements AutoCloseable {
   private final Elections elections;
   private final RaftMembership membership;
   private final FollowerLog log;
+  private final Consumer<String> halt;
   private final IncomingSnapshot incoming;
 
   LeaderRequests(
       SealedContext raft,
       Elections elections,
       RaftMembership membership,
-      PersistentVote persistentVote,
-      DiskSpace disk) {
+      FollowerLog log,
+      DiskSpace disk,
+      Consumer<String> halt) {
+    this.halt = halt;
     this.raft = raft;
     this.elections = elections;
     this.membership = membership;
-    this.log = new FollowerLog(raft, persistentVote);
+    this.log = log;
     this.incoming = new IncomingSnapshot(raft, disk);
   }
 
@@ -69,7 +73,13 @@ final class LeaderRequests implements AutoCloseable {
     if (!heard.succeeded()) {
       return heard;
     }
-    AppendResponse response = log.append(request);
+    AppendResponse response;
+    try {
+      response = log.append(request);
+    } catch (ReplicatedLog.HaltException e) {
+      halt.accept(String.valueOf(e.getMessage()));
+      throw new IOException(e.getMessage(), e);
+    }
     if (response.succeeded() && !request.entries().isEmpty()) {
       incoming.close();
     }

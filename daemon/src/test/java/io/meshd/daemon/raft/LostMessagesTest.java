@@ -24,6 +24,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Two managers, between which particular messages are lost or late. */
 @Timeout(300)
@@ -139,26 +141,29 @@ final class LostMessagesTest {
     }
   }
 
-  @Test
-  void leaderThatContradictsCommittedEntryIsReported() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void memberHaltsIfLeaderContradictsCommittedEntry(boolean restarted) throws Exception {
     try (ManagerGroup managers = new ManagerGroup(root).begin("n1", "n2")) {
-      AtomixLog follower = managers.log(managers.follower());
-      CompletableFuture<String> broken = new CompletableFuture<>();
-      follower.onBroken(broken::complete);
+      managers.propose("n1", "a");
+      managers.assertSameEntries("n1", "n2");
+      String leader = managers.log("n1").member();
+      managers.stop("n1");
+      if (restarted) {
+        managers.stop("n2");
+        managers.again("n2");
+      }
+      AtomixLog follower = managers.log("n2");
+      CompletableFuture<String> halted = new CompletableFuture<>();
+      follower.onHalted(halted::complete);
       long term = follower.status().term() + 1;
       var _ =
           new RaftMessages(managers.network.node("n3"), "n3")
               .request(
                   MemberId.from(follower.member()),
                   "append",
-                  new AppendRequest(
-                      term,
-                      managers.log(managers.awaitLeader()).member(),
-                      1,
-                      term,
-                      new ArrayList<>(),
-                      0));
-      assertTrue(broken.get(90, TimeUnit.SECONDS).contains("differs from committed entry 1"));
+                  new AppendRequest(term, leader, 1, term, new ArrayList<>(), 0));
+      assertTrue(halted.get(90, TimeUnit.SECONDS).contains("differs from committed entry 1"));
     }
   }
 }
