@@ -59,6 +59,8 @@ public final class LeaderForwarder {
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(5);
 
   private static final Duration CHECK_LIMIT = Duration.ofSeconds(2);
+  private static final int NO_RESPONSE = 0;
+  private static final Duration SILENCE_PAUSE = Duration.ofMillis(700);
   private static final Duration PAUSE = Duration.ofMillis(100);
 
   /** Time until the response begins; longer than a proposal may take. */
@@ -127,11 +129,18 @@ public final class LeaderForwarder {
   private boolean tryEach(Exchange exchange, Map<String, String> headers)
       throws InterruptedException {
     for (String manager : managers.get()) {
-      try {
-        if (!exchange.method().equals("GET") && !leads(manager)) {
+      try (SilenceWatch watch =
+          new SilenceWatch(
+              () -> manager.equals(leader.get()) || askIfLeader(manager) != NO_RESPONSE,
+              SILENCE_PAUSE)) {
+        if (!exchange.method().equals("GET") && askIfLeader(manager) != 200) {
           continue;
         }
-        BooleanSupplier worthWaiting = untilAnotherLeads(manager);
+        BooleanSupplier mayLead = untilAnotherLeads(manager);
+        // Giving up on a change would leave its outcome unknown, so it gets the whole limit.
+        boolean change = !exchange.method().equals("GET");
+        BooleanSupplier worthWaiting =
+            () -> mayLead.getAsBoolean() && (change || !watch.isSilent());
         HttpResponse<InputStream> answer =
             client.sendWhile(
                 worthWaiting,
@@ -140,6 +149,9 @@ public final class LeaderForwarder {
         if (answer.statusCode() == NOT_LEADER) {
           closeQuietly(answer.body());
           continue;
+        }
+        if (!change) {
+          watch.onSilence(() -> closeQuietly(answer.body()));
         }
         copy(answer, exchange, worthWaiting);
         return true;
@@ -178,16 +190,18 @@ public final class LeaderForwarder {
   /**
    * Asks a manager whether it leads, right before sending it a change. A pooled connection may lead
    * to a dead daemon, and nobody would know whether a change lost on it took effect.
+   *
+   * @return the response's status, or {@link #NO_RESPONSE}
    */
-  private boolean leads(String manager) throws InterruptedException {
+  private int askIfLeader(String manager) throws InterruptedException {
     try {
       HttpResponse<InputStream> answer =
           client.send(manager, "GET", AgentMessages.LEADER, Map.of(), new byte[0], checkLimit);
       closeQuietly(answer.body());
-      return answer.statusCode() == 200;
+      return answer.statusCode();
     } catch (IOException e) {
       LOG.debug("manager {}: {}", manager, ErrorText.of(e));
-      return false;
+      return NO_RESPONSE;
     }
   }
 

@@ -276,4 +276,37 @@ final class LeaderForwarderTest {
     assertTrue(text(answer).contains(RaftProposer.NO_LEADER));
     manager = TestManager.reopen(folder);
   }
+
+  @Test
+  void breaksOffListingWhenLeaderLosesPower() throws Exception {
+    CountDownLatch over = new CountDownLatch(1);
+    manager
+        .server
+        .routes()
+        .add(
+            Routes.Access.LOCAL_AND_NODES,
+            "GET",
+            "/tasks",
+            exchange -> {
+              try (OutputStream out = exchange.stream(200, "application/json")) {
+                out.write("[".getBytes(UTF_8));
+                over.await();
+              }
+            });
+    try (FaultyRelay relay = new FaultyRelay(manager.identity.controlAddress())) {
+      leader.set(relay.address());
+      var forwarder =
+          new LeaderForwarder(
+              () -> List.of(relay.address()), leader::get, toManager, Duration.ofMillis(50));
+      worker.routes().add(Routes.Access.LOCAL_AND_NODES, "GET", "/tasks", forwarder::forward);
+      try (InputStream body = call("GET", "/tasks", "").body()) {
+        assertEquals('[', body.read());
+        relay.freeze();
+        leader.set(null);
+        assertThrows(IOException.class, body::readAllBytes);
+      }
+    } finally {
+      over.countDown();
+    }
+  }
 }
