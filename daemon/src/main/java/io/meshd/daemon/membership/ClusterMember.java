@@ -34,6 +34,7 @@ public abstract sealed class ClusterMember implements AutoCloseable
   ClusterMember(NodeContext context) {
     identity = context.identity();
     credentials = context.credentials();
+    context.store().restorePrevious(credentials);
   }
 
   public final NodeIdentity identity() {

@@ -89,6 +89,10 @@ public final class IdentityStore {
   /** Saves a renewed certificate with its key in one file: a crash leaves a matching pair. */
   public synchronized void saveCertificate(PrivateKey own, X509Certificate issued)
       throws IOException {
+    if (key != null && certificate != null) {
+      PreviousCertificate.save(
+          folder, dataKeys(), new NodeCredentials.Certified(key, certificate), issued);
+    }
     write("node.pem", NodeKeyFile.text(own, dataKeys(), issued, lock));
     key = own;
     certificate = issued;
@@ -129,6 +133,15 @@ public final class IdentityStore {
     data = keys.data();
     certificate = Pem.certificate(read("node.pem"));
     return readIdentity(keys.own());
+  }
+
+  /** Gives the credentials the certificate from before the last renewal, if it can be read. */
+  public synchronized void restorePrevious(NodeCredentials credentials) {
+    NodeCredentials.Certified previous =
+        data == null ? null : PreviousCertificate.load(folder, data);
+    if (previous != null) {
+      credentials.setPrevious(previous);
+    }
   }
 
   /** Saves the trusted roots. */
@@ -223,7 +236,7 @@ public final class IdentityStore {
   /** Deletes the identity, when the node has left its cluster. */
   public synchronized void delete() throws IOException {
     begin();
-    for (String name : List.of("identity.json", "node.pem", "ca.crt")) {
+    for (String name : List.of("identity.json", "node.pem", PreviousCertificate.FILE, "ca.crt")) {
       DurableFiles.delete(folder.resolve(name));
     }
   }

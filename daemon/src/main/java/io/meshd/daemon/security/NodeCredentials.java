@@ -152,6 +152,16 @@ public final class NodeCredentials {
     }
   }
 
+  /** Sets the candidate for {@link #fallback}, if it has the same node, cluster and role. */
+  synchronized void setPrevious(Certified stored) {
+    if (stored
+        .certificate()
+        .getSubjectX500Principal()
+        .equals(certificate().getSubjectX500Principal())) {
+      previous = new CurrentKeyManager.Entry(stored.key(), stored.certificate());
+    }
+  }
+
   X509ExtendedKeyManager keyManager() {
     return new CurrentKeyManager(() -> current, () -> previous, () -> roots);
   }

@@ -1,11 +1,15 @@
 package io.meshd.daemon.security;
 
+import static java.util.Objects.requireNonNull;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.daemon.control.certs.CertificateRenewal;
 import io.meshd.daemon.state.TestCluster;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.security.KeyPair;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -13,6 +17,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -78,5 +83,24 @@ class ClockJumpTest {
     assertHeals(
         credentials(issuedIn(60)),
         request -> ca.sign(request, "n1", NodeRole.MANAGER, "cluster", LIFE));
+  }
+
+  @Test
+  void restartedNodeReturnsToPreviousCertificate(@TempDir Path folder) throws IOException {
+    X509Certificate valid = issuedIn(0);
+    IdentityStore before = new IdentityStore(folder);
+    before.save(credentials(valid).identity());
+    before.saveCertificate(keys.getPrivate(), issuedIn(60));
+    UnlockKey lock = UnlockKey.drawn();
+    assertTrue(before.lock(lock));
+
+    IdentityStore after = new IdentityStore(folder);
+    NodeCredentials locked = new NodeCredentials(requireNonNull(after.load()));
+    after.restorePrevious(locked);
+    assertNull(locked.fallback());
+
+    NodeCredentials unlocked = new NodeCredentials(requireNonNull(after.unlock(lock)));
+    after.restorePrevious(unlocked);
+    assertEquals(valid, requireNonNull(unlocked.fallback()).certificate());
   }
 }
