@@ -74,8 +74,7 @@ final class LivenessRule {
           + " 2377), or its certificate has expired";
   static final String NO_GOSSIP =
       FAILURE + ": the node reaches the leader, but does not respond to gossip (TCP and UDP 7946)";
-  static final String LOCKED =
-      "the manager is locked, or cannot reach the leader" + NodeRecord.IMPAIRED;
+  static final String LOCKED = NodeRecord.LOCKED;
 
   /** The status that a node should have. */
   record Verdict(String nodeId, NodeState status, @Nullable String message) {}

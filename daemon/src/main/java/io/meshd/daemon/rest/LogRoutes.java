@@ -161,7 +161,7 @@ final class LogRoutes {
    */
   private boolean isAvailable(TaskRecord task, ClusterState state, LogMerge merge) {
     NodeRecord node = state.nodes().get(task.nodeId());
-    if (isHere(task) || (node != null && node.status() == NodeRecord.NodeState.READY)) {
+    if (isHere(task) || (node != null && node.responds())) {
       return true;
     }
     if (node != null) {

@@ -121,7 +121,7 @@ final class RemoteLogs {
       if (node == null || !state.services().containsKey(task.serviceId())) {
         return null;
       }
-      if (node.status() == NodeRecord.NodeState.READY) {
+      if (node.responds()) {
         return node;
       }
       if (request.isOver() || !state.tasks().containsKey(task.id())) {
@@ -137,7 +137,7 @@ final class RemoteLogs {
     long end = System.nanoTime() + within.toNanos();
     while (true) {
       NodeRecord node = leader.state().nodes().get(task.nodeId());
-      if (node == null || node.status() != NodeRecord.NodeState.READY) {
+      if (node == null || !node.responds()) {
         return true;
       }
       if (System.nanoTime() - end >= 0) {

@@ -52,6 +52,10 @@ public record NodeRecord(
   /** End of the status message of {@link #impaired} nodes. Stored in the log. */
   public static final String IMPAIRED = ": it keeps its tasks and gets no new ones";
 
+  /** Status message of a manager with autolock that only gossips. */
+  public static final String LOCKED =
+      "the manager is locked, or cannot reach the leader" + IMPAIRED;
+
   /** Status message of {@link #unattended} nodes. */
   private static final String UNATTENDED = "no daemon, but its kernel carries frames";
 
@@ -92,6 +96,11 @@ public record NodeRecord(
    */
   public boolean impaired() {
     return status == NodeState.UNKNOWN && statusMessage != null && statusMessage.endsWith(IMPAIRED);
+  }
+
+  /** Whether the node sends heartbeats, so that a request to it is worth a try. */
+  public boolean responds() {
+    return status == NodeState.READY || (impaired() && !LOCKED.equals(statusMessage));
   }
 
   /** Whether the node is down or {@link #silent}. */
