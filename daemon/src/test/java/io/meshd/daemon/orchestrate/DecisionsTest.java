@@ -523,4 +523,28 @@ class DecisionsTest {
             .map(n -> RestartTiming.delay(n).toSeconds())
             .toList());
   }
+
+  @Test
+  void impairedNodeKeepsRunningTasksAndLosesUnstartedOnes() {
+    cluster.done(createService("s", spec("web", 3)));
+    sim.settle();
+    sim.stuck = task -> task.nodeId().equals("n2");
+    cluster.done(cluster.update("web", spec("web", 6)));
+    sim.settle();
+    cluster.done(
+        new Command.SetNodeStatus(
+            sim.at(), "n2", NodeRecord.NodeState.UNKNOWN, "disk full" + NodeRecord.IMPAIRED));
+
+    sim.run(Duration.ofSeconds(4));
+    assertEquals(5, sim.running().size());
+    sim.run(Duration.ofSeconds(2));
+    List<TaskRecord> moved = sim.running();
+    assertEquals(6, moved.size());
+    assertTrue(sim.spread().contains("n2=1"), sim.spread());
+
+    sim.stuck = _ -> false;
+    cluster.status(2, NodeRecord.NodeState.READY);
+    sim.settle();
+    assertEquals(moved, sim.tasks(task -> !task.status().state().terminal()));
+  }
 }
