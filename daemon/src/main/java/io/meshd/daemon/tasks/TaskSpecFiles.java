@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,9 +38,9 @@ public final class TaskSpecFiles {
     DurableFiles.write(file(task.id()), Json.bytes(task));
   }
 
-  /** Whether this node accepted the task since the machine booted, so that it may be running. */
-  public boolean has(String taskId) {
-    return Files.exists(file(taskId));
+  /** The task, if this node accepted it since the machine booted, so that it may be running. */
+  public @Nullable DesiredTask find(String taskId) throws IOException {
+    return DurableFiles.read(file(taskId), DesiredTask.class);
   }
 
   public void remove(String taskId) throws IOException {

@@ -666,6 +666,26 @@ class ContainerTasksTest {
   }
 
   @Test
+  @Order(11)
+  void containersContinueAfterTheirFilesWereCorrupt() {
+    Task task = services.awaitTask("there");
+    String started = inspect(task, "{{.State.StartedAt}}");
+    cluster.script("stop", "--replaced", "n2").orFail();
+    cluster.sh(
+        "n2", "cd /var/lib/meshd && truncate -s 9 docker-networks.json */" + task.id() + ".json");
+    cluster.script("start", "n2").orFail();
+
+    awaitTrue(
+        "the task reaches a service",
+        () -> docker("n2", "exec", containerName(task), "ping", "-c1", "-W1", "web").ok());
+    awaitTrue(
+        "n2 is ready",
+        () -> cluster.meshctl(List.of("node", "inspect", "n2")).contains("\"ready\""));
+    assertEquals(task.id(), services.awaitTask("there").id());
+    assertEquals(started, inspect(task, "{{.State.StartedAt}}"));
+  }
+
+  @Test
   @Order(12)
   void leavingNodeAndRemovedServicesLeaveNothingBehind() {
     assertEquals("n2", services.awaitTask("there").node());

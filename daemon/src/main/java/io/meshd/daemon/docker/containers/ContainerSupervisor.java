@@ -93,18 +93,31 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
     for (ContainerFile file : ContainerFile.all(folder)) {
       try {
         manage(payloads.specs().restore(file.read(), file::write), file);
-      } catch (DurableFiles.CorruptFileException e) {
-        if (payloads.specs().has(file.taskId())) {
-          // Its container may be running, and would lose its allow-lists as an unknown one.
-          throw new IOException(
-              e.getMessage() + ": remove the task's container and this file, or reboot", e);
-        }
-        DurableFiles.setAside(file.path(), file.path());
-        file.delete();
+      } catch (DurableFiles.CorruptFileException _) {
+        recover(file);
       }
     }
     events.start();
     orphans.start();
+  }
+
+  /**
+   * Replaces a corrupt file. A container that may be running stays a task, and so keeps its
+   * allow-lists. Its name stands for its ID until the Engine responds.
+   */
+  private void recover(ContainerFile file) throws IOException {
+    DesiredTask task = payloads.specs().find(file.taskId());
+    DurableFiles.setAside(file.path(), file.path());
+    if (task == null) {
+      file.delete();
+      return;
+    }
+    StoredTask stored =
+        StoredTask.accepted(task, null)
+            .withContainer(task.name())
+            .to(TaskStatus.Phase.STARTING, "starting", null);
+    file.write(stored);
+    manage(stored, file);
   }
 
   private void manage(StoredTask stored, ContainerFile file) {

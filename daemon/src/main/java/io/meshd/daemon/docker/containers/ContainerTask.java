@@ -190,6 +190,10 @@ final class ContainerTask extends ManagedTask {
     ContainerState container;
     try {
       container = engine.inspect(id);
+      if (container != null && id.equals(task().name())) {
+        adopt(container);
+        return;
+      }
       if (container != null && container.fresh() && !isStopping()) {
         start(id);
         return;
@@ -213,6 +217,14 @@ final class ContainerTask extends ManagedTask {
       while (pause(limits.poll().toMillis()) && !polls.due(stored())) {
         // nothing has happened to the container
       }
+    }
+  }
+
+  /** Continues with the container of a task whose file was corrupt. */
+  private synchronized void adopt(ContainerState container) {
+    change(stored().withContainer(container.id()));
+    if (container.fresh()) { // it may lack networks
+      end(Phase.FAILED, NOT_STARTED + "the task's file was corrupt", null);
     }
   }
 

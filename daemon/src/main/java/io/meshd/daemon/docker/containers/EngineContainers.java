@@ -88,6 +88,7 @@ final class EngineContainers {
    * @param ports of the node that lead to the container
    */
   record ContainerState(
+      String id,
       String imageId,
       String status,
       int pid,
@@ -243,6 +244,7 @@ final class EngineContainers {
     JsonNode state = found.path("State");
     String health = state.path("Health").path("Status").asText("");
     return new ContainerState(
+        found.path("Id").asText(),
         found.path("Image").asText(),
         state.path("Status").asText(),
         state.path("Pid").asInt(),

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import io.meshd.api.Json;
 import io.meshd.daemon.host.disk.DurableFiles;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -25,9 +26,14 @@ final class Bindings {
 
   Bindings(Path file) throws IOException {
     this.file = file;
-    Stored stored = DurableFiles.read(file, Stored.class);
+    Stored stored = DurableFiles.readOrSetAside(file, Stored.class);
     networks = new TreeMap<>(stored == null ? Map.of() : stored.networks());
     endpoints = new TreeMap<>(stored == null ? Map.of() : stored.endpoints());
+  }
+
+  /** Whether a corrupt file was set aside, also by an earlier daemon. */
+  boolean mayLackEndpoints() {
+    return Files.exists(Path.of(file + ".corrupt"));
   }
 
   synchronized List<BoundNetwork> networks() {

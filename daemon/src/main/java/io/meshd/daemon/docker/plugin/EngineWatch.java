@@ -35,6 +35,7 @@ final class EngineWatch implements AutoCloseable {
   private final Bindings bindings;
   private final OverlayLookup overlays;
   private final OrphanEndpoints orphans;
+  private final LostEndpoints lost;
   private final ContainerNames names;
   private final HostsFiles hostsFiles;
   private final MissedStarts missedStarts;
@@ -56,12 +57,14 @@ final class EngineWatch implements AutoCloseable {
       Bindings bindings,
       OverlayLookup overlays,
       OrphanEndpoints orphans,
+      LostEndpoints lost,
       ClusterCalls cluster,
       HostsFiles hostsFiles) {
     this.engine = engine;
     this.bindings = bindings;
     this.overlays = overlays;
     this.orphans = orphans;
+    this.lost = lost;
     this.names = new ContainerNames(engine, cluster, this::soon);
     this.hostsFiles = hostsFiles;
     this.missedStarts = new MissedStarts(engine, overlays, cluster);
@@ -141,6 +144,7 @@ final class EngineWatch implements AutoCloseable {
       hostsFiles.setRoot(Path.of(engine.document("/info").path("DockerRootDir").asText()));
       rootKnown = true;
     }
+    lost.restore();
     List<BoundEndpoint> known = bindings.endpoints();
     Set<String> all = new HashSet<>();
     Map<String, Shown> shown = new HashMap<>();

@@ -179,7 +179,7 @@ final class IpamDriver {
     return attach(network, address).id();
   }
 
-  private @Nullable String knownAt(NetworkRecord network, String address) throws IOException {
+  @Nullable String knownAt(NetworkRecord network, String address) throws IOException {
     synchronized (this) {
       Held there = held.get(key(network.id(), address));
       if (there != null) {

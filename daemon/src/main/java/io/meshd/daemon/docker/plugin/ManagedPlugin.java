@@ -71,13 +71,18 @@ public final class ManagedPlugin implements AutoCloseable {
     this.folder = folder;
     this.file = file;
     this.servers = servers;
-    Stored stored = DurableFiles.read(file, Stored.class);
-    id = stored == null ? null : stored.id();
+    try {
+      Stored stored = DurableFiles.read(file, Stored.class);
+      id = stored == null ? null : stored.id();
+    } catch (DurableFiles.CorruptFileException e) {
+      // The file stays until it is replaced: it shows that the plugin was installed.
+      LOG.error("{}: asking the Docker Engine for the managed plugin", e.getMessage());
+    }
   }
 
   void start() {
     thread.start();
-    if (installed()) {
+    if (Files.exists(file)) {
       enableAgain.start();
     }
   }

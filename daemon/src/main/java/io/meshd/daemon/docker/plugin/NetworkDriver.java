@@ -254,7 +254,7 @@ final class NetworkDriver {
    * such a route, and the most specific one is used. Docker accepts no route twice, so each gets a
    * shorter prefix. 0, for no route, when the link-local block has none left.
    */
-  private int resolverPrefix(BoundEndpoint joining, String sandbox) {
+  int resolverPrefix(BoundEndpoint joining, String sandbox) {
     Set<Integer> used = new HashSet<>();
     for (BoundEndpoint other : bindings.endpoints()) {
       if (sandbox.equals(other.sandbox()) && !other.id().equals(joining.id())) {

@@ -74,7 +74,8 @@ public final class NetworkPlugin implements AutoCloseable {
     driver.updateNames(); // before the first state, with which unknown containers lose their names
     OrphanEndpoints orphans =
         new OrphanEndpoints(bindings, overlays, addresses, driver, removals, taps);
-    watch = new EngineWatch(engine, bindings, overlays, orphans, cluster, hostsFiles);
+    LostEndpoints lost = new LostEndpoints(engine, bindings, overlays, addresses, driver, taps);
+    watch = new EngineWatch(engine, bindings, overlays, orphans, lost, cluster, hostsFiles);
     server = new PluginServer(watch::refused);
     SwarmDriver swarmDriver =
         new SwarmDriver(driver, bindings, overlays, cluster, removals, engine);

@@ -70,7 +70,7 @@ final class IpForwarding {
       boolean some = NetworkNamespaces.call(netns, IpForwarding::anyInterfaceForwards);
       record(some ? Origin.WIDENED : Origin.MESHD);
     } else if (Files.exists(file)) {
-      String name = Files.readString(file).strip();
+      String name = Files.readString(file, StandardCharsets.ISO_8859_1).strip();
       origin =
           Stream.of(Origin.values())
               .filter(known -> known.name().equals(name))

@@ -24,10 +24,11 @@ public final class PageToken {
   /** Reads the token from the file, or creates both. */
   public static PageToken in(Path file) throws IOException {
     if (Files.exists(file)) {
-      String kept = Files.readString(file).strip();
-      if (!kept.isEmpty()) {
+      String kept = Files.readString(file, StandardCharsets.ISO_8859_1).strip();
+      if (kept.matches("\\p{Print}+")) {
         return new PageToken(kept);
       }
+      DurableFiles.setAside(file, file);
     }
     byte[] random = new byte[BYTES];
     new SecureRandom().nextBytes(random);

@@ -1,6 +1,7 @@
 package io.meshd.daemon.tasks.process;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -22,7 +23,7 @@ final class OptionalTextFile {
       return "";
     }
     try {
-      return Files.readString(file).strip();
+      return new String(Files.readAllBytes(file), StandardCharsets.UTF_8).strip();
     } catch (NoSuchFileException e) {
       return ""; // removed at this moment
     }

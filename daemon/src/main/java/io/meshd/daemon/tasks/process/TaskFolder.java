@@ -122,7 +122,9 @@ public record TaskFolder(Path path) {
 
   private String[] words(String file) throws IOException {
     String text = OptionalTextFile.read(path.resolve(file));
-    // The shim does not sync its files, so a power loss can leave zeros in them.
-    return text.isEmpty() || text.contains("\0") ? new String[0] : text.split(" ", -1);
+    // The shim does not sync its files, so a power loss can leave anything in them.
+    return text.isEmpty() || !text.matches("\\d{1,9}( \\p{Print}*)?")
+        ? new String[0]
+        : text.split(" ", -1);
   }
 }

@@ -3,7 +3,6 @@ package io.meshd.daemon.docker.containers;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.HostPermissions;
@@ -276,16 +275,22 @@ class ContainerTaskTest {
   }
 
   @Test
-  void corruptFileIsSetAsideUnlessItsContainerMayRun() throws Exception {
+  void corruptFileIsSetAsideAndItsContainerContinues() throws Exception {
+    Map<String, Object> running = Map.of("Status", "running", "Pid", ProcessHandle.current().pid());
+    answer("/containers/job.1.task/json", () -> Map.of("Id", "c1", "State", running));
     answer("/containers/json", () -> List.of());
     answer("/networks", () -> List.of());
-    openEngine(() -> Map.of());
+    openEngine(() -> running);
     Path tasks = Files.createDirectories(folder.resolve("tasks"));
     Path file = Files.createFile(tasks.resolve("task.json"));
     var specs = new PayloadFolders(folder.resolve("payloads"), _ -> List.of()).specs();
     specs.keep(stored("any").task());
-    IOException refused = assertThrows(IOException.class, () -> supervisor(tasks));
-    assertTrue(String.valueOf(refused.getMessage()).startsWith(file + " is corrupt"));
+    try (ContainerSupervisor supervisor = supervisor(tasks)) {
+      await()
+          .until(() -> Objects.requireNonNull(supervisor.status("task")).phase() == Phase.RUNNING);
+      assertEquals("c1", Objects.requireNonNull(supervisor.status("task")).containerId());
+    }
+    Files.writeString(file, "");
     specs.remove("task"); // as by a reboot
     supervisor(tasks).close();
     assertTrue(Files.exists(tasks.resolve("task.json.corrupt")));
