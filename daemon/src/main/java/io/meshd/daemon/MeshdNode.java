@@ -2,6 +2,7 @@ package io.meshd.daemon;
 
 import io.meshd.api.Nodes;
 import io.meshd.api.Version;
+import io.meshd.daemon.config.Logging;
 import io.meshd.daemon.config.MeshdConfig;
 import io.meshd.daemon.control.ClusterAccess;
 import io.meshd.daemon.control.SelfDescription;
@@ -232,6 +233,7 @@ final class MeshdNode implements AutoCloseable {
   private Map<String, Long> counters() {
     Map<String, Long> all = new TreeMap<>(or(inspect(NodeInspection::counters), Map.of()));
     all.putAll(server.counters());
+    all.putAll(Logging.counters());
     ControlRoutes control = ofActive(node -> node.member().controlRoutes());
     all.putAll(control == null ? Map.of() : control.counters());
     return all;

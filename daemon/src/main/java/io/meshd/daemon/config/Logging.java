@@ -7,10 +7,12 @@ import ch.qos.logback.classic.PatternLayout;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
 import io.meshd.daemon.host.systemd.Journal;
+import java.util.Map;
 import org.slf4j.LoggerFactory;
 
 /** Sends the daemon's log to standard error, with priorities if that is systemd's journal. */
 public final class Logging {
+  private static final String APPENDER = "STDERR";
   private static final String FILE = "logback.configurationFile";
   private static final String PATTERN =
       "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level %logger{0}: %msg%n";
@@ -34,7 +36,7 @@ public final class Logging {
     // Standard error, where systemd's journal and test scripts look.
     QueuedAppender lines = new QueuedAppender(encoder, System.err);
     lines.setContext(context);
-    lines.setName("STDERR");
+    lines.setName(APPENDER);
     lines.start();
     Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
     root.setLevel(Level.INFO);
@@ -44,6 +46,14 @@ public final class Logging {
     context.getLogger("io.netty").setLevel(Level.WARN);
     // The audit log (docs/OPERATING.md) is written at every log-level.
     context.getLogger(QueuedAppender.AUDIT).setLevel(Level.INFO);
+  }
+
+  /** The lost lines, {@code log.lost.audit} and {@code log.lost.other}; none without the queue. */
+  public static Map<String, Long> counters() {
+    return LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME) instanceof Logger root
+            && root.getAppender(APPENDER) instanceof QueuedAppender lines
+        ? lines.counters()
+        : Map.of();
   }
 
   /** One line per event, with an exception's stack trace below it. */

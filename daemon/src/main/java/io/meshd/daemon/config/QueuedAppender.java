@@ -11,6 +11,7 @@ import java.io.PrintStream;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CountDownLatch;
 
@@ -37,6 +38,8 @@ final class QueuedAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
   private boolean behind;
   private long lost;
   private long lostAudit;
+  private long totalLost;
+  private long totalLostAudit;
 
   private static final class Line {
     final byte[] text;
@@ -75,10 +78,16 @@ final class QueuedAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
     if (audit ? bytes >= MAX_BYTES_WITH_AUDIT : (bytes >= MAX_BYTES || lost > 0)) {
       lost++;
       lostAudit += audit ? 1 : 0;
+      totalLost++;
+      totalLostAudit += audit ? 1 : 0;
       return false;
     }
     enqueue(line);
     return !behind;
+  }
+
+  synchronized Map<String, Long> counters() {
+    return Map.of("log.lost.audit", totalLostAudit, "log.lost.other", totalLost - totalLostAudit);
   }
 
   private synchronized void enqueue(Line line) {

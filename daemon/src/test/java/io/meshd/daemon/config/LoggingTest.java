@@ -14,6 +14,7 @@ import java.nio.channels.Pipe;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.TimeZone;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -77,6 +78,8 @@ class LoggingTest {
       assertTrue(line.endsWith(" audit: accepted"), line);
       line = in.readLine();
       assertTrue(line.contains("lost " + missing + " log lines, including 0 audit lines"), line);
+      assertEquals(
+          Map.of("log.lost.audit", 0L, "log.lost.other", (long) missing), appender.counters());
     }
   }
 

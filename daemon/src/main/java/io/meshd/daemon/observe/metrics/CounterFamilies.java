@@ -202,6 +202,10 @@ final class CounterFamilies {
               "refused_users",
               "API socket connections refused because the user is not root or in the"
                   + " meshd group."),
+          counter(
+              "log.lost.{kind}",
+              "lost_log_lines",
+              "Log lines dropped because standard error was blocked, by kind (audit or other)."),
           gauge(
               "control.strangers",
               "control_strangers",

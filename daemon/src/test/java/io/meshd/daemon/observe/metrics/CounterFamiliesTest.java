@@ -52,6 +52,7 @@ class CounterFamiliesTest {
   void eachFamilyHasOneSetOfLabels() {
     assertEquals("meshd_dns_refusals{reason=malformed}", metric("dns.malformed"));
     assertEquals("meshd_tap_bytes{direction=rx}", metric("tap.rx_bytes"));
+    assertEquals("meshd_lost_log_lines{kind=audit}", metric("log.lost.audit"));
     assertEquals("meshd_flows{}", metric("flows.active"));
     assertEquals("meshd_path_mtu_bytes{vtep=10.0.0.2}", metric("path.mtu.10.0.0.2"));
     assertEquals("meshd_path_events{event=recut}", metric("path.recut"));
