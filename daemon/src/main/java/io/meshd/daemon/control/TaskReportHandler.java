@@ -7,6 +7,7 @@ import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.Outcome;
+import io.meshd.daemon.state.StateLimit;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.view.ChangePace;
 import java.time.Duration;
@@ -30,6 +31,11 @@ public final class TaskReportHandler {
 
   /** Keeps a command below the size limit of a log entry. */
   private static final int COMMAND_BYTES = 200_000;
+
+  /** What a report may have while the state is past its limit. */
+  private static final int BYTES_AT_LIMIT = 2000;
+
+  private static final int TEXT_AT_LIMIT = 200;
 
   /** How long a report waits for others. Swarm's managers gather them for up to half a second. */
   private static final Duration GATHERING = Duration.ofMillis(40);
@@ -60,10 +66,11 @@ public final class TaskReportHandler {
       throw new ApiException(503, RaftProposer.NO_LEADER);
     }
     List<CompletableFuture<Outcome>> outcomes = new ArrayList<>();
+    boolean full = !reports.isEmpty() && StateLimit.isExceeded(writer.state());
     boolean first;
     synchronized (this) {
       for (Command.Report sent : reports) {
-        Command.Report report = fitted(sent.knownTo(writer.state()));
+        Command.Report report = fitted(sent.knownTo(writer.state()), full);
         TaskRecord task = taskOf(nodeId, report, writer.state());
         if (task != null && !task.status().equals(report.status())) {
           Pending one = new Pending(report, Json.bytes(report).length, new CompletableFuture<>());
@@ -84,10 +91,15 @@ public final class TaskReportHandler {
     }
   }
 
-  /** Shortens a report that could fit into no command: its state matters more than its details. */
-  private static Command.Report fitted(Command.Report report) {
-    TaskRecord.Status status = report.status().abbreviated();
-    if (status.hostPorts() != null && Json.bytes(status).length > COMMAND_BYTES) {
+  /**
+   * Shortens a report that fits into no command, or into no {@code full} state: its state matters
+   * more than its details.
+   */
+  private static Command.Report fitted(Command.Report report, boolean full) {
+    TaskRecord.Status status =
+        full ? report.status().withTextsCut(TEXT_AT_LIMIT) : report.status().abbreviated();
+    if (status.hostPorts() != null
+        && Json.bytes(status).length > (full ? BYTES_AT_LIMIT : COMMAND_BYTES)) {
       LOG.warn("task {} has too many host-mode ports to list them in its status", report.taskId());
       status = status.withoutPorts();
     }

@@ -143,7 +143,7 @@ public final class StateGrowth {
     return LongMath.saturatedAdd(edit, ofTasks(state, update.spec()) - ofTasks(state, old.spec()));
   }
 
-  /** The size of the tasks that a service has at the same time. */
+  /** The size of a service's tasks. A job keeps one for each completion. */
   private static long ofTasks(ClusterState state, Services.ServiceSpec spec) {
     return spec.taskTemplate() == null
         ? 0 // the state machine refuses it
@@ -154,10 +154,7 @@ public final class StateGrowth {
     if (ServiceSpecs.global(spec)) {
       return state.nodes().size();
     }
-    long replicas = ServiceSpecs.replicas(spec);
-    return Math.max(
-        0,
-        ServiceSpecs.job(spec) ? Math.min(replicas, ServiceSpecs.maxConcurrent(spec)) : replicas);
+    return Math.max(0, ServiceSpecs.replicas(spec));
   }
 
   /** Whether each new task's slot, or in a global service its node, has a task already. */

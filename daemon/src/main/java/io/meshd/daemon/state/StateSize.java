@@ -2,6 +2,7 @@ package io.meshd.daemon.state;
 
 import com.google.common.collect.MapMaker;
 import io.meshd.api.Services;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +16,7 @@ public final class StateSize {
   private static final int TASK_BYTES = 800;
 
   private static final int ATTACHMENT_BYTES = 200;
+  private static final int PORT_BYTES = 100;
   private static final int PART_KEY_BYTES = 64;
 
   /** A full {@link PayloadPart} in base64. */
@@ -64,9 +66,11 @@ public final class StateSize {
 
   private static long ofTask(TaskRecord task) {
     RegistryAuth auth = task.registryAuth();
+    List<Services.PortConfig> ports = task.status().hostPorts();
     return ofNewTask(task.spec())
         + (long) task.attachments().size() * ATTACHMENT_BYTES
         + length(task.status().err())
+        + (ports == null ? 0 : (long) ports.size() * PORT_BYTES)
         + (auth == null ? 0 : StateCodec.encodedBytes(auth));
   }
 

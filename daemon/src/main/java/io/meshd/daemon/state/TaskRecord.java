@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import io.meshd.api.Services;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import org.apache.commons.lang3.StringUtils;
 import org.jspecify.annotations.Nullable;
 
@@ -111,6 +112,22 @@ public record TaskRecord(
       return err == null || err.length() <= MAX_ERROR_CHARS
           ? this
           : withError(StringUtils.abbreviateMiddle(err, " [...] ", MAX_ERROR_CHARS));
+    }
+
+    /** This status with each text cut to that length. */
+    public Status withTextsCut(int chars) {
+      UnaryOperator<String> cut = text -> StringUtils.abbreviateMiddle(text, " [...] ", chars);
+      return new Status(
+          state,
+          cut.apply(timestamp),
+          message == null ? null : cut.apply(message),
+          err == null ? null : cut.apply(err),
+          pid,
+          exitCode,
+          hostPorts,
+          containerId == null ? null : cut.apply(containerId),
+          imageId == null ? null : cut.apply(imageId),
+          openPorts);
     }
 
     public Status withoutPorts() {

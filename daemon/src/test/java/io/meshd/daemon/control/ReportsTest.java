@@ -1,5 +1,6 @@
 package io.meshd.daemon.control;
 
+import static java.util.Objects.requireNonNull;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -17,6 +18,7 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Outcome;
+import io.meshd.daemon.state.SwarmSettings;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.tasks.TaskStatus;
@@ -26,6 +28,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -233,5 +236,24 @@ final class ReportsTest {
     manager.stepDown();
     IOException refused = assertThrows(IOException.class, () -> remote.send(List.of()));
     assertEquals(RaftProposer.NO_LEADER, refused.getMessage());
+  }
+
+  @Test
+  void reportsLoseDetailsWhileStateIsPastItsLimit() throws Exception {
+    String task = tasks(node.nodeId(), 1300).getFirst();
+    long version = requireNonNull(manager.state().cluster()).version();
+    manager.must(
+        new Command.UpdateCluster(
+            AT, version, 5, null, new SwarmSettings(Map.of(), Map.of(), 0, null, 1L << 20)));
+    String text = "x".repeat(5000);
+
+    remote.send(
+        List.of(
+            new Command.Report(
+                task, new TaskRecord.Status(TaskState.FAILED, AT, text, text, 17, 1))));
+
+    assertEquals(TaskState.FAILED, statusOf(task).state());
+    assertEquals(200, String.valueOf(statusOf(task).err()).length());
+    assertEquals(200, String.valueOf(statusOf(task).message()).length());
   }
 }

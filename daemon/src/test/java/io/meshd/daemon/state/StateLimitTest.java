@@ -183,4 +183,17 @@ final class StateLimitTest {
         Objects.requireNonNull(restored.services().get("s")).spec().taskTemplate();
     restored.tasks().values().forEach(task -> assertSame(shared, task.spec()));
   }
+
+  @Test
+  void jobWhoseCompletionsCanNeverFitIsRefused() {
+    setLimit(MIB);
+    refusal(TestCluster.createService("s", job(Long.MAX_VALUE)));
+    passes(TestCluster.createService("s", job(500)));
+    refusal(cluster.update("web", job(5000)));
+  }
+
+  private static Services.ServiceSpec job(long completions) {
+    return TestCluster.with(
+        web(1, "v1"), new Services.ServiceMode(new Services.ReplicatedJob(1L, completions), null));
+  }
 }
