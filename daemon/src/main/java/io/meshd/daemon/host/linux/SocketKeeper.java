@@ -53,21 +53,26 @@ public final class SocketKeeper implements DescriptorKeeper {
   /**
    * How every holder waits for the end of meshd; $1 is {@link #ENDED}, $3 the file that names the
    * holder. A meshd that is killed while it changes holders leaves two. The one that the file does
-   * not name exits: nobody would find it, and its sockets would block their ports.
+   * not name exits: nobody would find it, and its sockets would block their ports. Only builtins
+   * are used, because a machine without free memory or PIDs cannot fork.
    */
   private static final String AWAIT_END =
-      "read end <&3; case $(head -c 32 \"$3\") in *'\"Pid\":'$$,*) ;; *) exit ;; esac;"
+      "read end <&3; read -r first <\"$3\"; case $first in *'\"Pid\":'$$,*) ;; *) exit ;; esac;"
           + " read up idle </proc/uptime; echo $up >\"$1\";";
 
   /** The holder's script; $2 is {@link #FOLLOWED}. */
-  private static final String HOLDER_SCRIPT =
+  static final String HOLDER_SCRIPT =
       AWAIT_END
           + " linger=%d; [ ! -e \"$2\" ] || linger=%d; exec sleep $linger"
               .formatted(LINGER_SECONDS, FOLLOWED_LINGER_SECONDS);
 
-  /** The script of {@link #openLasting}. */
-  private static final String LASTING_HOLDER_SCRIPT =
-      AWAIT_END + " while [ -e \"$3\" ]; do sleep 60; done";
+  /**
+   * The script of {@link #openLasting}. A shell that cannot fork exits, which the trap prevents.
+   */
+  static final String LASTING_HOLDER_SCRIPT =
+      AWAIT_END
+          + " file=$3; trap '[ ! -e \"$file\" ] || exec sleep infinity' EXIT;"
+          + " while [ -e \"$3\" ]; do sleep 60; done";
 
   private static final Logger LOG = LoggerFactory.getLogger(SocketKeeper.class);
 
@@ -201,7 +206,7 @@ public final class SocketKeeper implements DescriptorKeeper {
   private static Duration downtime(Path file) throws IOException {
     Path ended = file.resolveSibling(ENDED);
     boolean followed = Files.deleteIfExists(file.resolveSibling(FOLLOWED));
-    if (!Files.exists(ended)) {
+    if (!Files.exists(ended) || Files.size(ended) == 0) { // empty on a full file system
       return Duration.ZERO;
     }
     double at = seconds(ended);
@@ -428,7 +433,9 @@ public final class SocketKeeper implements DescriptorKeeper {
     content.put("Pid", now.pid());
     content.put("Started", now.started());
     content.put("Sockets", now.sockets());
-    DurableFiles.write(file, Json.bytes(content));
+    // The holder reads the first line byte by byte, and the list can have megabytes.
+    DurableFiles.write(
+        file, Json.text(content).replaceFirst(",", ",\n").getBytes(StandardCharsets.UTF_8));
   }
 
   /** Kills a holder and its session; this process's own copies of the sockets stay open. */

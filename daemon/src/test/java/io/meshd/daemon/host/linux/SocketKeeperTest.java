@@ -31,7 +31,7 @@ class SocketKeeperTest {
     before.settle();
     String written = Files.readString(file);
     assertEquals(
-        "{\"Pid\":0,\"Started\":0,\"Sockets\":[\"8080/tcp\"]}",
+        "{\"Pid\":0,\n\"Started\":0,\"Sockets\":[\"8080/tcp\"]}",
         written.replaceAll(":[0-9]+", ":0"));
     Files.writeString(file, written.replaceFirst("\\{", "{\"Later\":[1],"));
     SocketKeeper next = SocketKeeper.open(file);
