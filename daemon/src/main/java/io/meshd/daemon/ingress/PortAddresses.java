@@ -2,6 +2,7 @@ package io.meshd.daemon.ingress;
 
 import io.meshd.daemon.host.linux.ListeningPort;
 import io.meshd.daemon.host.linux.ListeningSockets;
+import io.meshd.daemon.host.linux.StubResolver;
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
 import io.meshd.ipam.Ipv6;
@@ -23,9 +24,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The addresses on which this node holds a published port. One socket has them all, unless another
- * program has the port on a single address, such as a database on 127.0.0.1. Then each of the
- * node's other addresses gets a socket of its own, also those that the node gets later. Host thread
- * only.
+ * program has the port on a single address, such as a database on 127.0.0.1, or the {@link
+ * StubResolver} will need it. Then each of the node's other addresses gets a socket of its own,
+ * also those that the node gets later. Host thread only.
  *
  * @param <S> what a port opens for an address
  */
@@ -91,7 +92,8 @@ final class PortAddresses<S extends PortAddresses.Sockets> {
     if (open.containsKey(ALL)) {
       return;
     }
-    if (open.isEmpty()) {
+    if (open.isEmpty()
+        && (port.hostIp() != null || StubResolver.addresses(port.publishedPort()).isEmpty())) {
       try {
         open.put(ALL, opener.open(port.hostIp(), ALL));
         taken.clear();

@@ -19,6 +19,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Published ports over UDP, on one address, in host mode, and with numbers that meshd chooses. */
 @SharesCluster
@@ -175,22 +177,35 @@ class PublishedPortsTest {
   }
 
   /** As on Ubuntu, where systemd-resolved listens on 127.0.0.53. */
-  @Test
-  void port53IsPublishedBesideResolver() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void port53IsPublishedBesideResolver(boolean startsLater) {
     String resolver =
         "dnsmasq -C /dev/null --no-resolv --listen-address=127.0.0.53 --bind-interfaces"
             + " --address=/who.test/10.1.1.1 --user=root --pid-file=/run/stub.pid";
     String stop =
         "kill $(cat /run/stub.pid); while ss -Hltun | grep -q 127.0.0.53; do sleep 0.1; done";
-    cluster.sh("n1", resolver);
+    String configure =
+        "echo nameserver 127.0.0.53 >/run/stub.conf && mount --bind /run/stub.conf /etc/resolv.conf";
+    cluster.sh("n1", resolver + (startsLater ? " && " + configure : ""));
     try {
       for (String mode : List.of("ingress", "host")) {
+        if (startsLater) {
+          cluster.sh("n1", stop);
+        }
         String port = "published=53,target=53,mode=" + mode;
         services.create(
             "dns-" + mode,
             List.of("--constraint", "node.hostname==n1", "-p", port, "-p", port + ",protocol=udp"),
             ServiceCommands.nameServer("--address=/who.test/10.2.2.2"));
         try {
+          if (startsLater) {
+            for (String protocol : List.of("+tcp", "+notcp")) {
+              await()
+                  .until(() -> who("client", protocol, Cluster.address("n1")).equals("10.2.2.2"));
+            }
+            cluster.sh("n1", resolver);
+          }
           // The resolver restarts only once meshd has the port: a free port is taken whole.
           assertTaskAndResolverAnswer();
           cluster.sh("n1", stop + "; " + resolver);
@@ -202,6 +217,9 @@ class PublishedPortsTest {
       }
     } finally {
       cluster.run("n1", "sh", "-c", stop);
+      if (startsLater) {
+        cluster.sh("n1", "umount /etc/resolv.conf && rm /run/stub.conf");
+      }
     }
   }
 

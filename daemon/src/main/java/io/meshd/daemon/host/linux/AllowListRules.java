@@ -94,19 +94,23 @@ final class AllowListRules {
   /** Exempts the addresses on which another program has the port, such as 127.0.0.53. */
   private static String otherPrograms(ServersByPort servers, Port port) throws IOException {
     List<InetAddress> addresses = servers.on(port.protocol(), port.published());
-    return NetworkNamespaces.call(
-        servers.netns(),
-        () ->
-            addresses.stream()
-                .filter(address -> address instanceof Inet4Address && !address.isAnyLocalAddress())
-                .map(address -> address.getHostAddress())
-                .filter(
-                    address ->
-                        PortHolder.serving(port.protocol(), address, port.published())
-                            .filter(holder -> !holder.name().matches("docker.*|rootless.*"))
-                            .isPresent())
-                .map(address -> "ip daddr " + address + " return\n")
-                .collect(Collectors.joining()));
+    List<String> stubs =
+        StubResolver.addresses(port.published()).stream().map(InetAddress::getHostAddress).toList();
+    return (stubs.isEmpty() ? "" : "ip daddr { " + String.join(", ", stubs) + " } return\n")
+        + NetworkNamespaces.call(
+            servers.netns(),
+            () ->
+                addresses.stream()
+                    .filter(
+                        address -> address instanceof Inet4Address && !address.isAnyLocalAddress())
+                    .map(address -> address.getHostAddress())
+                    .filter(
+                        address ->
+                            PortHolder.serving(port.protocol(), address, port.published())
+                                .filter(holder -> !holder.name().matches("docker.*|rootless.*"))
+                                .isPresent())
+                    .map(address -> "ip daddr " + address + " return\n")
+                    .collect(Collectors.joining()));
   }
 
   /** Adds a chain that drops packets of unlisted clients, and returns its name. */

@@ -24,14 +24,15 @@ public record SharedPort(List<String> theirs, List<String> free) {
   private static final Set<String> BRIDGES = Set.of(NodeBridges.LOCAL, NodeBridges.GATEWAY);
 
   /**
-   * Examines a port.
+   * Examines a port. The {@link StubResolver} counts even before it listens.
    *
    * @return null if nobody listens there, or if a listener has an address that clients of the node
    *     are likely to use: all addresses, or one of an interface with a default route
    */
   public static @Nullable SharedPort find(ServersByPort all, String protocol, int port)
       throws IOException {
-    List<InetAddress> servers = all.on(protocol, port);
+    List<InetAddress> servers = new ArrayList<>(all.on(protocol, port));
+    servers.addAll(StubResolver.addresses(port));
     if (servers.isEmpty() || servers.stream().anyMatch(InetAddress::isAnyLocalAddress)) {
       return null;
     }
