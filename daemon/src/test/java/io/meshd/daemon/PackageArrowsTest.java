@@ -106,6 +106,7 @@ class PackageArrowsTest {
                   "backup",
                   "command",
                   "config",
+                  "host.disk",
                   "control",
                   "control.certs",
                   "control.join",

@@ -11,6 +11,7 @@ import io.meshd.daemon.control.certs.AuthorityFollower;
 import io.meshd.daemon.control.certs.CertificateRenewal;
 import io.meshd.daemon.control.watch.StateWatch;
 import io.meshd.daemon.host.disk.DiskProbe;
+import io.meshd.daemon.host.disk.LatestWrite;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
@@ -40,7 +41,10 @@ public final class WorkerMember extends ClusterMember {
     super(context);
     NodeCredentials credentials = credentials();
     client = ClusterClient.ofManagers(credentials);
-    managers = new ManagerAddresses(identity().managers(), context::keepManagers);
+    LatestWrite addresses = new LatestWrite();
+    managers =
+        new ManagerAddresses(
+            identity().managers(), known -> addresses.submit(() -> context.keepManagers(known)));
     watch = new StateWatch(managers, client, context.cache());
     remote = new RemoteReports(managers, client);
     DiskProbe disk = new DiskProbe(context.files().dataDir());
@@ -60,7 +64,17 @@ public final class WorkerMember extends ClusterMember {
 
   @Override
   public void start() {
-    watch.subscribe(authority);
+    LatestWrite roots = new LatestWrite();
+    watch.subscribe(
+        state -> {
+          if (authority.hasNews(state)) {
+            roots.submit(
+                () -> {
+                  authority.onState(state);
+                  renewal.onState(watch.state());
+                });
+          }
+        });
     watch.subscribe(renewal);
     watch.start();
     heartbeat.start();

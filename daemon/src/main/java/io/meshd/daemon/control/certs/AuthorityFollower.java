@@ -27,7 +27,7 @@ public final class AuthorityFollower implements StateListener {
   private final Store store;
 
   /** The CA that this node adopted last. Comparing it avoids reading its certificates again. */
-  private @Nullable Authority followed;
+  private volatile @Nullable Authority followed;
 
   /** Stores the trusted roots on disk. */
   @FunctionalInterface
@@ -38,6 +38,13 @@ public final class AuthorityFollower implements StateListener {
   public AuthorityFollower(NodeCredentials credentials, Store store) {
     this.credentials = credentials;
     this.store = store;
+  }
+
+  /** Whether {@link #onState} has something to do, which may include a write to disk. */
+  public boolean hasNews(ClusterState state) {
+    ClusterRecord cluster = state.cluster();
+    Authority authority = cluster == null ? null : cluster.authority();
+    return authority != null && !authority.equals(followed);
   }
 
   @Override

@@ -64,7 +64,7 @@ record ContainerFile(Path path) {
   }
 
   private void clearInterrupted() throws IOException {
-    Files.deleteIfExists(mark());
+    DurableFiles.delete(mark());
   }
 
   private Path mark() {

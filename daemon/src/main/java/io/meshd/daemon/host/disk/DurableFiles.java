@@ -47,6 +47,10 @@ public final class DurableFiles {
 
   /** The same for content that is too large to hold in memory. */
   public static void write(Path file, Content content) throws IOException {
+    DiskThreads.run(() -> replace(file, content));
+  }
+
+  private static void replace(Path file, Content content) throws IOException {
     Path folder = folderOf(file);
     createFolder(folder);
     Path next = file.resolveSibling(file.getFileName() + ".new");
@@ -74,13 +78,20 @@ public final class DurableFiles {
 
   /** Deletes a file, and waits until its name is gone from the disk. */
   public static void delete(Path file) throws IOException {
-    if (Files.deleteIfExists(file)) {
-      sync(folderOf(file));
-    }
+    DiskThreads.run(
+        () -> {
+          if (Files.deleteIfExists(file)) {
+            sync(folderOf(file));
+          }
+        });
   }
 
   /** Deletes a folder with everything in it; without effect if it is missing. */
   public static void deleteFolder(Path folder) throws IOException {
+    DiskThreads.run(() -> deleteTree(folder));
+  }
+
+  private static void deleteTree(Path folder) throws IOException {
     List<Path> all;
     try (Stream<Path> files = Files.walk(folder)) {
       all = files.sorted(Comparator.reverseOrder()).toList();

@@ -1,5 +1,6 @@
 package io.meshd.daemon.tasks.process;
 
+import io.meshd.daemon.host.disk.DiskThreads;
 import io.meshd.daemon.tasks.TaskLogs;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,6 +14,9 @@ import org.jspecify.annotations.Nullable;
 /** The logs of a process task: one of its standard output, one of its standard error. */
 final class TaskOutput {
   private static final long FOLLOW_MILLIS = 100;
+
+  /** The logs of all tasks are looked at in the same moment; one disk thread is enough. */
+  private static final Object NOTING = new Object();
 
   private final Path stderrFile;
   private final TaskLog stdout;
@@ -38,12 +42,21 @@ final class TaskOutput {
 
   void trim() throws IOException {
     grown = false;
-    stdout.trim();
-    stderr.trim();
+    DiskThreads.run(
+        () -> {
+          stdout.trim();
+          stderr.trim();
+        });
   }
 
   /** Notes when the task has written; true if it has since the last call. */
   boolean noteTimes() throws IOException {
+    synchronized (NOTING) {
+      return DiskThreads.call(this::noteBoth);
+    }
+  }
+
+  private boolean noteBoth() throws IOException {
     boolean any = stdout.noteTime();
     any |= stderr.noteTime();
     grown |= any;
