@@ -141,6 +141,10 @@ final class Decisions {
     if (error != null) {
       problems.failed(id, Step.CHECK_NODE, error.text(), error.cause(), now);
     }
+    Plan.TaskError ofTask = plan.taskError();
+    if (ofTask != null) {
+      problems.failed(id, Step.CHECK_TASK, ofTask.text(), ofTask.cause(), now);
+    }
     problems.retain(id, plan.steps(), now);
     boolean unsettled = picker.takeRefused();
     if (plan.steps().isEmpty() && !unsettled) {

@@ -42,6 +42,14 @@ final class Plan {
   private final List<Command.Report> reports = new ArrayList<>();
   private final List<Command> updates = new ArrayList<>();
   private @Nullable Instant wakeAt;
+  private @Nullable TaskError taskError;
+
+  /** An exception during a decision on one task. */
+  record TaskError(String taskId, RuntimeException cause) {
+    String text() {
+      return "internal error for task " + taskId + ": " + cause;
+    }
+  }
 
   /** {@code service}: null if it has been removed. */
   Plan(String serviceId, @Nullable ServiceRecord service, Instant now, Ids ids, Set<Step> delayed) {
@@ -101,6 +109,22 @@ final class Plan {
     }
     steps.add(step);
     return true;
+  }
+
+  /** Runs a decision on one task; false if it throws, which {@link #taskError} then reports. */
+  boolean isolate(TaskRecord task, Runnable decision) {
+    try {
+      decision.run();
+      return true;
+    } catch (RuntimeException e) {
+      taskError = new TaskError(task.id(), e);
+      return false;
+    }
+  }
+
+  /** The last exception of {@link #isolate}, or null. */
+  @Nullable TaskError taskError() {
+    return taskError;
   }
 
   void delete(TaskRecord task) {

@@ -305,14 +305,18 @@ final class ServiceTasks {
       for (TaskRecord task : slot.live) {
         if (task.nodeId().isEmpty()
             && (!waitsForAddress(task) || addressRetries++ < MAX_ADDRESS_RETRIES)) {
-          NodePicker.Choice choice =
-              task.attachments().isEmpty()
-                  ? pickWithAddresses(slot, task.spec(), List.of())
-                  : picker.pick(service, task.spec(), List.of());
-          assignOrExplain(task, choice, null);
+          var _ = plan.isolate(task, () -> assign(slot, task));
         }
       }
     }
+  }
+
+  private void assign(Slot slot, TaskRecord task) {
+    NodePicker.Choice choice =
+        task.attachments().isEmpty()
+            ? pickWithAddresses(slot, task.spec(), List.of())
+            : picker.pick(service, task.spec(), List.of());
+    assignOrExplain(task, choice, null);
   }
 
   private void assignOrExplain(

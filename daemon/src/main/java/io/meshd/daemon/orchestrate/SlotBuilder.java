@@ -42,27 +42,35 @@ final class SlotBuilder {
   Slot build(long number, String nodeId, List<TaskRecord> tasks) {
     Slot slot = new Slot(number, nodeId, tasks.stream().sorted(plan.newestFirst()).toList());
     for (TaskRecord task : slot.tasks) {
-      boolean ended = task.status().state().terminal();
-      boolean toRun = task.desiredState().compareTo(TaskState.RUNNING) <= 0;
-      if (toRun && !ended) {
-        keepOrEvict(slot, task);
-      } else if (toRun && task.status().state() == TaskState.ORPHANED) {
-        end(slot, task);
-      } else if (toRun) {
-        slot.ended.add(task);
-      } else if (!ended && reachable(task)) {
-        stop(slot, task);
-      } else if (!ended) {
-        giveUp(slot, task);
+      if (!plan.isolate(task, () -> classify(slot, task)) && task.reachable()) {
+        slot.live.add(task); // it stays until an update or scaling ends it
       }
     }
-    restartEnded(slot);
+    if (!slot.ended.isEmpty() && !plan.isolate(slot.ended.getFirst(), () -> restartEnded(slot))) {
+      slot.restartBlocked = true;
+    }
     if (slot.completed()) {
       // A node that was thought lost has completed the task, so its replacement is not needed.
       slot.live.forEach(task -> plan.end(task, TaskState.SHUTDOWN));
       slot.live.clear();
     }
     return slot;
+  }
+
+  private void classify(Slot slot, TaskRecord task) {
+    boolean ended = task.status().state().terminal();
+    boolean toRun = task.desiredState().compareTo(TaskState.RUNNING) <= 0;
+    if (toRun && !ended) {
+      keepOrEvict(slot, task);
+    } else if (toRun && task.status().state() == TaskState.ORPHANED) {
+      end(slot, task);
+    } else if (toRun) {
+      slot.ended.add(task);
+    } else if (!ended && reachable(task)) {
+      stop(slot, task);
+    } else if (!ended) {
+      giveUp(slot, task);
+    }
   }
 
   /**

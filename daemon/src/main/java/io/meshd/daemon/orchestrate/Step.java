@@ -4,6 +4,7 @@ package io.meshd.daemon.orchestrate;
 enum Step {
   DECIDE("scheduling fails"),
   CHECK_NODE("a node is skipped"),
+  CHECK_TASK("a task is skipped"),
   DELETE("old tasks cannot be deleted"),
   END("tasks cannot be stopped"),
   REPLACE("tasks cannot be replaced"),

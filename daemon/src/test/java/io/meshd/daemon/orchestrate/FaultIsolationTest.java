@@ -143,10 +143,10 @@ class FaultIsolationTest {
 
   @Test
   void exceptionForOneServiceIsReportedAndSparesTheOthers() {
-    cluster.done(createService("bad", constrained("bad", 1, "node.role!=none")));
+    cluster.done(createService("bad", constrained("bad", 2, "node.role!=none")));
     cluster.tasks("bad", "n1", "t");
     cluster.done(createService("good", spec("good", 2)));
-    corrupt("node.role!=none", "no operator");
+    corrupt("[\"node.role!=none\"]", "[],\"Preferences\":[null]");
     start();
     await(() -> tasks("good").size() == 2 && !problems().isEmpty());
     assertEquals(Set.of("bad"), problems().keySet());
@@ -239,5 +239,23 @@ class FaultIsolationTest {
     List<Batches.Batch> batches = Batches.of(List.of(plan), new ServiceProblems(), AT);
     assertEquals(25, batches.size());
     batches.forEach(one -> assertTrue(StateCodec.encode(one.command()).length < 128 << 10));
+  }
+
+  @Test
+  void exceptionForOneTaskSparesItsService() {
+    cluster.done(createService("web", constrained("web", 2, "node.platform.os==linux")));
+    cluster.tasks("web", "n2", "t");
+    corrupt("\"host2\",\"Platform\"", "\"host2\",\"Lost\"");
+
+    start();
+
+    await(() -> problems().getOrDefault("web", "").contains("internal error for task t:"));
+    assertEquals(
+        List.of("n1", "n2"),
+        tasks("web").stream()
+            .filter(TaskRecord::reachable)
+            .map(TaskRecord::nodeId)
+            .sorted()
+            .toList());
   }
 }

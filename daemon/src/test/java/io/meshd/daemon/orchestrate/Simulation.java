@@ -88,6 +88,7 @@ final class Simulation {
     assertEquals(complete, decision);
     for (String id : cluster.state().services().keySet()) {
       assertFalse(problems.has(id, Step.DECIDE) || problems.has(id, Step.CHECK_NODE), "exception");
+      assertFalse(problems.has(id, Step.CHECK_TASK), "exception");
     }
     return decision;
   }
