@@ -35,6 +35,7 @@ import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.ForwardingSpec;
+import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.sys.CarrierThreads;
 import io.meshd.dataplane.sys.Failures;
 import io.meshd.dataplane.sys.Netns;
@@ -45,6 +46,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -67,6 +69,14 @@ final class NodeForwarding implements AutoCloseable {
 
   /** How long the rest of the daemon leaves the CPUs to forwarding that resumes. */
   private static final Duration HEAD_START = Duration.ofSeconds(2);
+
+  /**
+   * Lost probes in a row until a path is silent for floating addresses, which wait on after that.
+   */
+  private static final int SILENT_PROBES = 2;
+
+  /** The same for health checks, which must not fail by chance on a path with some loss. */
+  private static final int DEAD_PROBES = 5;
 
   private final OpenParts opened = new OpenParts();
   private final String nodeId;
@@ -142,8 +152,7 @@ final class NodeForwarding implements AutoCloseable {
       assignments = opened.add(new OwnAssignments(nodeId, loop::repeat));
       presences = new OwnPresences(nodeId, assignments);
       floating =
-          opened.add(
-              new FloatingAddresses(nodeId, peers, this::appliedPorts, dataplane::watchPaths));
+          opened.add(new FloatingAddresses(nodeId, peers, this::appliedPorts, this::silentPaths));
     } catch (IOException | RuntimeException e) {
       opened.close();
       throw e;
@@ -234,6 +243,10 @@ final class NodeForwarding implements AutoCloseable {
     viewFile.keep(StoredView.of(Objects.requireNonNull(view), facts, names.containers()));
   }
 
+  private Set<IpAddress> silentPaths() {
+    return dataplane.watchPaths(SILENT_PROBES);
+  }
+
   /** Null before the first pass. */
   private @Nullable List<PortStatus> appliedPorts() {
     return loop.served().get() == null ? null : ingress.ports();
@@ -283,7 +296,8 @@ final class NodeForwarding implements AutoCloseable {
             .add(error.message());
       }
     }
-    return new HealthRoutes.Served(state, whole, nodeId, unanswered);
+    return new HealthRoutes.Served(
+        state, whole, nodeId, unanswered, dataplane.watchPaths(DEAD_PROBES));
   }
 
   /** Threads that the watchdog checks. */

@@ -75,10 +75,10 @@ public interface Dataplane extends AutoCloseable {
   List<PathMtu> paths();
 
   /**
-   * Returns the VTEPs that do not answer probes. While this is called every few seconds, a failed
-   * path shows within 3 s; with more than 50 VTEPs, that time grows with their number.
+   * Returns the VTEPs that have left so many probes in a row unanswered. While this is called every
+   * few seconds, each gets a probe per second; with more than 50 VTEPs, fewer.
    */
-  Set<IpAddress> watchPaths();
+  Set<IpAddress> watchPaths(int probes);
 
   /**
    * Probes every path now: whether it still carries its MTU, and whether it carries more. A path

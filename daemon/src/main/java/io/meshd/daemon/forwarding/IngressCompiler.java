@@ -238,7 +238,10 @@ final class IngressCompiler {
         continue;
       }
       NodeRecord node = up(state, task.nodeId());
-      if (task.serving() && isReached(task) && node != null) {
+      if (task.serving()
+          && !task.attachments().isEmpty()
+          && !task.isAheadOf(state, nodeId)
+          && node != null) {
         Attachment at = task.attachments().getFirst();
         byService
             .computeIfAbsent(task.serviceId(), id -> new ArrayList<>())
@@ -262,15 +265,6 @@ final class IngressCompiler {
     }
     byService.replaceAll((service, all) -> NodeRecord.preferUp(all, backend -> backend.node.up()));
     return byService;
-  }
-
-  /** A task that is newer than the state may be on a network where this node has no address yet. */
-  private boolean isReached(TaskRecord task) {
-    return !task.attachments().isEmpty()
-        && (task.version() <= state.version()
-            || state
-                .nodeAddresses()
-                .containsKey(NodeAddress.key(task.attachments().getFirst().networkId(), nodeId)));
   }
 
   /** Whether nodes have addresses on the endpoint's network, to connect from. */

@@ -183,6 +183,18 @@ public record TaskRecord(
         && (desiredState == TaskState.SHUTDOWN || desiredState == TaskState.COMPLETE);
   }
 
+  /**
+   * Whether the task comes from an {@link Assignment} that is newer than the state, and takes
+   * published connections on a network where that state gives a node no address to connect from.
+   */
+  public boolean isAheadOf(ClusterState state, String fromNode) {
+    return version > state.version()
+        && !attachments.isEmpty()
+        && !state
+            .nodeAddresses()
+            .containsKey(NodeAddress.key(attachments.getFirst().networkId(), fromNode));
+  }
+
   public TaskRecord with(TaskState desired, Status now) {
     Edit edit = new Edit();
     edit.desiredState = desired;

@@ -570,8 +570,8 @@ public final class LoopDataplane implements Dataplane {
   }
 
   @Override
-  public Set<IpAddress> watchPaths() {
-    return prober.watch(System.nanoTime());
+  public Set<IpAddress> watchPaths(int probes) {
+    return prober.watch(System.nanoTime(), probes);
   }
 
   @Override

@@ -290,10 +290,10 @@ public final class PathProber {
   }
 
   /** Returns the VTEPs whose last probes were lost, and probes all paths often for a while. */
-  public synchronized Set<IpAddress> watch(long now) {
+  public synchronized Set<IpAddress> watch(long now, int probes) {
     watchedUntil = now + WATCH_TIME;
     return Arrays.stream(paths)
-        .filter(path -> path.meter.isSilent())
+        .filter(path -> path.meter.isSilent(probes))
         .map(path -> path.address)
         .collect(Collectors.toSet());
   }

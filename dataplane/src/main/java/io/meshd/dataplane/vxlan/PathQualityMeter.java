@@ -27,9 +27,6 @@ public final class PathQualityMeter {
 
   private static final int MAX_DOUBLINGS = 3;
 
-  /** Probes in a row without an answer after which the path is silent. */
-  private static final int SILENT_AFTER = 2;
-
   /** One bit for each probe, the newest lowest; set if the probe was lost. */
   private long lost;
 
@@ -102,9 +99,9 @@ public final class PathQualityMeter {
     quality = new PathQuality(Duration.ofNanos(roundTrip), (double) Long.bitCount(lost) / counted);
   }
 
-  /** Whether the last probes were all lost. */
-  public boolean isSilent() {
-    return unanswered >= SILENT_AFTER;
+  /** Whether so many of the last probes were all lost. */
+  public boolean isSilent(int probes) {
+    return unanswered >= probes;
   }
 
   /** The current measurement; on any thread. */

@@ -39,11 +39,11 @@ class PathQualityMeterTest {
   @Test
   void isSilentAfterTwoLostProbesInARowUntilTheNextAnswer() {
     var _ = run(3, n -> n > 1);
-    assertFalse(meter.isSilent());
+    assertFalse(meter.isSilent(2));
     var _ = run(1, n -> true);
-    assertTrue(meter.isSilent());
+    assertTrue(meter.isSilent(2));
     var _ = run(1, n -> false);
-    assertFalse(meter.isSilent());
+    assertFalse(meter.isSilent(2));
   }
 
   @Test

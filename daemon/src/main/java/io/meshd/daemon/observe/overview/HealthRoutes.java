@@ -8,9 +8,11 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.dataplane.IpAddress;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -21,8 +23,9 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>{@code GET /healthz}: 200 when the node is in a cluster and not drained, else 503
  *   <li>{@code GET /healthz/SERVICE}: 200 when the node also answers the service's ports and the
- *       service has a ready task. The task must be on this node with {@code ?local=1}, or when the
- *       service has no port in ingress mode. Else 503, and 404 for an unknown service
+ *       service has a ready task that the node reaches. The task must be on this node with {@code
+ *       ?local=1}, or when the service has no port in ingress mode. Else 503, and 404 for an
+ *       unknown service
  * </ul>
  */
 public final class HealthRoutes {
@@ -34,15 +37,17 @@ public final class HealthRoutes {
    * @param state the node's part of the state, as its tables and ports have it
    * @param whole for services that the node has nothing to do with
    * @param unanswered by service name, why the node cannot bind some of its ports
+   * @param silent the VTEPs that do not respond to the data plane's probes
    */
   public record Served(
       ClusterState state,
       ClusterState whole,
       String nodeId,
-      Map<String, List<String>> unanswered) {}
+      Map<String, List<String>> unanswered,
+      Set<IpAddress> silent) {}
 
   /**
-   * @param node null while the node is in no cluster, or its first reconcile pass is not complete
+   * @param node null while the node is in no cluster, or its first forwarding pass is not complete
    */
   public HealthRoutes(Supplier<@Nullable Served> node) {
     this.node = node;
@@ -88,7 +93,7 @@ public final class HealthRoutes {
     List<TaskRecord> ready =
         state.tasks().values().stream()
             .filter(task -> task.serviceId().equals(service.id()) && task.serving())
-            .filter(task -> takesConnections(task, state))
+            .filter(task -> takesConnections(task, state, served))
             .toList();
     long local = ready.stream().filter(task -> task.nodeId().equals(served.nodeId)).count();
     boolean localOnly = exchange.flag("local") || !ServiceSpecs.publishesIngress(service.ports());
@@ -114,8 +119,11 @@ public final class HealthRoutes {
    * Whether published ports connect to the task. They do while its node restarts meshd and is
    * disconnected: the task goes on.
    */
-  private static boolean takesConnections(TaskRecord task, ClusterState state) {
+  private static boolean takesConnections(TaskRecord task, ClusterState state, Served served) {
     NodeRecord record = state.nodes().get(task.nodeId());
-    return record != null && !record.lost();
+    return record != null
+        && !record.lost()
+        && !task.isAheadOf(state, served.nodeId)
+        && (!record.up() || !served.silent.contains(IpAddress.parse(record.vtep())));
   }
 }

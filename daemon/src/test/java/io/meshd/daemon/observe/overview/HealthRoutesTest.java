@@ -16,6 +16,7 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
+import io.meshd.dataplane.IpAddress;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -25,6 +26,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -36,6 +38,7 @@ class HealthRoutesTest {
   private final ApiServer server = new ApiServer(RestApi.serverSettings(HostFacts.read("0.1.0")));
   private final HttpClient client = HttpClient.newHttpClient();
   private int port;
+  private volatile Set<IpAddress> silent = Set.of();
   private boolean started = true;
   private Map<String, List<String>> unanswered = Map.of();
 
@@ -54,7 +57,7 @@ class HealthRoutesTest {
 
   private HealthRoutes.@Nullable Served served() {
     return started
-        ? new HealthRoutes.Served(cluster.state(), cluster.state(), "n1", unanswered)
+        ? new HealthRoutes.Served(cluster.state(), cluster.state(), "n1", unanswered, silent)
         : null;
   }
 
@@ -85,6 +88,16 @@ class HealthRoutesTest {
         new Command.SetNodeStatus(TestCluster.AT, "n2", NodeState.UNKNOWN, NodeRecord.SILENT));
     assertEquals(503, status("/healthz/web"));
     cluster.status(2, NodeState.DOWN);
+    assertEquals(503, status("/healthz/web"));
+  }
+
+  @Test
+  void taskBehindBlockedDataPathDoesNotCount() throws Exception {
+    cluster.tasks("web", "n2", "t1");
+    cluster.report(TaskState.RUNNING, "t1");
+    silent = Set.of(IpAddress.parse("192.0.2.3"));
+    assertEquals(200, status("/healthz/web"));
+    silent = Set.of(IpAddress.parse("192.0.2.2"));
     assertEquals(503, status("/healthz/web"));
   }
 
