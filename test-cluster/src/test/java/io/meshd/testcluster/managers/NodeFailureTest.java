@@ -2,6 +2,7 @@ package io.meshd.testcluster.managers;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
@@ -65,6 +66,13 @@ class NodeFailureTest {
     return services.awaitTask(name);
   }
 
+  private void blockControlPort() {
+    cluster.sh(
+        "n2",
+        "nft 'add table inet cut; add chain inet cut out { type filter hook output priority 0; };"
+            + " add rule inet cut out tcp dport 2377 drop'");
+  }
+
   private boolean runsOnN2(String command) {
     return cluster.run("n2", "pgrep", "-fx", command).ok();
   }
@@ -92,10 +100,7 @@ class NodeFailureTest {
   void workerWithoutControlPortIsDownAndItsTasksMove() {
     var _ = startOnN2("cut", "sleep", "7002");
     heartbeat("2s");
-    cluster.sh(
-        "n2",
-        "nft 'add table inet cut; add chain inet cut out { type filter hook output priority 0; };"
-            + " add rule inet cut out tcp dport 2377 drop'");
+    blockControlPort();
     try {
       awaitN2("down heartbeat failure: .*TCP 2377.*");
       await().atMost(TIMEOUT).until(() -> cluster.run("n1", "pgrep", "-fx", "sleep 7002").ok());
@@ -107,6 +112,52 @@ class NodeFailureTest {
     await().atMost(TIMEOUT).until(() -> !runsOnN2("sleep 7002"));
     assertEquals("n1", services.awaitTask("cut").node());
     services.remove("cut");
+  }
+
+  @Test
+  void workerWithoutControlPortFollowsTasksAndKeepsPolicyAlsoAfterCrash() {
+    heartbeat("1m");
+    awaitN2("ready.*");
+    cluster.createNetwork("stale", "--opt", "encrypted");
+    String onN1 = "node.hostname==n1";
+    services.startPageServer(
+        "db", "--network", "stale", "--constraint", ON_N2, "--allow-from", "app");
+    services.startPageServer(
+        "app",
+        "--network",
+        "stale",
+        "--constraint",
+        onN1,
+        "-p",
+        "8080:80",
+        "--stop-grace-period",
+        "0s");
+    services.awaitConverged("db", "app");
+    Task db = services.awaitTask("db");
+    cluster.awaitPage("n2", 8080);
+    blockControlPort();
+    try {
+      services.startIdle("stranger", "--network", "stale", "--constraint", onN1);
+      for (boolean crash : List.of(false, true)) {
+        if (crash) {
+          cluster.kill("n2");
+          cluster.start("n2");
+        }
+        Task app = services.update("app", "--force").getFirst();
+        String page = " at " + services.address(app, "eth0");
+        await()
+            .atMost(TIMEOUT)
+            .ignoreExceptions()
+            .until(() -> cluster.page("n2", 8080).strip().endsWith(page));
+        assertTrue(services.sh(db, "curl -sf -m 60 app").contains(page));
+        assertTrue(services.exec(app, "curl", "-sf", "-m", "60", "db").ok());
+        assertFalse(
+            services.exec(services.awaitTask("stranger"), "curl", "-sf", "-m", "0.5", "db").ok());
+      }
+    } finally {
+      cluster.sh("n2", "nft delete table inet cut");
+    }
+    services.remove("db", "app", "stranger");
   }
 
   @Test
