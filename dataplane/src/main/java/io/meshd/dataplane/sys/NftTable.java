@@ -46,6 +46,7 @@ public final class NftTable {
   private static final int DELETE_TABLE = 0xa02;
   private static final int NEW_CHAIN = 0xa03;
   private static final int NEW_RULE = 0xa06;
+  private static final int GET_RULE = 0xa07;
   private static final int GET_GENERATION = 0xa10;
   private static final int GET_OBJECT = 0xa13;
 
@@ -68,6 +69,7 @@ public final class NftTable {
   private static final int CHAIN_HOOK = 4;
   private static final int CHAIN_TYPE = 7;
   private static final int RULE_CHAIN = 2;
+  private static final int RULE_HANDLE = 3;
   private static final int RULE_EXPRESSIONS = 4;
 
   /** The table belongs to the socket that made it. */
@@ -113,6 +115,37 @@ public final class NftTable {
                     NetlinkAttributes.after(IPV4.length, socket.get(GET_GENERATION, IPV4))
                         .bytes(GENERATION))
                 .getInt());
+  }
+
+  /**
+   * The handles of a table's rules, which differ after a rule was added or deleted.
+   *
+   * @param family ip or inet
+   */
+  public static List<Long> ruleHandles(@Nullable Path netns, String family, String table)
+      throws IOException {
+    byte[] head =
+        switch (family) {
+          case "ip" -> IPV4;
+          case "inet" -> INET;
+          default -> throw new IllegalArgumentException("unknown nftables family " + family);
+        };
+    return NetlinkSocket.call(
+        netns,
+        NetlinkSocket.NETFILTER,
+        "cannot read the rules of the nftables table " + table,
+        socket -> {
+          List<Long> handles = new ArrayList<>();
+          socket.list(
+              GET_RULE,
+              rule ->
+                  handles.add(
+                      ByteBuffer.wrap(NetlinkAttributes.after(head.length, rule).bytes(RULE_HANDLE))
+                          .getLong()),
+              head,
+              attribute(TABLE, table));
+          return handles;
+        });
   }
 
   /**

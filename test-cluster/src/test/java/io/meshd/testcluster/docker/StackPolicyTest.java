@@ -333,15 +333,15 @@ class StackPolicyTest {
     assertEquals(db, container("n2", "shop_db"), "the task is not replaced");
   }
 
-  /** The node makes its table anew when the stack is gone. */
   @Test
   @Order(9)
   @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
   void onlyMeshdsRuleClosesTheEgressAddress() {
     String ping = "docker exec visitor timeout 2 redis-cli -h " + egress + " ping || echo closed";
     assertEquals("closed", engine("n2", ping));
-    cluster.sh("n2", "nft flush chain inet meshd forward");
-    CommandWait.await("the bridge is open").until(() -> engine("n2", ping), "PONG"::equals);
+    CommandWait.await("the bridge is open")
+        .until(() -> engine("n2", "nft flush chain inet meshd forward; " + ping), "PONG"::equals);
+    CommandWait.await("the rule is back").until(() -> engine("n2", ping), "closed"::equals);
   }
 
   @Test

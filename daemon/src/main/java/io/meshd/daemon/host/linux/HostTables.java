@@ -1,7 +1,9 @@
 package io.meshd.daemon.host.linux;
 
+import io.meshd.dataplane.sys.NftTable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -19,7 +21,26 @@ public final class HostTables {
   private final @Nullable Path hostNetns;
   private final Map<String, Table> all = new TreeMap<>();
 
-  private record Table(NftScript script, Runnable onRestored) {}
+  private final class Table {
+    final String family;
+    final String name;
+    final NftScript script;
+    final Runnable onRestored;
+
+    /** As the script has made them. */
+    List<Long> rules = List.of();
+
+    Table(String family, String name, NftScript script, Runnable onRestored) {
+      this.family = family;
+      this.name = name;
+      this.script = script;
+      this.onRestored = onRestored;
+    }
+
+    List<Long> readRules() throws IOException {
+      return NftTable.ruleHandles(hostNetns, family, name);
+    }
+  }
 
   /** {@code hostNetns}: null for the daemon's own namespace. */
   public HostTables(@Nullable Path hostNetns) {
@@ -40,7 +61,9 @@ public final class HostTables {
       throws IOException {
     NftScript script = NftScript.replaceTable(family, name, body);
     script.apply(hostNetns);
-    all.put(line(family, name), new Table(script, onRestored));
+    Table table = new Table(family, name, script, onRestored);
+    all.put(line(family, name), table);
+    table.rules = table.readRules();
   }
 
   /** Like {@link #replace}, but starts no program if the table was last made with this body. */
@@ -62,15 +85,20 @@ public final class HostTables {
   }
 
   /**
-   * Makes the tables again that something else has removed. It is one transaction, so that no NAT
-   * rule returns before the filter that limits it.
+   * Makes the tables again that something else has removed, emptied or edited. It is one
+   * transaction, so that no NAT rule returns before the filter that limits it.
    */
   public synchronized void restore() throws IOException {
     if (all.isEmpty()) {
       return;
     }
     Map<String, Table> missing = new TreeMap<>(all);
-    NftScript.tables(hostNetns).forEach(missing::remove);
+    for (String line : NftScript.tables(hostNetns)) {
+      Table table = all.get(line);
+      if (table != null && table.rules.equals(table.readRules())) {
+        missing.remove(line);
+      }
+    }
     if (missing.isEmpty()) {
       return;
     }
@@ -79,9 +107,12 @@ public final class HostTables {
     new NftScript(script).apply(hostNetns);
     missing.forEach(
         (name, table) -> {
-          LOG.warn("restoring nftables {}, which another program removed", name);
+          LOG.warn("restoring nftables {}, which another program removed or changed", name);
           table.onRestored.run();
         });
+    for (Table table : missing.values()) {
+      table.rules = table.readRules();
+    }
   }
 
   /** A table as {@code nft list tables} shows it. */
