@@ -19,6 +19,7 @@ import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.dataplane.sys.PeriodicCheck;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
@@ -41,6 +42,7 @@ final class ActiveNode implements AutoCloseable {
   private final NodeComponents components;
   private final ClusterClient nodes;
   private final NodeClient reader;
+  private final PeriodicCheck leaderCheck;
 
   /** Opens a membership in one role. */
   @FunctionalInterface
@@ -88,6 +90,12 @@ final class ActiveNode implements AutoCloseable {
     }
     nodes = ClusterClient.ofNodes(member.credentials());
     reader = new NodeClient(nodes);
+    leaderCheck = PeriodicCheck.start(() -> forwarding.peers().setFollowsLeader(followsLeader()));
+  }
+
+  private boolean followsLeader() {
+    ClusterMember now = member;
+    return now.upToDate() && (!(now instanceof ManagerMember manager) || manager.hasLeader());
   }
 
   private void report(List<Command.Report> reports) throws IOException, InterruptedException {
@@ -237,6 +245,7 @@ final class ActiveNode implements AutoCloseable {
     if (waiting != null) {
       waiting.close();
     }
+    leaderCheck.close();
     components.close();
     nodes.close();
     member.close();

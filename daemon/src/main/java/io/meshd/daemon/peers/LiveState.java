@@ -7,6 +7,8 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.NodeRecord.NodeState;
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
 import java.time.Instant;
@@ -74,7 +76,7 @@ final class LiveState {
 
   /** What this node has heard of another node's task. */
   enum Heard {
-    /** It saw the task before its start, and still waits for the announcement. */
+    /** It saw the task come, or before its start, and still waits for the announcement. */
     AWAITED,
     /** The task is announced, or its node's announcements are not known. */
     PRESENT,
@@ -98,15 +100,16 @@ final class LiveState {
    * Null unless the task is on another node and has not ended.
    *
    * @param before the last result for this task; null for a new one
+   * @param firstState whether this is the daemon's first state, whose tasks may have ended long ago
    */
-  @Nullable Heard heard(TaskRecord task, @Nullable Heard before) {
+  @Nullable Heard heard(TaskRecord task, @Nullable Heard before, boolean firstState) {
     if (task.status().state().terminal() || !isOtherNode(task.nodeId())) {
       return null;
     }
     if (isAnnounced(task)) {
       return Heard.PRESENT;
     }
-    if (before == null && !task.status().started()) {
+    if (before == null && !(firstState && task.status().started())) {
       return Heard.AWAITED;
     }
     if (before != null && before != Heard.PRESENT) {
@@ -198,7 +201,15 @@ final class LiveState {
     }
     TaskRecord present =
         there.size() == task.attachments().size() ? task : task.withAttachments(List.copyOf(there));
-    return hasAnnouncement ? withAnswers(present, announced) : present;
+    // The announcement never comes if gossip is blocked.
+    boolean byState = heard == Heard.AWAITED && announced == null && !preserves(task);
+    return hasAnnouncement && !byState ? withAnswers(present, announced) : present;
+  }
+
+  /** Whether the task needs reply routes, of which only its announcement tells. */
+  private boolean preserves(TaskRecord task) {
+    ServiceRecord service = state.services().get(task.serviceId());
+    return service != null && service.ports().stream().anyMatch(ServiceSpecs::preserves);
   }
 
   /**

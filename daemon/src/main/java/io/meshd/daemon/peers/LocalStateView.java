@@ -99,7 +99,7 @@ final class LocalStateView {
     for (String id : touchedTasks(newPart, newFacts, sameNodes)) {
       TaskRecord task = newPart.tasks().get(id);
       Heard before = heard.remove(id);
-      Heard now = task == null ? null : live.heard(task, before);
+      Heard now = task == null ? null : live.heard(task, before, part.version() == 0);
       if (now != null) {
         heard.put(id, now);
       }

@@ -1,5 +1,8 @@
 package io.meshd.daemon.peers;
 
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeRecord;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +47,31 @@ public record PeerFacts(
     public String key() {
       return node + " " + network;
     }
+  }
+
+  /**
+   * These facts without the dead nodes that the leader still hears. It notices a real death sooner
+   * than gossip does, so it is this node whose gossip is blocked, and the state has to count.
+   *
+   * @param current the leader's present state
+   */
+  PeerFacts overruledBy(ClusterState current) {
+    Map<String, Life> others = new HashMap<>(nodes);
+    for (NodeRecord node : current.nodes().values()) {
+      if (node.up()) {
+        others.remove(node.id(), Life.GONE);
+      }
+    }
+    Map<String, Map<String, Presence>> heard = new HashMap<>(announced);
+    heard.keySet().removeIf(key -> !others.containsKey(key.substring(0, key.indexOf(' '))));
+    return new PeerFacts(others, heard, unattended, draining, recentlyDead);
+  }
+
+  /** Whether {@link #overruledBy} changes anything. */
+  boolean contradicts(ClusterState current) {
+    return nodes.containsValue(Life.GONE)
+        && current.nodes().values().stream()
+            .anyMatch(node -> node.up() && nodes.get(node.id()) == Life.GONE);
   }
 
   /** All endpoints of a node on a network; null while the list is incomplete. */

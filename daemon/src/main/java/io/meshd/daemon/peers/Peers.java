@@ -97,6 +97,7 @@ public final class Peers implements StateListener, AutoCloseable {
   private boolean hasAnnounced;
   private boolean started;
 
+  private volatile boolean followsLeader;
   private volatile Collection<Address> seeds = List.of();
 
   /**
@@ -164,6 +165,14 @@ public final class Peers implements StateListener, AutoCloseable {
     ClusterState before = states.newest();
     states.give(state);
     follow(before);
+  }
+
+  /** Sets whether every change of the state reaches this node at present. */
+  public void setFollowsLeader(boolean now) {
+    if (now != followsLeader) {
+      followsLeader = now;
+      urgentChange();
+    }
   }
 
   /** Notes that a manager confirms this version of the state. */
@@ -306,7 +315,9 @@ public final class Peers implements StateListener, AutoCloseable {
       given = states.given();
     }
     if (newest != null) {
-      listener.accept(own.view(newest, given, table.facts()));
+      PeerFacts facts = table.facts();
+      boolean overruled = followsLeader && facts.contradicts(newest);
+      listener.accept(own.view(newest, given, overruled ? facts.overruledBy(newest) : facts));
     }
   }
 

@@ -83,6 +83,16 @@ class LiveStateTest {
   }
 
   @Test
+  void nodeWhoseGossipIsBlockedFollowsTheLeader() {
+    PeerFacts dead = new PeerFacts(Map.of("n2", Life.GONE), facts(Map.of()).announced());
+    assertFalse(task(WholeLiveState.of(cluster.state(), dead, "n1"), task).serving());
+    assertEquals(cluster.state(), WholeLiveState.withLeader(cluster.state(), dead, "n1"));
+
+    cluster.nodeStatus("n2", NodeRecord.NodeState.DOWN);
+    assertFalse(task(WholeLiveState.withLeader(cluster.state(), dead, "n1"), task).serving());
+  }
+
+  @Test
   void silentNodeStillUsesItsOwnTasks() {
     TestCluster nodes = TestCluster.of(2);
     nodes.done(
@@ -122,7 +132,7 @@ class LiveStateTest {
     cluster.status(task, TaskState.RUNNING);
     TaskRecord awaited = task(node.next(cluster.state(), facts(Map.of())), task);
     assertEquals(1, awaited.attachments().size());
-    assertFalse(awaited.serving());
+    assertTrue(awaited.serving());
 
     Presence presence = new Presence("10.0.1.4", MAC, Answers.NEW_FLOWS, 1);
     assertTrue(task(node.next(cluster.state(), facts(Map.of(task, presence))), task).serving());

@@ -10,6 +10,8 @@ public final class WholeLiveState {
   private final String self;
   private Map<String, LiveState.Heard> heard = Map.of();
 
+  private boolean first = true;
+
   public WholeLiveState(String self) {
     this.self = self;
   }
@@ -19,13 +21,18 @@ public final class WholeLiveState {
     return new WholeLiveState(self).next(state, facts);
   }
 
+  /** The same for a node that gets every change from the leader. */
+  public static ClusterState withLeader(ClusterState state, PeerFacts facts, String self) {
+    return of(state, facts.contradicts(state) ? facts.overruledBy(state) : facts, self);
+  }
+
   public ClusterState next(ClusterState state, PeerFacts facts) {
     LiveState live = new LiveState(state, facts, self);
     Map<String, LiveState.Heard> before = heard;
     heard = new HashMap<>();
     var tasks = state.tasks();
     for (TaskRecord task : state.tasks().values()) {
-      LiveState.Heard now = live.heard(task, before.get(task.id()));
+      LiveState.Heard now = live.heard(task, before.get(task.id()), first);
       if (now != null) {
         heard.put(task.id(), now);
       }
@@ -34,6 +41,7 @@ public final class WholeLiveState {
         tasks = tasks.plus(task.id(), corrected);
       }
     }
+    first = state.version() == 0;
     return state.with(live.nodes(), tasks, live.endpoints());
   }
 }
