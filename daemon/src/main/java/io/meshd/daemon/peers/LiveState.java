@@ -139,7 +139,9 @@ final class LiveState {
     var endpoints = state.endpoints();
     for (EndpointRecord endpoint : state.endpoints().values()) {
       Attachment attachment = endpoint.attachment();
+      // Nothing replaces an endpoint, and it still sends if only its node's gossip is blocked.
       if (isOtherNode(endpoint.nodeId())
+          && facts.nodes().get(endpoint.nodeId()) != Life.GONE
           && isMissing(endpoint.nodeId(), endpoint.id(), attachment)) {
         endpoints = endpoints.minus(endpoint.id());
       }

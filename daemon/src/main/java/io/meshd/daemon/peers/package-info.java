@@ -14,9 +14,9 @@
  *   <li>A task runs when its node says so. It ends when its node or the state says so first.
  *   <li>A task that does not run yet counts as the state has it. Its node announces it just before
  *       the command starts. If its first packet is faster than the state, the switch holds it.
- *   <li>Endpoints of a dead node leave the tables, but are remembered in case it returns. For a
- *       node that never announced anything, the state counts; so it does for a dead one that the
- *       leader still hears.
+ *   <li>Tasks of a dead node leave the tables, but are remembered in case it returns. For a node
+ *       that never announced anything, the state counts; so it does for a dead one that the leader
+ *       still hears.
  * </ul>
  *
  * <p>Seeds and keys come with the state, so every new version renews both. Gossip begins only with

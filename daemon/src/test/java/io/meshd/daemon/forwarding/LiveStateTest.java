@@ -20,6 +20,7 @@ import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -90,6 +91,16 @@ class LiveStateTest {
 
     cluster.nodeStatus("n2", NodeRecord.NodeState.DOWN);
     assertFalse(task(WholeLiveState.withLeader(cluster.state(), dead, "n1"), task).serving());
+  }
+
+  @Test
+  void endpointOfNodeWithoutGossipMaySend() {
+    cluster.endpoint(
+        "e", "n2", Path.of("/run/netns/e"), "eth0", LeaderState.attachment(net, "10.0.1.9"));
+    cluster.nodeStatus("n2", NodeRecord.NodeState.DOWN);
+    PeerFacts dead = new PeerFacts(Map.of("n2", Life.GONE), facts(Map.of()).announced());
+    assertEquals(
+        cluster.state().endpoints(), WholeLiveState.of(cluster.state(), dead, "n1").endpoints());
   }
 
   @Test
