@@ -3,6 +3,7 @@ package io.meshd.daemon.ingress;
 import io.meshd.daemon.host.linux.ListeningPort;
 import io.meshd.daemon.host.linux.SocketKeeper;
 import io.meshd.dataplane.sys.Failures;
+import io.meshd.ipam.Ipv6;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -258,7 +259,7 @@ public final class Ingress implements AutoCloseable {
    */
   public @Nullable PortDryRun tryConnection(
       IngressPort.Protocol protocol, int publishedPort, InetAddress client, InetAddress asked) {
-    String address = asked.getHostAddress();
+    String address = Ipv6.textOf(asked);
     return this.<@Nullable PortDryRun>callOnHost(
         () -> {
           PublishedPort bound = ports.get(new IngressPort.Key(protocol, address, publishedPort));

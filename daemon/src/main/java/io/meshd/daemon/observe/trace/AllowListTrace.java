@@ -4,6 +4,7 @@ import io.meshd.api.Services.PortConfig;
 import io.meshd.api.Traces.Outcome;
 import io.meshd.daemon.ingress.IngressCounter;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.FloatingIps;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
@@ -57,8 +58,8 @@ final class AllowListTrace {
   }
 
   private static boolean isOn(PortConfig port, String address) {
-    List<String> floating = port.floatingIps();
-    return (floating != null && !floating.isEmpty())
+    List<String> floating = FloatingIps.of(port);
+    return !floating.isEmpty()
         ? floating.contains(address)
         : (port.hostIp() == null || address.equals(port.hostIp()));
   }
