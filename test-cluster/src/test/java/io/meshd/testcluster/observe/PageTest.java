@@ -22,9 +22,11 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
 
 /**
  * Opens the cluster's page in a real Chromium outside the cluster. {@code -Dmeshd.pictures=FOLDER}
@@ -33,6 +35,7 @@ import org.junit.jupiter.api.TestInstance;
 @SharesCluster
 @Order(1) // its figures cover the last minute, in which other classes kill daemons
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 public class PageTest {
   private static final String HOSTILE = "<img src=x onerror=document.title='owned'>";
   private static final String PICTURES = System.getProperty("meshd.pictures", "");
@@ -44,26 +47,8 @@ public class PageTest {
   @BeforeAll
   void startServicesAndBrowser() throws IOException {
     cluster.createNetwork("shown");
-    services.start(
-        "worse",
-        List.of(
-            "--network",
-            "shown",
-            "--restart-condition",
-            "none",
-            "-p",
-            "published=8081,target=80,floating-ip=10.97.0.1"),
-        HOSTILE);
-    services.createPageServer(
-        "web",
-        "--network",
-        "shown",
-        "--replicas",
-        "3",
-        "-p",
-        "8080:80",
-        "-p",
-        "published=8081,target=80,floating-ip=10.99.0.50");
+    services.start("worse", List.of("--network", "shown", "--restart-condition", "none"), HOSTILE);
+    services.createPageServer("web", "--network", "shown", "--replicas", "3", "-p", "8080:80");
     awaitNoLoss();
     Path folder = Files.createDirectories(cluster.state().resolve("browser"));
     browser = new Browser(cluster.interactive("client", Browser.command(folder.toString())));
@@ -126,17 +111,6 @@ public class PageTest {
     savePicture("page-phone");
     browser.size(1300, 900, false);
     assertEquals(List.of(), browser.complaints());
-  }
-
-  @Test
-  void pageNamesHolderOfFloatingAddressOrItsAbsence() {
-    awaitValue(
-        "/10.99.0.50:8081.tcp .held by n[123]/.test("
-            + text("#service-" + id("web") + " .ports")
-            + ")",
-        "true");
-    awaitValue(
-        text("#problems") + ".includes('10.97.0.1:8081/tcp of worse is held by no node')", "true");
   }
 
   @Test
@@ -209,6 +183,22 @@ public class PageTest {
     String said =
         cluster.sh("n2", "curl -s --unix-socket /run/meshd/meshd.sock http://m/mesh/v1/overview");
     assertTrue(said.contains("n1 (http://10.99.0.1:7980/)"), said);
+  }
+
+  @Test
+  @Order(Integer.MAX_VALUE) // the other tests count services and lost probes
+  void pageNamesHolderOfFloatingAddressOrItsAbsence() {
+    services.startIdle(
+        "edge",
+        "--replicas",
+        "0",
+        "-p",
+        "8081:80",
+        "--label",
+        "io.meshd.port.8081.floating-ip=10.99.0.50,10.97.0.1");
+    awaitValue("/10.99.0.50:8081.tcp .held by n[123]/.test(" + text("#services") + ")", "true");
+    awaitValue(
+        text("#problems") + ".includes('10.97.0.1:8081/tcp of edge is held by no node')", "true");
   }
 
   private String status(String node, String token) {
