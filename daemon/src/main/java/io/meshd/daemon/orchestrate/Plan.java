@@ -117,12 +117,16 @@ final class Plan {
       decision.run();
       return true;
     } catch (RuntimeException e) {
-      taskError = new TaskError(task.id(), e);
+      failed(task, e);
       return false;
     }
   }
 
-  /** The last exception of {@link #isolate}, or null. */
+  void failed(TaskRecord task, RuntimeException cause) {
+    taskError = new TaskError(task.id(), cause);
+  }
+
+  /** The last exception for a task, or null. */
   @Nullable TaskError taskError() {
     return taskError;
   }

@@ -20,11 +20,13 @@ import org.jspecify.annotations.Nullable;
 final class UpdatedTasks {
   private final ClusterState state;
   private final ServiceRecord service;
+  private final Plan plan;
   private final Instant started;
 
   UpdatedTasks(ClusterState state, ServiceRecord service, Plan plan) {
     this.state = state;
     this.service = service;
+    this.plan = plan;
     Services.UpdateStatus update = service.updateStatus();
     started =
         update == null || update.startedAt() == null
@@ -35,8 +37,16 @@ final class UpdatedTasks {
   /** Whether a task needs no update: neither its spec nor its node is outdated. */
   boolean isCurrent(TaskRecord task) {
     return service.isUpToDate(task)
-        && (task.desiredState() == TaskState.COMPLETE
-            || !Constraint.newlyExclude(state, service, task));
+        && (task.desiredState() == TaskState.COMPLETE || !isExcluded(task));
+  }
+
+  private boolean isExcluded(TaskRecord task) {
+    try {
+      return Constraint.newlyExclude(state, service, task);
+    } catch (RuntimeException e) {
+      plan.failed(task, e);
+      return false;
+    }
   }
 
   /**
