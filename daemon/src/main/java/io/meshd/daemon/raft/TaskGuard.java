@@ -4,6 +4,7 @@ import io.atomix.storage.StorageException;
 import io.atomix.utils.concurrent.SingleThreadContext;
 import io.atomix.utils.concurrent.ThreadContext;
 import io.meshd.dataplane.sys.Failures;
+import java.io.IOException;
 import java.lang.reflect.Field;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -68,7 +69,10 @@ final class TaskGuard {
   /** Reports a failure after which this member cannot go on. */
   void fail(Throwable error) {
     if (failed.compareAndSet(false, true)) {
-      Failures.record(SUBJECT, error);
+      // A failed disk is no bug.
+      if (!(error instanceof StorageException && error.getCause() instanceof IOException)) {
+        Failures.record(SUBJECT, error);
+      }
       onFailure.accept("a task of the Raft server failed: " + error);
     }
   }
