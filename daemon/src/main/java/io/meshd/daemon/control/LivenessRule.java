@@ -36,7 +36,9 @@ import org.jspecify.annotations.Nullable;
  *
  * A node calls at least once per second ({@link Heartbeat}). One that has yet to call this leader,
  * or to start after its join, has more time. A leader that loses all other nodes together is more
- * likely cut off itself, and waits {@value #ISOLATION_FACTOR} times as long.
+ * likely cut off itself, and waits {@value #ISOLATION_FACTOR} times as long. One that has lost
+ * gossip with most calling nodes ({@link GossipLoss}) judges them by their calls. In both cases
+ * another manager should lead ({@link #reasonToResign}).
  *
  * <p>A DISCONNECTED node, the leader too, is READY only a second after gossip found it again: other
  * nodes may get the new state before gossip's news and would take the node for dead.
@@ -61,6 +63,12 @@ final class LivenessRule {
   private static final int PERIODS = 3;
 
   private static final int ISOLATION_FACTOR = 6;
+
+  /** Grace periods until a leader with a blocked port resigns: before nodes are down by default. */
+  private static final int RESIGN_GRACES = 4;
+
+  /** Grace periods after its stop until a manager with autolock that gossips counts as locked. */
+  private static final int LOCKED_GRACES = 3;
 
   /** Keeps multiples of any period from overflowing. */
   private static final long LONGEST_PERIOD = Duration.ofDays(3650).toNanos();
@@ -109,6 +117,7 @@ final class LivenessRule {
 
   private final String self;
   private final long grace;
+  private final GossipLoss gossipLoss;
   private final Map<String, Signs> signs = new HashMap<>();
 
   /** Since when this node has led and run without a break. */
@@ -127,6 +136,7 @@ final class LivenessRule {
   LivenessRule(String self, Duration grace) {
     this.self = self;
     this.grace = grace.toNanos();
+    this.gossipLoss = new GossipLoss(RESIGN_GRACES * this.grace);
   }
 
   private Signs of(String nodeId) {
@@ -182,9 +192,20 @@ final class LivenessRule {
   synchronized List<Verdict> check(
       ClusterState state, Function<String, GossipStatus> gossip, long now) {
     signs.keySet().retainAll(state.nodes().keySet());
+    Map<String, Long> calling = new HashMap<>();
+    signs.forEach(
+        (id, node) -> {
+          if (node.lastCall != null && calledWithin(node, grace, now)) {
+            calling.put(id, node.lastCall);
+          }
+        });
+    boolean distrusted = gossipLoss.update(calling, gossip, now);
     for (String id : state.nodes().keySet()) {
       Signs node = of(id);
       GossipStatus status = gossip.apply(id);
+      if (distrusted && status == GossipStatus.DEAD && calling.containsKey(id)) {
+        status = GossipStatus.SUSPECT;
+      }
       if (status != node.gossip) {
         node.gossip = status;
         node.gossipSince = now;
@@ -211,6 +232,33 @@ final class LivenessRule {
       }
     }
     return changes;
+  }
+
+  /**
+   * Why another manager should lead, or empty. Raft notices neither fault, because the leader's own
+   * connections work.
+   */
+  synchronized String reasonToResign(ClusterState state, long now) {
+    if (state.nodes().values().stream().noneMatch(this::mayTakeOver)) {
+      return "";
+    }
+    long lastCall = since;
+    for (Signs node : signs.values()) {
+      lastCall = later(lastCall, node.lastCall);
+    }
+    if (now - lastCall > (lastCall == since ? 2 * SEARCH_GRACES - 1 : RESIGN_GRACES) * grace) {
+      return "no node reaches this manager's control port (TCP 2377)";
+    }
+    return gossipLoss.takeLasting()
+        ? "most nodes do not respond to this manager's gossip (TCP and UDP 7946)"
+        : "";
+  }
+
+  private boolean mayTakeOver(NodeRecord record) {
+    return record.manager()
+        && !record.id().equals(self)
+        && record.status() == NodeState.READY
+        && !of(record.id()).starting;
   }
 
   /** Whether gossip and calls agree that every node is there, and have lately. */
@@ -261,6 +309,7 @@ final class LivenessRule {
     }
     if (node.pause != null
         && now - node.pause.until <= 0
+        && !(alive && mayBeLocked(record, state) && now - node.pause.since > LOCKED_GRACES * grace)
         && (!node.pause.returned || ((dead || node.gossip == GossipStatus.SUSPECT) && calling))) {
       return new Verdict(id, NodeState.DISCONNECTED, null);
     }

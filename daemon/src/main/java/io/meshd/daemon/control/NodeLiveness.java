@@ -16,6 +16,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -61,6 +62,7 @@ public final class NodeLiveness implements AutoCloseable {
   private final Map<String, String> impairmentsToRelay = new ConcurrentHashMap<>();
 
   private volatile Function<String, GossipStatus> gossip = id -> GossipStatus.UNKNOWN;
+  private volatile Consumer<String> resign = _ -> {};
   private long lastCheck;
   private boolean wasLeading;
 
@@ -89,6 +91,11 @@ public final class NodeLiveness implements AutoCloseable {
    */
   public void useGossip(Function<String, GossipStatus> status) {
     gossip = status;
+  }
+
+  /** Sets what ends this manager's leadership; it gets the reason. */
+  public void onUnfit(Consumer<String> action) {
+    resign = action;
   }
 
   public void start() {
@@ -214,6 +221,10 @@ public final class NodeLiveness implements AutoCloseable {
     wasLeading = true;
     lastCheck = now;
     ClusterState state = leading.state();
+    String unfit = rule.reasonToResign(state, now);
+    if (!unfit.isEmpty()) {
+      resign.accept(unfit);
+    }
     for (LivenessRule.Verdict verdict : rule.check(state, gossip, now)) {
       Outcome outcome =
           leading.propose(

@@ -134,6 +134,7 @@ public final class ManagerMember extends ClusterMember {
     log.abstain(RoleProbe.FIRST_LIMIT);
     proposer = new RaftProposer(log, machine::state);
     liveness = new NodeLiveness(identity.nodeId(), this::proposer, NODE_GRACE);
+    liveness.onUnfit(log::resign);
     keys = new KeyRotator(this::proposer, InstantSource.system());
     Ids ids = Ids.random();
     orchestrator = new Orchestrator(proposer, machine::subscribe, InstantSource.system(), ids);

@@ -52,6 +52,7 @@ import org.slf4j.LoggerFactory;
 public final class AtomixLog implements ReplicatedLog {
   private static final Logger LOG = LoggerFactory.getLogger(AtomixLog.class);
   private static final int FREE_SEGMENTS = 8;
+  private static final int RESIGNED_TIMEOUTS = 6;
   private static final Duration START_LIMIT = Duration.ofSeconds(30);
   private static final Duration RESTORE_LIMIT = Duration.ofMinutes(30);
   private static final Duration JOIN_LIMIT = Duration.ofSeconds(60);
@@ -633,6 +634,23 @@ public final class AtomixLog implements ReplicatedLog {
    */
   public void abstain(Duration time) {
     rules.abstain(time);
+  }
+
+  /**
+   * Stops leading, and stays out of the next election. Unlike {@link #stepDown}, this works if no
+   * member can connect to this one. The only voter keeps leading.
+   */
+  public void resign(String reason) {
+    raft.getThreadContext()
+        .execute(
+            () -> {
+              if (raft.isLeader() && !isAlone()) {
+                LOG.warn("{}: stepping down as leader", reason);
+                rules.abstain(settings.electionTimeout().multipliedBy(RESIGNED_TIMEOUTS));
+                raft.setLeader(null);
+                raft.transition(RaftServer.Role.FOLLOWER);
+              }
+            });
   }
 
   @Override

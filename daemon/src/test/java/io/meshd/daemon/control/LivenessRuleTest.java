@@ -3,6 +3,7 @@ package io.meshd.daemon.control;
 import static io.meshd.daemon.state.TestCluster.AT;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Nodes;
 import io.meshd.daemon.control.NodeLiveness.GossipStatus;
@@ -75,9 +76,13 @@ final class LivenessRuleTest {
             new SwarmSettings(Map.of(), Map.of(), 0, nanos, null)));
   }
 
-  private void autolockWithManagerN2() {
+  private void promoteN2() {
     Nodes.NodeSpec manager = new Nodes.NodeSpec(null, Map.of(), "manager", "active");
     cluster.done(new Command.UpdateNodeSpec(AT, "n2", node("n2").version(), manager));
+  }
+
+  private void autolockWithManagerN2() {
+    promoteN2();
     cluster.done(new Command.SetUnlockKey(AT, "key"));
   }
 
@@ -140,7 +145,7 @@ final class LivenessRuleTest {
     autolockWithManagerN2();
     rule.paused("n2", true, now);
     set("n2", GossipStatus.ALIVE, false);
-    assertEquals(List.of("1 n2 DISCONNECTED", "31 n2 UNKNOWN"), pass(600));
+    assertEquals(List.of("1 n2 DISCONNECTED", "10 n2 UNKNOWN"), pass(600));
     assertEquals(LivenessRule.LOCKED, node("n2").statusMessage());
     gossip.put("n2", GossipStatus.SUSPECT);
     assertEquals(List.of("1 n2 silent"), pass(2));
@@ -242,5 +247,33 @@ final class LivenessRuleTest {
     rule.begin(now);
     rule.setImpairment("n2", "no leader", now);
     assertEquals(List.of(), pass(2));
+  }
+
+  @Test
+  void leaderThatNoNodeReachesResignsBeforeAnyIsDown() {
+    OTHERS.forEach(id -> set(id, GossipStatus.ALIVE, false));
+    assertEquals(List.of(), pass(13));
+    assertEquals("", rule.reasonToResign(cluster.state(), now), "the only manager");
+    promoteN2();
+    assertTrue(rule.reasonToResign(cluster.state(), now).contains("2377"));
+
+    rule.begin(now);
+    assertEquals(List.of(), pass(20));
+    assertEquals("", rule.reasonToResign(cluster.state(), now), "nodes look for a new leader");
+  }
+
+  @Test
+  void leaderWithoutGossipJudgesByCallsAndResignsOnce() {
+    promoteN2();
+    OTHERS.forEach(id -> set(id, GossipStatus.DEAD, true));
+    assertEquals(List.of(), pass(200));
+    assertTrue(rule.reasonToResign(cluster.state(), now).contains("7946"));
+    assertEquals("", rule.reasonToResign(cluster.state(), now));
+
+    calling.remove("n4");
+    assertEquals(List.of("4 n4 silent", "16 n4 DOWN"), pass(20));
+
+    gossip.put("n2", GossipStatus.ALIVE);
+    assertEquals(List.of(), pass(10));
   }
 }

@@ -135,4 +135,23 @@ final class PartitionTest {
       managers.assertSameEntries("n2", "n3");
     }
   }
+
+  @Test
+  void leaderThatAcceptsNoConnectionCanResign(@TempDir Path directory) throws Exception {
+    try (ManagerGroup group = new ManagerGroup(directory).begin("n1", "n2", "n3")) {
+      String old = group.awaitLeader();
+      String other = group.follower();
+      group.network.refuse((to, _) -> to.equals(old));
+
+      await()
+          .until(
+              () -> {
+                group.log(old).resign("its port is blocked");
+                String leader = group.leader();
+                return leader != null && !leader.equals(old);
+              });
+
+      assertEquals("1", group.propose(other, "a"));
+    }
+  }
 }
