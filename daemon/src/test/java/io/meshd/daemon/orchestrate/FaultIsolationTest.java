@@ -146,7 +146,7 @@ class FaultIsolationTest {
     cluster.done(createService("bad", constrained("bad", 2, "node.role!=none")));
     cluster.tasks("bad", "n1", "t");
     cluster.done(createService("good", spec("good", 2)));
-    corrupt("[\"node.role!=none\"]}", "[]},\"Networks\":[null]");
+    corrupt("[\"x\"]", "[\"x\"],\"Mounts\":[null]");
     start();
     await(() -> tasks("good").size() == 2 && !problems().isEmpty());
     assertEquals(Set.of("bad"), problems().keySet());
