@@ -72,8 +72,9 @@ final class ConfigurationGuardsTest {
           LeaveRequest.builder().withMember(raft.getCluster().getMember()).build();
 
       LeaveResponse response =
-          CompletableFuture.supplyAsync(
-                  () -> {
+          CompletableFuture.completedFuture(request)
+              .thenComposeAsync(
+                  _ -> {
                     // The check is queued behind this task.
                     var checked =
                         rules.leave(
@@ -85,7 +86,6 @@ final class ConfigurationGuardsTest {
                     return checked;
                   },
                   raft.getThreadContext())
-              .get()
               .get();
 
       assertEquals(RaftResponse.Status.ERROR, response.status());

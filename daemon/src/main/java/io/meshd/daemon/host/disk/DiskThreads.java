@@ -2,6 +2,7 @@ package io.meshd.daemon.host.disk;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import java.io.IOException;
+import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.FutureTask;
@@ -47,7 +48,7 @@ public final class DiskThreads {
     FutureTask<T> task = new FutureTask<>(operation::call);
     POOL.execute(task);
     try {
-      return Uninterruptibles.getUninterruptibly(task);
+      return Objects.requireNonNull(Uninterruptibles.getUninterruptibly(task));
     } catch (ExecutionException e) {
       if (e.getCause() instanceof IOException cause) {
         throw cause;
