@@ -48,6 +48,7 @@ public final class CertificateRenewal implements StateListener, AutoCloseable {
   private final Store store;
   private final boolean manager;
   private Duration life = Duration.ofNanos(ClusterRecord.DEFAULT_CERT_EXPIRY);
+  private RenewalHold hold = new RenewalHold(Instant.now(), System.nanoTime());
   private boolean onlyManager;
   private boolean woken;
   private boolean closed;
@@ -94,6 +95,8 @@ public final class CertificateRenewal implements StateListener, AutoCloseable {
     if (cluster != null
         && (!cluster.certificateLife().equals(life) || !credentials.ofNewestRoot())) {
       life = cluster.certificateLife();
+      hold = new RenewalHold(Instant.now(), System.nanoTime()); // an operator asks for the renewal
+
       woken = true;
       notifyAll();
     }
@@ -115,6 +118,10 @@ public final class CertificateRenewal implements StateListener, AutoCloseable {
     while (!closed) {
       Duration left =
           Duration.between(Instant.now(), RenewalTime.of(credentials.certificate(), life));
+      if (hold.holds(
+          Instant.now(), System.nanoTime(), credentials.certificate().getNotAfter().toInstant())) {
+        left = CHECK_INTERVAL;
+      }
       if (!left.isPositive()
           || !credentials.ofNewestRoot()
           || credentials.fallback() != null
