@@ -22,9 +22,9 @@ import java.util.stream.Collectors;
  * Injects faults into nodes, one after the other, and ends each. A seed decides the faults, their
  * targets and lengths; which node leads at that moment is up to the cluster.
  */
-final class FaultInjector {
+public final class FaultInjector {
   /** Environment that lets the clock of every meshd jump, and no other clock (libfaketime). */
-  static final String FAKE_CLOCK =
+  public static final String FAKE_CLOCK =
       "LD_PRELOAD=/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1"
           + " FAKETIME_TIMESTAMP_FILE=/run/faketime FAKETIME_CACHE_DURATION=1"
           // Without the second of these settings every wait on the monotonic clock ends at once.

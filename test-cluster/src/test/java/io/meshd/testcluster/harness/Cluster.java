@@ -289,8 +289,17 @@ public final class Cluster implements AutoCloseable {
   }
 
   public void start(String node) {
+    startWith(node, "start", node);
+  }
+
+  /** Starts the daemon that was released as this commit. */
+  public void startReleased(String node, String commit) {
+    startWith(node, "lib/released", commit, node);
+  }
+
+  private void startWith(String node, String script, String... args) {
     CompletableFuture<CommandResult> started =
-        CompletableFuture.supplyAsync(() -> script("start", node), Thread::startVirtualThread);
+        CompletableFuture.supplyAsync(() -> script(script, args), Thread::startVirtualThread);
     StartPriority.raiseUntil(started, state().resolve(node).resolve("meshd.pid"));
     started.join().orFail();
   }

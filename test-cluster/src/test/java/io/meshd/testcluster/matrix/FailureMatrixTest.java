@@ -1,0 +1,82 @@
+package io.meshd.testcluster.matrix;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Runs the cells of {@link FailureTable}: all with {@code -Dmeshd.long=true}, otherwise a short
+ * form of a few. They share a cluster for as long as it heals.
+ *
+ * <ul>
+ *   <li>{@code -Dmeshd.matrix.cells=REGEX} runs the cells that match, such as {@code disk-.*}.
+ *   <li>{@code -Dmeshd.matrix.results=FILE} appends the reports, and skips cells that passed there.
+ *   <li>{@code -Dmeshd.matrix.release=COMMIT} tests a released version.
+ * </ul>
+ */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class FailureMatrixTest {
+  private static final String SELECTED =
+      System.getProperty("meshd.matrix.cells", Boolean.getBoolean("meshd.long") ? ".*" : "");
+  private static final String RESULTS = System.getProperty("meshd.matrix.results", "");
+  private static final String FIRST_TIER = "disk-hung/worker|cut-from-leader/follower";
+
+  private @Nullable MatrixCluster cluster;
+  private int clusters;
+
+  static Stream<Row.Cell> cells() {
+    return FailureTable.rows()
+        .flatMap(Row::cells)
+        .filter(cell -> cell.toString().matches(SELECTED.isEmpty() ? FIRST_TIER : SELECTED));
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @MethodSource("cells")
+  void faultHasOnlyTheEffectsOfItsRow(Row.Cell cell) throws IOException {
+    if (!RESULTS.isEmpty() && CellReport.passedEarlier(cell, Path.of(RESULTS))) {
+      return;
+    }
+    MatrixCluster nodes = clusterWith(cell.row().equipment);
+    CellReport report = new CellReport(cell);
+    report.note("logs: target/logs/" + clusterName());
+    int seconds = SELECTED.isEmpty() ? 0 : cell.row().seconds;
+    if (!report.attempt(
+        "the cell ended early", () -> new CellRun(nodes, cell, report).run(seconds))) {
+      down();
+    }
+    System.out.println(report);
+    if (!RESULTS.isEmpty()) {
+      report.appendTo(Path.of(RESULTS));
+    }
+    assertTrue(report.passed(), report::toString);
+  }
+
+  private MatrixCluster clusterWith(MatrixCluster.Equipment equipment) {
+    if (cluster == null || cluster.equipment() != equipment) {
+      down();
+      clusters++;
+      cluster = new MatrixCluster(clusterName(), equipment);
+    }
+    return cluster;
+  }
+
+  private String clusterName() {
+    return "FailureMatrixTest" + (clusters == 1 ? "" : "-" + clusters);
+  }
+
+  @AfterAll
+  void down() {
+    MatrixCluster old = cluster;
+    cluster = null;
+    if (old != null) {
+      old.close();
+    }
+  }
+}

@@ -1,0 +1,187 @@
+package io.meshd.testcluster.matrix;
+
+import static io.meshd.testcluster.matrix.Diagnosis.ofNetwork;
+import static io.meshd.testcluster.matrix.Diagnosis.ofNode;
+import static io.meshd.testcluster.matrix.Effect.CONNECTIONS_END;
+import static io.meshd.testcluster.matrix.Effect.CONNECTIONS_WAIT;
+import static io.meshd.testcluster.matrix.Effect.HEALTH_CHECK_MISLEADS;
+import static io.meshd.testcluster.matrix.Effect.OWN_CLIENTS_FAIL;
+import static io.meshd.testcluster.matrix.Effect.OWN_CLIENTS_WAIT;
+import static io.meshd.testcluster.matrix.Effect.SHARED_SERVICE_FAILS;
+import static io.meshd.testcluster.matrix.Effect.TASKS_REPLACED;
+import static io.meshd.testcluster.matrix.NodeFault.blocked;
+import static io.meshd.testcluster.matrix.NodeFault.blockedInbound;
+import static io.meshd.testcluster.matrix.NodeFault.blockedOutbound;
+import static io.meshd.testcluster.matrix.NodeFault.clock;
+import static io.meshd.testcluster.matrix.NodeFault.corrupt;
+import static io.meshd.testcluster.matrix.NodeFault.cutFromAllNodes;
+import static io.meshd.testcluster.matrix.NodeFault.cutFromLeader;
+import static io.meshd.testcluster.matrix.NodeFault.disk;
+import static io.meshd.testcluster.matrix.NodeFault.engineHung;
+import static io.meshd.testcluster.matrix.NodeFault.frozen;
+import static io.meshd.testcluster.matrix.NodeFault.killed;
+import static io.meshd.testcluster.matrix.NodeFault.locked;
+import static io.meshd.testcluster.matrix.NodeFault.logBlocked;
+import static io.meshd.testcluster.matrix.NodeFault.loss;
+import static io.meshd.testcluster.matrix.NodeFault.restarted;
+import static io.meshd.testcluster.matrix.Row.Excuse.atFirst;
+import static io.meshd.testcluster.matrix.Row.Excuse.untilHealed;
+import static io.meshd.testcluster.matrix.Row.Role.EBPF_WORKER;
+import static io.meshd.testcluster.matrix.Row.Role.FOLLOWER;
+import static io.meshd.testcluster.matrix.Row.Role.LEADER;
+import static io.meshd.testcluster.matrix.Row.Role.WORKER;
+
+import io.meshd.testcluster.matrix.MatrixCluster.Equipment;
+import io.meshd.testcluster.matrix.Row.Excuse;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * The rows of the failure matrix. A row without exceptions allows no failed request, no broken
+ * connection and no replaced task on any node. The table in docs/RECOVERY.md says the same.
+ */
+final class FailureTable {
+  /** Beyond the 15 s after which a silent node is Down. */
+  private static final int PAST_DOWN = 22;
+
+  /**
+   * Beyond the 30 s that nodes have to find a leader, and that gossip keeps a dead node's flows.
+   */
+  private static final int PAST_GRACE = 38;
+
+  /** Beyond the 90 s that a leader waits when it loses all other nodes together. */
+  private static final int PAST_ISOLATION = 100;
+
+  private static final Excuse CANNOT_FORWARD =
+      untilHealed(
+          "the node has no daemon that forwards, or no path to the tasks",
+          OWN_CLIENTS_WAIT,
+          OWN_CLIENTS_FAIL,
+          CONNECTIONS_WAIT,
+          CONNECTIONS_END);
+  private static final Excuse NOT_YET_NOTICED =
+      atFirst(10, "other nodes use its tasks until they notice the silence", SHARED_SERVICE_FAILS);
+  private static final Excuse DECLARED_DOWN =
+      untilHealed(
+          "the managers cannot tell it from a dead node, and give up its tasks",
+          TASKS_REPLACED,
+          CONNECTIONS_WAIT,
+          CONNECTIONS_END);
+  private static final Excuse PAUSE =
+      atFirst(
+          30,
+          "packets wait until the daemon runs again; `bench restart` measures how long",
+          OWN_CLIENTS_WAIT,
+          CONNECTIONS_WAIT,
+          SHARED_SERVICE_FAILS);
+  private static final Excuse NO_PATH =
+      untilHealed("frames are not relayed by a third node", CONNECTIONS_WAIT);
+  private static final Excuse RETRANSMISSIONS =
+      untilHealed(
+          "a packet that is lost several times delays a single request by seconds",
+          OWN_CLIENTS_WAIT,
+          HEALTH_CHECK_MISLEADS,
+          CONNECTIONS_WAIT,
+          SHARED_SERVICE_FAILS);
+  private static final Excuse TASK_FORGOTTEN =
+      untilHealed(
+          "a task without its file is killed", TASKS_REPLACED, CONNECTIONS_WAIT, CONNECTIONS_END);
+
+  private static final String LINK_CHECKS = "nodes|control|gossip|vxlan|firewall";
+
+  private FailureTable() {}
+
+  static Stream<Row> rows() {
+    return Stream.of(disks(), daemons(), ports(), links(), hosts()).flatMap(List::stream);
+  }
+
+  private static List<Row> disks() {
+    String checks = "disk|nodes|internal";
+    Diagnosis hung = ofNode("SICK disk: .*write.* has not finished", checks);
+    return List.of(
+        new Row("disk-hung", disk("freeze", "thaw"), PAST_GRACE, WORKER, FOLLOWER).doctor(hung),
+        new Row("disk-hung", disk("freeze", "thaw"), PAST_ISOLATION, LEADER).doctor(hung),
+        new Row("disk-full", disk("fill", "free"), PAST_GRACE, LEADER, EBPF_WORKER)
+            .doctor(ofNode("SICK disk: .*(is full|only 0 MiB)", checks)),
+        new Row("disk-read-only", disk("protect", "unprotect"), PAST_GRACE, LEADER, WORKER)
+            .doctor(ofNode("SICK disk: cannot write", checks)),
+        new Row("corrupt-state", corrupt("state.json seen-version"), 0, WORKER).except(PAUSE),
+        new Row("corrupt-task", corrupt("tasks/*/task.json bridges.json"), 0, WORKER)
+            .except(PAUSE, TASK_FORGOTTEN),
+        new Row("corrupt-raft-log", corrupt("raft/*.log"), 0, FOLLOWER).except(PAUSE));
+  }
+
+  private static List<Row> daemons() {
+    return List.of(
+        new Row("log-blocked", logBlocked(), PAST_DOWN, LEADER).doctor(ofNode("SICK log: ", "log")),
+        new Row("stalled", frozen(), 6, WORKER).except(PAUSE),
+        new Row("frozen", frozen(), PAST_GRACE, LEADER, EBPF_WORKER)
+            .doctor(ofNode("SICK nodes: .*meshd does not respond", LINK_CHECKS))
+            .except(CANNOT_FORWARD, NOT_YET_NOTICED, DECLARED_DOWN),
+        new Row("killed", killed(), PAST_GRACE, LEADER, WORKER)
+            .doctor(ofNode("SICK nodes: .*meshd is running", LINK_CHECKS))
+            .except(CANNOT_FORWARD, NOT_YET_NOTICED, DECLARED_DOWN),
+        new Row("restarted", restarted(), 0, LEADER, WORKER, EBPF_WORKER).except(PAUSE),
+        new Row("locked", locked(), PAST_GRACE, FOLLOWER)
+            .doctor(ofNode("SICK nodes: .*locked", "nodes|control"))
+            .except(PAUSE));
+  }
+
+  private static List<Row> ports() {
+    Diagnosis control = ofNetwork("2377", "nodes|control|internal");
+    Diagnosis gossip = ofNetwork("7946", "nodes|gossip");
+    Diagnosis vxlan = ofNetwork("UDP 4789", "vxlan");
+    return List.of(
+        new Row("2377-blocked", blocked(2377), PAST_GRACE, LEADER, WORKER)
+            .doctor(control)
+            .except(DECLARED_DOWN),
+        new Row("2377-blocked-in", blockedInbound(2377), PAST_ISOLATION, LEADER).doctor(control),
+        new Row("2377-blocked-out", blockedOutbound(2377), PAST_DOWN, FOLLOWER)
+            .doctor(control)
+            .except(DECLARED_DOWN),
+        new Row("7946-blocked", blocked(7946), PAST_GRACE, WORKER)
+            .doctor(gossip)
+            .except(DECLARED_DOWN),
+        new Row("7946-blocked", blocked(7946), PAST_ISOLATION, LEADER)
+            .doctor(gossip)
+            .except(DECLARED_DOWN),
+        new Row("7946-blocked-in", blockedInbound(7946), PAST_GRACE, FOLLOWER)
+            .doctor(gossip)
+            .except(DECLARED_DOWN),
+        new Row("4789-blocked", blocked(4789), PAST_DOWN, EBPF_WORKER)
+            .doctor(vxlan)
+            .except(CANNOT_FORWARD, NOT_YET_NOTICED),
+        new Row("4789-blocked-in", blockedInbound(4789), PAST_DOWN, WORKER)
+            .doctor(vxlan)
+            .except(CANNOT_FORWARD, NOT_YET_NOTICED));
+  }
+
+  private static List<Row> links() {
+    Diagnosis silent = ofNetwork("SICK.*(not respond|no response)", LINK_CHECKS);
+    return List.of(
+        new Row("cut-from-leader", cutFromLeader(), PAST_GRACE, FOLLOWER, WORKER)
+            .onLinkToLeader()
+            .doctor(silent)
+            .except(NO_PATH, NOT_YET_NOTICED),
+        new Row("cut-from-all", cutFromAllNodes(), PAST_GRACE, LEADER)
+            .doctor(silent)
+            .except(CANNOT_FORWARD, NOT_YET_NOTICED, DECLARED_DOWN),
+        new Row("loss", loss(10), PAST_DOWN, LEADER, EBPF_WORKER)
+            .doctor(ofNetwork(" loss: ", "loss"))
+            .except(RETRANSMISSIONS));
+  }
+
+  private static List<Row> hosts() {
+    Diagnosis clock = ofNode("SICK (clock|nodes): .*clock", "clock|certificate|nodes|control");
+    return List.of(
+        new Row("engine-hung", engineHung(), PAST_GRACE, LEADER, WORKER)
+            .needs(Equipment.ENGINES)
+            .doctor(ofNode("SICK engine: .*does not respond", "engine")),
+        new Row("clock-ahead", clock("+60d"), 65, LEADER)
+            .needs(Equipment.FAKE_CLOCKS)
+            .doctor(clock),
+        new Row("clock-behind", clock("-1d"), PAST_DOWN, WORKER)
+            .needs(Equipment.FAKE_CLOCKS)
+            .doctor(clock));
+  }
+}

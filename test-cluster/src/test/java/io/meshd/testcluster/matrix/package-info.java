@@ -1,0 +1,8 @@
+/**
+ * The failure matrix: one node is sick, while a service changes and clients use every node. {@code
+ * FailureTable} has the rows, and {@code CellRun} the steps of a cell. It sees only what users see.
+ */
+@NullMarked
+package io.meshd.testcluster.matrix;
+
+import org.jspecify.annotations.NullMarked;
