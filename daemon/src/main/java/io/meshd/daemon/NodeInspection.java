@@ -117,7 +117,7 @@ record NodeInspection(
                     .flatMap(task -> task.addresses().stream())
                     .toList(),
                 this::runningNetns),
-            components.engine().isDown(),
+            components.engine(),
             forwarding.names().limitedClients().stream()
                 .map(
                     held ->

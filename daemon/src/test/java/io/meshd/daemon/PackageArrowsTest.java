@@ -57,8 +57,10 @@ class PackageArrowsTest {
               "observe.doctor",
               Set.of(
                   "command",
+                  "config",
                   "control",
                   "control.certs",
+                  "docker.engine",
                   "floating",
                   "forwarding",
                   "host.linux",

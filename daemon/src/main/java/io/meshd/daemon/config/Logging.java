@@ -56,6 +56,13 @@ public final class Logging {
         : Map.of();
   }
 
+  /** Whether lines are queued because standard error does not take them. */
+  public static boolean isBlocked() {
+    return LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME) instanceof Logger root
+        && root.getAppender(APPENDER) instanceof QueuedAppender lines
+        && lines.isBehind();
+  }
+
   /** One line per event, with an exception's stack trace below it. */
   static PatternLayout layout(LoggerContext context) {
     PatternLayout layout = new PatternLayout();

@@ -86,6 +86,10 @@ final class QueuedAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
     return !behind;
   }
 
+  synchronized boolean isBehind() {
+    return behind;
+  }
+
   synchronized Map<String, Long> counters() {
     return Map.of("log.lost.audit", totalLostAudit, "log.lost.other", totalLost - totalLostAudit);
   }

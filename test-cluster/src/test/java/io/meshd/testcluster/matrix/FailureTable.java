@@ -105,7 +105,8 @@ final class FailureTable {
             .doctor(ofNode("SICK disk: .*(is full|only 0 MiB)", checks)),
         new Row("disk-read-only", disk("protect", "unprotect"), PAST_GRACE, LEADER, WORKER)
             .doctor(ofNode("SICK disk: cannot write", checks)),
-        new Row("corrupt-state", corrupt("state.json seen-version"), 0, WORKER).except(PAUSE),
+        new Row("corrupt-state", corrupt("state.json seen-version /run/meshd/view"), 0, WORKER)
+            .except(PAUSE),
         new Row("corrupt-task", corrupt("tasks/*/task.json bridges.json"), 0, WORKER)
             .except(PAUSE, TASK_FORGOTTEN),
         new Row("corrupt-raft-log", corrupt("raft/*.log"), 0, FOLLOWER).except(PAUSE));
@@ -167,7 +168,7 @@ final class FailureTable {
             .doctor(silent)
             .except(CANNOT_FORWARD, NOT_YET_NOTICED, DECLARED_DOWN),
         new Row("loss", loss(10), PAST_DOWN, LEADER, EBPF_WORKER)
-            .doctor(ofNetwork(" loss: ", "loss"))
+            .doctor(new Diagnosis(" loss: ", "loss|bulk", "MTU"))
             .except(RETRANSMISSIONS));
   }
 

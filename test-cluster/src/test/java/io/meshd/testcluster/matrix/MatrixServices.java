@@ -124,7 +124,10 @@ final class MatrixServices {
   }
 
   void removeWebAndLate() {
-    run("service rm web late");
+    run("service ls --format {{.Name}}")
+        .lines()
+        .filter(name -> !name.equals("shared"))
+        .forEach(name -> run("service rm " + name));
   }
 
   private String run(String command) {

@@ -65,11 +65,15 @@ interface NodeFault {
     };
   }
 
-  /** Restarts the daemon with zeros in these files: shell patterns in its data directory. */
+  /**
+   * Restarts the daemon with zeros in these files: shell patterns, relative to its data directory.
+   */
   static NodeFault corrupt(String files) {
     return (nodes, sick) -> {
       Runnable start = restarted().begin(nodes, sick);
-      nodes.cluster().sh(sick, "cd /var/lib/meshd && shred --exact -n 0 --zero " + files);
+      nodes
+          .cluster()
+          .sh(sick, "cd /var/lib/meshd && shred --exact -n 0 --zero $(ls " + files + ")");
       return start;
     };
   }

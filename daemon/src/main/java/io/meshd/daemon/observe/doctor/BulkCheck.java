@@ -31,7 +31,12 @@ final class BulkCheck implements Check {
     for (var answer :
         NodeRequests.ask(answering, LIMIT, node -> context.clocks().ask(node, BYTES))) {
       Checkups.Time time = answer.answer();
-      if (time == null || time.padding().length() != BYTES) {
+      if (time == null && context.lostProbesTo(answer.target())) {
+        notes.warning(
+            "a %d KiB response from %s did not arrive in time, and small probes were lost too"
+                .formatted(BYTES >> 10, answer.target().hostname()),
+            GossipCheck.LOSS_FIX);
+      } else if (time == null || time.padding().length() != BYTES) {
         notes.error(
             "small responses from %s arrive, but a %d KiB response does not: %s"
                 .formatted(

@@ -1,6 +1,7 @@
 package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.Checkups;
+import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.floating.FloatingStatus;
 import io.meshd.daemon.host.linux.HostFirewall;
 import io.meshd.daemon.ingress.BindError;
@@ -16,6 +17,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -33,7 +35,6 @@ import org.jspecify.annotations.Nullable;
  * @param gossipPort UDP and TCP
  * @param dataDir where the state is kept
  * @param servers of the tasks on this node
- * @param engineDown whether this node has a Docker Engine that does not run
  * @param limitedClients clients with too many pending external DNS queries
  * @param reconcileProblem why the node does not match the state, or empty
  * @param alone whether no other node is examined now
@@ -55,7 +56,7 @@ public record CheckContext(
     Path dataDir,
     Servers servers,
     TaskHost tasks,
-    boolean engineDown,
+    Engine engine,
     List<LimitedClient> limitedClients,
     HostFirewall firewall,
     String reconcileProblem,
@@ -141,6 +142,13 @@ public record CheckContext(
   List<NodeRecord> bulkPeers() {
     boolean one = !alone && isLarge(others().size());
     return one ? peers().subList(0, 1) : peers();
+  }
+
+  /** Whether some of the data plane's last probes to the node were lost. */
+  boolean lostProbesTo(NodeRecord node) {
+    return dataplane.paths().stream()
+        .filter(path -> path.vtep().toString().equals(node.vtep()))
+        .anyMatch(path -> Objects.requireNonNullElse(path.quality().loss(), 0.0) > 0);
   }
 
   /** Names the {@link #peers} in findings. */

@@ -45,6 +45,9 @@ final class ClusterCheckup {
   /** Longer than requests and checks take by their own limits. */
   private static final Duration LIMIT = Duration.ofMinutes(10);
 
+  /** For the first response of nodes that are not ready; most of them give none. */
+  private static final Duration UNREADY_LIMIT = Duration.ofSeconds(4);
+
   /** Length of {@code sha256:} and the twelve digits that Docker shows. */
   private static final int SHOWN = 19;
 
@@ -87,7 +90,7 @@ final class ClusterCheckup {
         state.nodes().values().stream()
             .sorted(Comparator.comparing(NodeRecord::hostname).thenComparing(NodeRecord::id))
             .toList();
-    List<NodeRecord> up = compareClocks(all.stream().filter(this::isUp).toList());
+    List<NodeRecord> up = compareClocks(worthAsking(all));
     List<String> answered = new ArrayList<>();
     List<Finding> reported = new ArrayList<>();
     for (var answer : NodeRequests.ask(up, atOnce(up.size()), LIMIT, examined)) {
@@ -97,7 +100,7 @@ final class ClusterCheckup {
       } else {
         reported.addAll(answer.answer().findings());
         answered.add(node.hostname());
-        add(node, "nodes", Result.OK, "answers", null);
+        addResponding(node);
       }
     }
     addLate();
@@ -112,53 +115,68 @@ final class ClusterCheckup {
     return Math.max(AT_ONCE, nodes / LARGE_PART);
   }
 
-  private boolean isUp(NodeRecord node) {
-    if (node.id().equals(self) || node.status() == NodeState.READY) {
-      return true;
+  /** A node that is not ready is examined too if it responds, because it knows the cause best. */
+  private List<NodeRecord> worthAsking(List<NodeRecord> all) throws InterruptedException {
+    List<NodeRecord> unready =
+        all.stream().filter(node -> !isReady(node) && !node.id().equals(self)).toList();
+    List<NodeRecord> asked = new ArrayList<>(all);
+    for (var answer : NodeRequests.ask(unready, UNREADY_LIMIT, this::readOnce)) {
+      if (answer.answer() == null) {
+        addSilent(answer);
+        asked.remove(answer.target());
+      }
     }
-    addUnreachable(
-        node,
-        "the node is %s and was not checked%s"
-            .formatted(
-                node.status().name().toLowerCase(Locale.ROOT),
-                node.statusMessage() == null ? "" : " (" + node.statusMessage() + ")"));
-    return false;
+    return asked;
+  }
+
+  private static boolean isReady(NodeRecord node) {
+    return node.status() == NodeState.READY;
+  }
+
+  private static String status(NodeRecord node) {
+    return "the node's status is "
+        + node.status().name().toLowerCase(Locale.ROOT)
+        + (node.statusMessage() == null ? "" : " (" + node.statusMessage() + ")");
+  }
+
+  private void addResponding(NodeRecord node) {
+    if (isReady(node)) {
+      add(node, "nodes", Result.OK, "answers", null);
+    } else {
+      add(
+          node,
+          "nodes",
+          Result.ERROR,
+          status(node) + ", but its meshd responds",
+          "see the other findings about this node, and its meshd log");
+    }
   }
 
   private void addSilent(NodeRequests.Answer<NodeRecord, ?> answer) {
     if (answer.late()) {
       late.put(answer.target(), String.valueOf(answer.failure()));
     } else {
-      addUnreachable(answer.target(), "the node could not be queried: " + answer.failure());
+      addUnchecked(answer.target(), String.valueOf(answer.failure()), false);
     }
   }
 
   /** Tells nodes that are only too busy to answer from those that cannot be reached. */
   private void addLate() throws InterruptedException {
     Set<NodeRecord> busy = ports.accepting(List.copyOf(late.keySet()));
-    late.forEach(
-        (node, failure) -> {
-          if (busy.contains(node)) {
-            add(
-                node,
-                "nodes",
-                Result.WARNING,
-                "the node accepts connections, but its meshd does not respond: " + failure,
-                CheckContext.SLOW_FIX);
-          } else {
-            addUnreachable(node, "the node could not be queried: " + failure);
-          }
-        });
+    late.forEach((node, failure) -> addUnchecked(node, failure, busy.contains(node)));
   }
 
-  private void addUnreachable(NodeRecord node, String text) {
+  private void addUnchecked(NodeRecord node, String failure, boolean busy) {
+    ControlFailure cause = ControlFailure.of(failure, busy);
+    boolean perhapsGone = node.status() == NodeState.DOWN && !busy;
     add(
         node,
         "nodes",
-        Result.ERROR,
-        text,
-        "check that meshd is running on that node, then run `meshctl doctor --local` there;"
-            + " if the node is permanently gone, run `meshctl node rm --force`");
+        busy && isReady(node) ? Result.WARNING : Result.ERROR,
+        "%s, and the leader could not check it: %s: %s"
+            .formatted(status(node), cause.observation(node), failure),
+        cause.fix(node, "the managers")
+            + (perhapsGone ? "; if it is permanently gone, run `meshctl node rm --force`" : ""));
   }
 
   /** Compares the clocks; returns the nodes that answer. */

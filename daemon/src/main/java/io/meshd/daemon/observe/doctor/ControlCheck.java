@@ -66,17 +66,12 @@ final class ControlCheck implements Check {
     Set<NodeRecord> slow = TcpProbe.accepting(late, ControlCheck::portOf);
     silent.forEach(
         (node, failure) -> {
-          if (slow.contains(node)) {
-            notes.warning(
-                "TCP %s of %s is open, but its meshd does not respond: %s"
-                    .formatted(node.controlAddress(), node.hostname(), failure),
-                CheckContext.SLOW_FIX);
+          ControlFailure cause = ControlFailure.of(failure, slow.contains(node));
+          String text = cause.observation(node) + ": " + failure;
+          if (cause == ControlFailure.HUNG) {
+            notes.warning(text, cause.fix(node, own));
           } else {
-            notes.error(
-                "TCP %s of %s does not respond: %s"
-                    .formatted(node.controlAddress(), node.hostname(), failure),
-                "allow TCP %d from %s to %s, and check that meshd is running there"
-                    .formatted(portOf(node), own, node.address()));
+            notes.error(text, cause.fix(node, own));
           }
         });
     return silent.isEmpty();

@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
+import io.meshd.api.Checkups.Finding;
 import io.meshd.daemon.state.NodeRecord;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -9,6 +10,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /** Checks the free space where the state is kept, and how long a small synced write takes. */
 final class DiskCheck implements Check {
@@ -23,10 +31,39 @@ final class DiskCheck implements Check {
   /** ENOSPC as the C library words it. */
   private static final String NO_SPACE = "No space left on device";
 
+  private static final long HUNG_SECONDS = 7;
+
+  /** The last measurement of each directory, so that a hung disk blocks only one thread. */
+  private final Map<Path, FutureTask<List<Finding>>> measurements = new ConcurrentHashMap<>();
+
   @Override
-  public void run(CheckContext context, Notes notes) {
-    NodeRecord self = context.self();
-    judge(context.dataDir(), self != null && self.manager(), notes);
+  public void run(CheckContext context, Notes notes) throws IOException, InterruptedException {
+    FutureTask<List<Finding>> measurement =
+        measurements.compute(
+            context.dataDir(), (_, last) -> last == null || last.isDone() ? start(context) : last);
+    try {
+      notes.addAll(measurement.get(HUNG_SECONDS, TimeUnit.SECONDS));
+    } catch (TimeoutException _) {
+      notes.error(
+          "a write to %s has not finished within %d s".formatted(context.dataDir(), HUNG_SECONDS),
+          "check the disk and its file system (`dmesg`); this node starts no tasks meanwhile");
+    } catch (ExecutionException e) {
+      throw new IOException(e.getCause());
+    }
+  }
+
+  /** Uses a platform thread: on a hung disk, a virtual one would block its carrier. */
+  private static FutureTask<List<Finding>> start(CheckContext context) {
+    FutureTask<List<Finding>> measurement =
+        new FutureTask<>(
+            () -> {
+              NodeRecord self = context.self();
+              Notes notes = new Notes(context.hostname(), "disk");
+              judge(context.dataDir(), self != null && self.manager(), notes);
+              return notes.findings();
+            });
+    Thread.ofPlatform().daemon().name("doctor-disk").start(measurement);
+    return measurement;
   }
 
   /**
@@ -61,7 +98,7 @@ final class DiskCheck implements Check {
     if (!reason.equals(NO_SPACE)) {
       notes.error(
           "cannot write to %s: %s".formatted(directory, reason),
-          "make the directory writable: until then, changes to the swarm fail");
+          "make the directory writable: until then, this node starts no tasks");
     } else if (freeMebibytes(directory) == 0) {
       notes.error("the file system of %s is full".formatted(directory), FREE_SPACE_FIX);
     } else {

@@ -40,12 +40,18 @@ final class FirewallCheck implements Check {
     }
     NodeRecord next = peers.getFirst();
     List<String> published = published(context, next);
-    judge(
-        next,
-        context.hostname(),
-        hostMode(context.state(), next),
-        NodeRequests.ask(tcp(published), LIMIT, port -> connect(next, port)),
-        notes);
+    var answers = NodeRequests.ask(tcp(published), LIMIT, port -> connect(next, port));
+    if (!answers.isEmpty()
+        && answers.stream().allMatch(answer -> answer.answer() == null)
+        && TcpProbe.accepting(List.of(next), ControlCheck::portOf).isEmpty()) {
+      // ControlCheck reports the link.
+      notes.note(
+          "neither the published ports of %s nor its control port respond"
+              .formatted(next.hostname()),
+          null);
+      return;
+    }
+    judge(next, context.hostname(), hostMode(context.state(), next), answers, notes);
     long udp = published.stream().filter(port -> port.endsWith("/udp")).count();
     if (udp > 0) {
       notes.note(
@@ -109,11 +115,7 @@ final class FirewallCheck implements Check {
                     node.hostname(),
                     "published port %d/tcp is not reachable from %s (%s)"
                         .formatted(port, asker, problem),
-                    hostMode.containsKey(port + TCP)
-                        ? HOST_MODE_FIX
-                        : ("allow the port in the host firewall: add `tcp dport %d accept` to its"
-                                + " INPUT chain; `meshctl doctor --local` on that node names the rule")
-                            .formatted(port)));
+                    hostMode.containsKey(port + TCP) ? HOST_MODE_FIX : ingressFix(port, problem)));
     if (notes.isEmpty()) {
       long open = answers.stream().filter(answer -> Boolean.TRUE.equals(answer.answer())).count();
       long closed = answers.size() - open;
@@ -123,6 +125,14 @@ final class FirewallCheck implements Check {
                   ? ""
                   : ", except %d on which the task is not listening".formatted(closed)));
     }
+  }
+
+  private static String ingressFix(int port, String problem) {
+    return REFUSED.equals(problem)
+        ? "run `meshctl doctor --local` on that node: its meshd is not running or knows no ready task, or its INPUT chain rejects the port"
+        : ("allow the port in the host firewall: add `tcp dport %d accept` to its"
+                + " INPUT chain; `meshctl doctor --local` on that node names the rule")
+            .formatted(port);
   }
 
   /**

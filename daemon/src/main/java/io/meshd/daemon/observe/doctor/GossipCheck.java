@@ -7,13 +7,23 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 
-/** Checks gossip's port: other nodes must answer a packet over UDP and a stream over TCP. */
+/**
+ * Checks gossip's port: other nodes must answer a packet over UDP and a stream over TCP. Where a
+ * packet was lost, a series of pings tells a lossy link from a blocked port.
+ */
 final class GossipCheck implements Check {
   private static final Duration ANSWER = Duration.ofSeconds(2);
-  private static final Duration LIMIT = Duration.ofSeconds(5);
+  private static final Duration LIMIT = Duration.ofMillis(5500);
+  private static final int SERIES = 20;
+  private static final Duration SPACING = Duration.ofMillis(20);
+
+  static final String LOSS_FIX =
+      "look for errors and congestion on the link between the two nodes (`ip -s link`, `mtr`)";
 
   @Override
   public void run(CheckContext context, Notes notes) throws InterruptedException {
@@ -21,9 +31,12 @@ final class GossipCheck implements Check {
     int answering = 0;
     List<NodeRecord> silent = new ArrayList<>();
     for (var answer : NodeRequests.ask(context.peers(), LIMIT, node -> reach(context, node))) {
-      Reached reach = answer.answer() == null ? new Reached(false, false) : answer.answer();
+      List<Reached> pings = Objects.requireNonNullElse(answer.answer(), List.of());
+      Reached reach =
+          new Reached(pings.stream().anyMatch(Reached::udp), pings.stream().anyMatch(Reached::tcp));
       if (reach.udp() && reach.tcp()) {
         answering++;
+        judgeLoss(answer.target(), pings, notes.of("loss"));
       } else if (reach.udp() || reach.tcp()) {
         notes.error(
             "%s does not respond on %s %d, but does on the other protocol"
@@ -55,23 +68,41 @@ final class GossipCheck implements Check {
     return "allow UDP and TCP %d in both directions between the nodes".formatted(port);
   }
 
-  /** Tries twice, because one packet may be lost. */
-  private static Reached reach(CheckContext context, NodeRecord node)
-      throws IOException, InterruptedException {
-    Reached first = once(context, node);
-    if (first.udp() && first.tcp()) {
-      return first;
+  /** A packet counts as lost only if the stream beside it worked: a busy node delays both. */
+  private static void judgeLoss(NodeRecord node, List<Reached> pings, Notes notes) {
+    long lost = pings.stream().filter(ping -> ping.tcp() && !ping.udp()).count();
+    if (lost > 1) {
+      notes.warning(
+          "%d of %d UDP pings to %s were lost"
+              .formatted(lost, pings.size(), CheckContext.label(node)),
+          LOSS_FIX);
     }
-    Reached second = once(context, node);
-    return new Reached(first.udp() || second.udp(), first.tcp() || second.tcp());
   }
 
-  private static Reached once(CheckContext context, NodeRecord node)
+  private static List<Reached> reach(CheckContext context, NodeRecord node)
       throws IOException, InterruptedException {
+    List<Reached> pings = ping(context, node, 1);
+    if (!pings.getFirst().udp() || !pings.getFirst().tcp() || context.lostProbesTo(node)) {
+      pings.addAll(ping(context, node, SERIES));
+    }
+    return pings;
+  }
+
+  private static List<Reached> ping(CheckContext context, NodeRecord node, int count)
+      throws IOException, InterruptedException {
+    List<CompletableFuture<Reached>> sent = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      sent.add(context.members().reach(node.id(), ANSWER));
+      Thread.sleep(SPACING);
+    }
+    List<Reached> results = new ArrayList<>();
     try {
-      return context.members().reach(node.id(), ANSWER).get();
+      for (CompletableFuture<Reached> ping : sent) {
+        results.add(ping.get());
+      }
     } catch (ExecutionException e) {
       throw new IOException(e.getCause());
     }
+    return results;
   }
 }

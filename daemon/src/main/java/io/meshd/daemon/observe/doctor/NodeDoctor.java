@@ -36,6 +36,7 @@ public final class NodeDoctor {
           new Named("names", new NamesCheck()),
           new Named("flows", new FlowCheck()),
           new Named("disk", new DiskCheck()),
+          new Named("log", new LogCheck()),
           new Named("state", new StateSizeCheck()),
           new Named("limits", new DescriptorCheck()),
           new Named("limits", new KernelLimitsCheck()),

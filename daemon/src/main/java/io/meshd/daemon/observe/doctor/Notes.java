@@ -50,6 +50,10 @@ final class Notes {
     add(otherHostname, Result.ERROR, text, fix);
   }
 
+  void addAll(List<Finding> found) {
+    findings.addAll(found);
+  }
+
   /** Whether there is no finding under this check's name. */
   boolean isEmpty() {
     return findings.stream().noneMatch(finding -> finding.check().equals(check));

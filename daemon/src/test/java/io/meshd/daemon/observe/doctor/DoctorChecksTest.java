@@ -259,13 +259,6 @@ class DoctorChecksTest {
         finding.text());
   }
 
-  @ParameterizedTest
-  @CsvSource({"true, WARNING", "false, OK"})
-  void warnsOfEngineThatDoesNotRun(boolean down, Result result) {
-    EngineCheck.judge(down, notes);
-    assertEquals(result, only().result());
-  }
-
   /** Such as an FTP server, which opens a port for each transfer. */
   @Test
   void portsThatServerOpensWhenNeededAreOneNote() throws IOException {

@@ -1,0 +1,58 @@
+package io.meshd.daemon.observe.doctor;
+
+import io.meshd.daemon.state.NodeRecord;
+import java.util.regex.Pattern;
+
+/** Why a node's control port gave no response, as far as the asking node can observe it. */
+enum ControlFailure {
+  /** The connection was accepted, and nothing followed. */
+  HUNG,
+  REFUSED,
+  /** One end did not accept the other's certificate. */
+  CERTIFICATE,
+  SILENT;
+
+  private static final Pattern CERTIFICATE_ERROR =
+      Pattern.compile("(?i)certificate|NotBefore|NotAfter|validity");
+
+  /**
+   * @param error of the request
+   * @param hung whether the request timed out although the port accepts connections
+   */
+  static ControlFailure of(String error, boolean hung) {
+    if (CERTIFICATE_ERROR.matcher(error).find()) {
+      return CERTIFICATE;
+    }
+    if (hung) {
+      return HUNG;
+    }
+    return error.contains("connection refused") ? REFUSED : SILENT;
+  }
+
+  String observation(NodeRecord node) {
+    String observed =
+        switch (this) {
+          case HUNG -> "is open, but its meshd does not respond";
+          case CERTIFICATE -> "is open, but the TLS handshake fails";
+          case REFUSED, SILENT -> "does not respond";
+        };
+    return "TCP %s of %s %s".formatted(node.controlAddress(), node.hostname(), observed);
+  }
+
+  /**
+   * @param from the asking node
+   */
+  String fix(NodeRecord node, String from) {
+    return switch (this) {
+      case HUNG -> CheckContext.SLOW_FIX;
+      case REFUSED ->
+          "check that meshd is running there%s, and that no firewall rejects the port"
+              .formatted(node.manager() ? " and not locked (`meshctl swarm unlock`)" : "");
+      case CERTIFICATE ->
+          "compare the clocks of both nodes; `meshctl doctor --local` checks a node's certificate";
+      case SILENT ->
+          "allow TCP %d from %s to %s, and check that the node is up"
+              .formatted(ControlCheck.portOf(node), from, node.address());
+    };
+  }
+}
