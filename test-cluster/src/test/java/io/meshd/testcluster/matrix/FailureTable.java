@@ -63,7 +63,7 @@ final class FailureTable {
       atFirst(10, "other nodes use its tasks until they notice the silence", SHARED_SERVICE_FAILS);
   private static final Excuse DECLARED_DOWN =
       untilHealed(
-          "the managers cannot tell it from a dead node, and give up its tasks",
+          "a node without heartbeats or gossip cannot report on its tasks, so it is Down",
           TASKS_REPLACED,
           CONNECTIONS_WAIT,
           CONNECTIONS_END);

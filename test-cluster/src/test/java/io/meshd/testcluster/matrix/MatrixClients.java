@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 
 /** The clients of a cell: on every node's published ports, VIPs, DNS and health check. */
@@ -50,7 +51,7 @@ final class MatrixClients implements Closeable {
   }
 
   /** Starts all clients, and waits until they succeed. */
-  void start() throws IOException {
+  void start() {
     MatrixCluster.NODES.forEach(this::startNewConnections);
     MatrixServices.poll("clients before the fault")
         .untilAsserted(() -> assertEquals(List.of(), failing()));
@@ -89,23 +90,26 @@ final class MatrixClients implements Closeable {
     getOnce(NameLookup.resolve(MatrixServices.RESOLVER, "tasks.web"), 80, "/");
   }
 
-  private void connectToEveryTask(String node, String by, Path namespace, String address, int port)
-      throws IOException {
+  private void connectToEveryTask(
+      String node, String by, Path namespace, String address, int port) {
     Set<String> missing = new HashSet<>(MatrixCluster.NODES);
-    for (int i = 0; i < 200 && !missing.isEmpty(); i++) {
-      ClientSocket connection = Netns.callIo(namespace, () -> new ClientSocket(address, port));
-      connections.add(connection);
-      String server = connection.get("/").split(" ", -1)[1];
-      if (missing.remove(server)) {
-        add(
-                node + " " + by + " open to " + server,
-                node.equals(sick) || server.equals(sick) ? OPEN : HEALTHY)
-            .start(namespace, true, () -> connection.get("/"));
-      } else {
-        connection.close();
-      }
-    }
-    assertEquals(Set.of(), missing, "tasks that the " + by + " of " + node + " does not use");
+    Callable<Set<String>> connect =
+        () -> {
+          ClientSocket connection = Netns.callIo(namespace, () -> new ClientSocket(address, port));
+          connections.add(connection);
+          String server = connection.get("/").split(" ", -1)[1];
+          if (missing.remove(server)) {
+            Meaning meaning = node.equals(sick) || server.equals(sick) ? OPEN : HEALTHY;
+            add(node + " " + by + " open to " + server, meaning)
+                .start(namespace, true, () -> connection.get("/"));
+          } else {
+            connection.close();
+          }
+          return missing;
+        };
+    MatrixServices.poll("the " + by + " of " + node + " to use every task")
+        .pollInterval(Duration.ofMillis(10))
+        .until(connect, Set::isEmpty);
   }
 
   private ClientLoop add(String name, Meaning meaning) {
