@@ -104,6 +104,20 @@ class HostFirewallTest {
   }
 
   @Test
+  void doctorReportsThatTheEngineLostItsNatRules() {
+    String finding = "Engine's NAT rules are missing";
+    assertFalse(cluster.meshctl("n1", "doctor", "--local").out().contains(finding));
+    cluster.sh("n1", "iptables-save -t nat >/run/nat.rules && iptables -t nat -F");
+    try {
+      await()
+          .until(
+              () -> cluster.meshctl("n1", "doctor", "--local").out(), out -> out.contains(finding));
+    } finally {
+      cluster.sh("n1", "iptables-restore /run/nat.rules && rm /run/nat.rules");
+    }
+  }
+
+  @Test
   void neighbourFindsNoResolverOnBridge() {
     String[] listener =
         cluster

@@ -1,21 +1,23 @@
 package io.meshd.daemon.observe.doctor;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.control.NodeRequests;
 import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.host.linux.NodeNamespace;
+import io.meshd.daemon.host.linux.SourceNat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/** Checks that the node's Docker Engine responds, if the node has one. */
+/** Checks that the node's Docker Engine responds and has its NAT rules, if the node has one. */
 final class EngineCheck implements Check {
   private static final Path CONFIG = Path.of("/etc/docker/daemon.json");
   private static final Duration LIMIT = Duration.ofSeconds(7);
 
   @Override
-  public void run(CheckContext context, Notes notes) throws InterruptedException {
+  public void run(CheckContext context, Notes notes) throws IOException, InterruptedException {
     judge(context.engine(), LIMIT, notes);
     if (namesResolver()) {
       notes.note(
@@ -42,7 +44,19 @@ final class EngineCheck implements Check {
     return !engine.isDown();
   }
 
-  static void judge(Engine engine, Duration limit, Notes notes) throws InterruptedException {
+  /** The default bridge stands for all: its option is off if the Engine manages no rules. */
+  private static boolean lacksNat(Engine engine) throws IOException {
+    JsonNode bridge = engine.find("/networks/bridge");
+    if (bridge == null
+        || !bridge.at("/Options/com.docker.network.bridge.enable_ip_masquerade").asBoolean()) {
+      return false;
+    }
+    String subnet = bridge.at("/IPAM/Config/0/Subnet").asText();
+    return subnet.contains(".") && SourceNat.isMissing(subnet);
+  }
+
+  static void judge(Engine engine, Duration limit, Notes notes)
+      throws IOException, InterruptedException {
     var response = NodeRequests.ask(List.of(engine), limit, EngineCheck::ping).getFirst();
     Boolean running = response.answer();
     if (running == null) {
@@ -56,6 +70,10 @@ final class EngineCheck implements Check {
               + " cannot start on this node",
           "start it (`systemctl start docker`), or delete its socket if this node should"
               + " not run Docker");
+    } else if (engine.answers() && lacksNat(engine)) {
+      notes.error(
+          "the Docker Engine's NAT rules are missing, so containers on its bridges have no egress",
+          "restart Docker, which restores its rules, and keep the firewall from flushing them");
     } else {
       notes.ok("the Docker Engine is running, or this node has none");
     }

@@ -1,7 +1,10 @@
 package io.meshd.daemon.observe.doctor;
 
 import io.meshd.daemon.ingress.BindError;
+import io.meshd.daemon.state.NodeRecord;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /** Reports published ports that this node cannot bind, and which process holds them. */
 final class PortCheck implements Check {
@@ -13,13 +16,37 @@ final class PortCheck implements Check {
 
   @Override
   public void run(CheckContext context, Notes notes) {
-    judge(context.bindErrors(), notes);
+    Set<String> own =
+        new HashSet<>(
+            List.of(
+                context.dataPort() + "/udp",
+                context.gossipPort() + "/udp",
+                context.gossipPort() + "/tcp"));
+    NodeRecord self = context.self();
+    if (self != null) {
+      own.add(ControlCheck.portOf(self) + "/tcp");
+    }
+    judge(context.bindErrors(), own, notes);
     if (notes.isEmpty()) {
       notes.ok("all published ports are bound (%d)".formatted(context.ports().size()));
     }
   }
 
-  static void judge(List<BindError> errors, Notes notes) {
+  private static String fix(BindError error, Set<String> own) {
+    String move = "publish service %s on another port".formatted(error.serviceName());
+    if (own.contains(error.publishedPort() + "/" + error.protocol())) {
+      return "meshd needs this port itself: " + move;
+    }
+    return error.publishedPort() == DNS_PORT
+        ? "stop that process or bind it to loopback (dnsmasq: bind-interfaces, interface=lo), or "
+            + move
+        : "stop that process, or " + move;
+  }
+
+  /**
+   * @param own the ports that meshd uses between nodes, such as 4789/udp
+   */
+  static void judge(List<BindError> errors, Set<String> own, Notes notes) {
     for (BindError error : errors) {
       String service = error.serviceName();
       switch (error.clients()) {
@@ -27,12 +54,7 @@ final class PortCheck implements Check {
             notes.error(
                 "%s; service %s is not reachable at that address of this node"
                     .formatted(error.message(), service),
-                "stop that process%s, or publish service %s on another port"
-                    .formatted(
-                        error.publishedPort() == DNS_PORT
-                            ? " or bind it to loopback (dnsmasq: bind-interfaces, interface=lo)"
-                            : "",
-                        service));
+                fix(error, own));
         case OF_OTHER_ADDRESSES, ON_LOOPBACK ->
             notes.note(
                 "%s; service %s is reachable at this node's other addresses"

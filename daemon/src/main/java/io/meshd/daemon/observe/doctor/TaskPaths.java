@@ -351,7 +351,7 @@ final class TaskPaths {
         : new Cause(
             false,
             "no firewall rule was found that denies it",
-            ("see this node's findings of `limits`, and check the routes (`ip rule`, `ip route`),"
+            ("see this node's findings of `engine` and `limits`, and check the routes (`ip rule`, `ip route`),"
                     + " NAT and the %s chain (`nft list ruleset`)")
                 .formatted(packet.chain()));
   }

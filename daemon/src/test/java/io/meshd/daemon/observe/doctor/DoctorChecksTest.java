@@ -29,6 +29,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -178,10 +179,19 @@ class DoctorChecksTest {
     assertTrue(only().text().startsWith(text), only().text());
   }
 
+  @Test
+  void portOfMeshdItselfCannotBeFreed() {
+    BindError error = new BindError(4789, "udp", "web", "in use", BindError.Clients.ALL);
+    PortCheck.judge(List.of(error), Set.of("4789/udp"), notes);
+    assertEquals(
+        "meshd needs this port itself: publish service web on another port", only().mend());
+  }
+
   @ParameterizedTest
   @EnumSource(BindError.Clients.class)
   void portIsAnErrorOnlyWhereOrdinaryClientsMissIt(BindError.Clients clients) {
-    PortCheck.judge(List.of(new BindError(443, "tcp", "web", "port 443/tcp", clients)), notes);
+    PortCheck.judge(
+        List.of(new BindError(443, "tcp", "web", "port 443/tcp", clients)), Set.of(), notes);
     boolean missed = clients == BindError.Clients.ALL;
     assertEquals(missed ? Result.ERROR : Result.NOTE, only().result());
     assertEquals(missed, only().mend() != null);

@@ -25,7 +25,7 @@ class EngineCheckTest {
     assertEquals(Result.WARNING, result(engine, Duration.ofMinutes(1)));
   }
 
-  private static Result result(Engine engine, Duration limit) throws InterruptedException {
+  private static Result result(Engine engine, Duration limit) throws Exception {
     Notes notes = new Notes("n1", "engine");
     EngineCheck.judge(engine, limit, notes);
     return notes.findings().getFirst().result();
