@@ -24,6 +24,8 @@ final class DropCheck implements Check {
           + " across the nodes";
   private static final String FOREIGN_SENDER_FIX =
       "find the host outside the swarm that sends VXLAN to this node, and block it";
+  private static final String UNKNOWN_SOURCE_FIX =
+      "find the sender with `meshctl flows --dropped`: repair it if it is a node that is Down, whose replaced tasks still send; block it if it is outside the swarm";
 
   /** What each counter means, and how to fix it. */
   private static final Map<String, Meaning> MEANINGS =
@@ -78,12 +80,12 @@ final class DropCheck implements Check {
               entry(
                   "dropped.spoofed_inner_mac",
                   "frames arrive from a node that does not host their source MAC address",
-                  FOREIGN_SENDER_FIX),
+                  UNKNOWN_SOURCE_FIX),
               entry(
                   "dropped.spoofed_inner_ip",
                   "frames from another node have a source IP that does not belong to their"
                       + " source MAC address",
-                  FOREIGN_SENDER_FIX),
+                  UNKNOWN_SOURCE_FIX),
               entry(
                   "dropped.unsupported_offload",
                   "a task's interface uses an offload that meshd did not offer",
