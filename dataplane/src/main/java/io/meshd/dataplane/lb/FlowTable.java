@@ -293,12 +293,21 @@ public final class FlowTable implements AutoCloseable {
    * @return whether it was still there; of several threads only one gets true
    */
   public boolean remove(BalancedFlow flow) {
+    return removeMatching(flow, -GENERATION);
+  }
+
+  /** Removes a flow only if it still has the state that it was read with. */
+  boolean removeIfCurrent(BalancedFlow flow) {
+    return removeMatching(flow, ~MARK_BITS);
+  }
+
+  private boolean removeMatching(BalancedFlow flow, int wordBits) {
     int network = flow.vni << 8 | flow.protocol;
     int request = hash(network, flow.client, flow.vip, flow.ports);
     int reply = hash(network, flow.backend, flow.peer(), flow.ports);
     long at = layout.record(flow.index);
     lock(request, reply);
-    boolean there = retire(at, flow);
+    boolean there = retire(at, flow, wordBits);
     if (there) {
       unlink(requestHead(request), FlowMemory.NEXT_REQUEST, flow.index + 1);
       unlink(replyHead(reply), FlowMemory.NEXT_REPLY, flow.index + 1);
@@ -312,12 +321,14 @@ public final class FlowTable implements AutoCloseable {
     return there;
   }
 
-  /** Frees the record unless it has become another flow, and copies its last state to the flow. */
-  private boolean retire(long at, BalancedFlow flow) {
+  /**
+   * Frees the record unless these bits of its word changed, and copies its last state to the flow.
+   */
+  private boolean retire(long at, BalancedFlow flow, int wordBits) {
     int word;
     do {
       word = (int) INTS.getVolatile(m, at + FlowMemory.WORD);
-      if ((word & -GENERATION) != (flow.word & -GENERATION) || (word & STATE_BITS) == 0) {
+      if (((word ^ flow.word) & wordBits) != 0 || (word & STATE_BITS) == 0) {
         return false;
       }
     } while (!INTS.compareAndSet(m, at + FlowMemory.WORD, word, word & -GENERATION));
@@ -488,7 +499,7 @@ public final class FlowTable implements AutoCloseable {
             && (nowSeconds == ANY_AGE
                 ? state.isEvictable()
                 : state != FlowState.FREE && isExpired(flow, nowSeconds - flow.seenSeconds))
-            && remove(flow);
+            && removeIfCurrent(flow);
     if (taken) {
       removed.accept(flow);
     }

@@ -371,10 +371,11 @@ public final class LoadBalancer implements AutoCloseable {
   /**
    * Assigns another backend to a connection that its backend did not accept.
    *
-   * @return false if there is none left; the flow is then unchanged
+   * @return false if there is none left, or if another loop has just seen the backend accept; the
+   *     flow is then unchanged
    */
   public boolean reassign(BalancedFlow flow, ServiceTable service, RandomGenerator random) {
-    if (choose(flow, service, random) == null || !flows.remove(flow)) {
+    if (choose(flow, service, random) == null || !flows.removeIfCurrent(flow)) {
       return false;
     }
     forget(flow);

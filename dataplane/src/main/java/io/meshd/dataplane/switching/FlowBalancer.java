@@ -283,6 +283,9 @@ final class FlowBalancer {
       }
     }
     track(network, frame, false);
+    if (acceptsTooLate(frame)) {
+      return drop(DropReason.CONNECT_RETRIED);
+    }
     if (frame.isFragment()) {
       rememberFragment(network, frame, virtual.ip(), sender.ip());
     }
@@ -463,6 +466,9 @@ final class FlowBalancer {
       }
     }
     track(network, frame, false);
+    if (acceptsTooLate(frame)) {
+      return drop(DropReason.CONNECT_RETRIED);
+    }
     if (frame.isFragment()) {
       rememberFragment(network, frame, flow.vip(), destination);
     }
@@ -514,6 +520,17 @@ final class FlowBalancer {
     return flow.state() == FlowState.SYN_SENT
         && frame.hasTcpHeader()
         && (TcpHeader.flags(frame.memory(), frame.transport()) & TcpHeader.RST) != 0;
+  }
+
+  /**
+   * Whether a tracked SYN-ACK left the flow unanswered, because another loop has just reassigned
+   * it. After a lost SYN-ACK, both ends retransmit at the same moment.
+   */
+  private boolean acceptsTooLate(FrameView frame) {
+    return flow.state() == FlowState.SYN_SENT
+        && frame.hasTcpHeader()
+        && flow.state().afterTcp(false, TcpHeader.flags(frame.memory(), frame.transport()))
+            == FlowState.SYN_RECEIVED;
   }
 
   /** Offers the refused connection to another backend; PASS if there is none left. */

@@ -14,6 +14,7 @@ import io.meshd.dataplane.ForwardingSpec.VipBackend;
 import io.meshd.dataplane.ForwardingSpec.VirtualService;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.MacAddress;
+import io.meshd.dataplane.wire.TcpHeader;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.util.Arrays;
@@ -177,6 +178,20 @@ class ServiceTableTest {
     assertTrue(balancer.reassign(flow, both, random));
     assertEquals(3 - refusing, flow.backend());
     assertFalse(balancer.reassign(flow, both, random));
+  }
+
+  @Test
+  void connectionThatWasJustAcceptedKeepsItsBackend() {
+    ServiceTable service = service(Balancing.DEFAULT, one(1), one(2));
+    BalancedFlow repeatedSyn = new BalancedFlow();
+    repeatedSyn.begin(1, TCP, 50, 100, 1, FlowState.SYN_SENT);
+    int backend = opened(repeatedSyn, service).backend();
+    BalancedFlow reply = new BalancedFlow();
+    assertTrue(balancer.flows().findReply(reply, 1, TCP, backend, 50, 1));
+    balancer.flows().track(reply, false, TcpHeader.SYN | TcpHeader.ACK, 0);
+
+    assertFalse(balancer.reassign(repeatedSyn, service, random));
+    assertTrue(balancer.flows().isCurrent(reply));
   }
 
   @Test
