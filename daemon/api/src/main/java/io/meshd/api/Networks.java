@@ -50,16 +50,21 @@ public final class Networks {
     }
 
     public CreateRequest withIpam(Ipam other) {
-      return copy(other, options, labels);
+      return copy(enableIpv6, other, options, labels);
+    }
+
+    public CreateRequest withIpv6() {
+      return copy(true, ipam, options, labels);
     }
 
     /** Replaces the driver options and the labels. */
     public CreateRequest with(
         @Nullable Map<String, String> otherOptions, @Nullable Map<String, String> otherLabels) {
-      return copy(ipam, otherOptions, otherLabels);
+      return copy(enableIpv6, ipam, otherOptions, otherLabels);
     }
 
     private CreateRequest copy(
+        @Nullable Boolean ipv6,
         @Nullable Ipam newIpam,
         @Nullable Map<String, String> newOptions,
         @Nullable Map<String, String> newLabels) {
@@ -69,7 +74,7 @@ public final class Networks {
           scope,
           checkDuplicate,
           enableIpv4,
-          enableIpv6,
+          ipv6,
           newIpam,
           internal,
           attachable,

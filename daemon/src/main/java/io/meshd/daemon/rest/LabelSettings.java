@@ -38,13 +38,8 @@ final class LabelSettings {
               }
               warn.accept("a stored label has no effect: " + error);
             });
-    Objects.requireNonNullElse(spec.labels(), Map.<String, String>of()).keySet().stream()
-        .filter(LabelKeys::hasWrongPrefix)
-        .forEach(
-            key ->
-                warn.accept(
-                    "label %s has no effect: meshd's labels begin with %s"
-                        .formatted(key, LabelKeys.PREFIX)));
+    LabelKeys.wrongPrefixes(spec.labels()).forEach(warn);
+    LabelKeys.wrongPrefixes(spec.taskTemplate().containerSpec().labels()).forEach(warn);
     if (meshds(spec.labels()).isEmpty()) {
       return spec;
     }

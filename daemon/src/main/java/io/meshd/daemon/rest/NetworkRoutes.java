@@ -6,6 +6,7 @@ import io.meshd.api.ApiVersion;
 import io.meshd.api.Json;
 import io.meshd.api.Networks;
 import io.meshd.api.Paths;
+import io.meshd.api.settings.LabelKeys;
 import io.meshd.daemon.command.Ids;
 import io.meshd.daemon.command.Proposer;
 import io.meshd.daemon.control.ClusterAccess;
@@ -378,7 +379,9 @@ final class NetworkRoutes {
     } else if (ipam != null && ipam.options() != null && !ipam.options().isEmpty()) {
       throw new ApiException(400, "IPAM.Options is not supported by meshd: omit it");
     }
-    switch (propose(request, proposer)) {
+    warnings.addAll(LabelKeys.wrongPrefixes(request.labels()));
+    warnings.addAll(LabelKeys.wrongPrefixes(request.options()));
+    switch (ImpliedIpv6.create(request, one -> propose(one, proposer), warnings::add)) {
       case Outcome.Done done ->
           exchange.respond(
               201, new Networks.CreateResponse(done.id(), String.join("; ", warnings)));

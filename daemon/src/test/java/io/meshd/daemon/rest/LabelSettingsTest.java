@@ -1,6 +1,7 @@
 package io.meshd.daemon.rest;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -197,6 +198,20 @@ final class LabelSettingsTest extends ApiOnSocket {
         "POST",
         "/networks/create",
         ("{'Name':'n','Driver':'overlay'," + fields + "}").replace('\'', '"'));
+  }
+
+  @Test
+  void subnetOrOptionTurnsIpv6On() throws IOException {
+    String option = "'EnableIPv6':false,'Options':{'com.docker.network.enable_ipv6':'true'}";
+    assertEquals(201, network(option + ",'Name':'option'").status());
+    assertTrue(get("/networks/option").path("EnableIPv6").asBoolean());
+    assertEquals(201, network("'IPAM':{'Config':[{'Subnet':'fd00:31::/64'}]}").status());
+    assertTrue(get("/networks/n").path("EnableIPv6").asBoolean());
+
+    String two = "'IPAM':{'Config':[{'Subnet':'10.31.0.0/24'},{'Subnet':'10.32.0.0/24'}]}";
+    String warning = network(option + ",'Name':'two'," + two).json().path("Warning").asText();
+    assertTrue(warning.contains("enable_ipv6 has no effect"), warning);
+    assertFalse(get("/networks/two").path("EnableIPv6").asBoolean());
   }
 
   @Test

@@ -2,10 +2,13 @@ package io.meshd.api.settings;
 
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Recognizes the keys of meshd's labels, and finds the valid key that is nearest to a wrong one.
@@ -18,6 +21,9 @@ public final class LabelKeys {
 
   private static final Pattern PORT = Pattern.compile("\\d{1,5}(-\\d{1,5})?(/(tcp|udp))?");
 
+  /** Only the first two parts count: later ones are often names of services. */
+  private static final Pattern SIMILAR_PREFIX = Pattern.compile("([^.]*\\.)?[^.]*mesh");
+
   private LabelKeys() {}
 
   /** The key in lower case and without spaces. */
@@ -29,12 +35,25 @@ public final class LabelKeys {
     return key.toLowerCase(Locale.ROOT).contains("meshd") && canonical(key).startsWith(PREFIX);
   }
 
+  /** A warning for each of the labels or driver options that has a mistyped prefix. */
+  public static List<String> wrongPrefixes(@Nullable Map<String, String> labels) {
+    return labels == null
+        ? List.of()
+        : labels.keySet().stream()
+            .filter(LabelKeys::hasWrongPrefix)
+            .map(
+                key ->
+                    "label %s has no effect: meshd's labels begin with %s".formatted(key, PREFIX))
+            .toList();
+  }
+
   /** Whether a key looks like one of meshd's with a mistyped prefix: {@code meshd.allow-from}. */
-  public static boolean hasWrongPrefix(String key) {
+  private static boolean hasWrongPrefix(String key) {
     String lower = key.toLowerCase(Locale.ROOT);
-    return lower.contains("mesh")
+    return SIMILAR_PREFIX.matcher(lower).lookingAt()
         && !isMeshds(key)
         && (lower.endsWith(FloatingConstraints.KEY.substring(PREFIX.length()))
+            || lower.endsWith(DEFAULT_POLICY.substring(PREFIX.length()))
             || Arrays.stream(ServiceSetting.values())
                 .anyMatch(one -> lower.endsWith("." + one.word())));
   }

@@ -6,11 +6,13 @@ import io.meshd.api.Json;
 import io.meshd.api.settings.LabelKeys;
 import io.meshd.api.settings.ServiceLabels;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.RuleSupport;
 import io.meshd.daemon.state.ServiceRecord;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Reports access rules that are not enforced. A cluster without such rules gets no finding. */
 final class RuleFindings {
@@ -28,8 +30,24 @@ final class RuleFindings {
             "upgrade meshd, then run meshctl node update --availability active " + node.hostname());
       }
     }
-    state.services().values().forEach(service -> storedLabels(service, notes));
+    for (ServiceRecord service : state.services().values()) {
+      storedLabels(service, notes);
+      String owner = "service " + service.name();
+      String fix = "correct the key, and set it as a service label (deploy.labels)";
+      mistyped(owner, service.spec().labels(), fix, notes);
+      mistyped(owner, service.spec().taskTemplate().containerSpec().labels(), fix, notes);
+    }
+    for (NetworkRecord network : state.networks().values()) {
+      String fix = "create the network again with the correct key";
+      mistyped("network " + network.name(), network.labels(), fix, notes);
+      mistyped("network " + network.name(), network.options(), fix, notes);
+    }
     return notes.findings();
+  }
+
+  private static void mistyped(
+      String owner, @Nullable Map<String, String> labels, String fix, Notes notes) {
+    LabelKeys.wrongPrefixes(labels).forEach(text -> notes.warning(owner + ": " + text, fix));
   }
 
   /** Finds labels that an earlier meshd stored without reading them. */

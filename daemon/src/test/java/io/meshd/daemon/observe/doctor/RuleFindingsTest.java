@@ -19,6 +19,18 @@ class RuleFindingsTest {
   }
 
   @Test
+  void namesMistypedPrefixButNoOtherProgramsLabel() {
+    Map<String, String> keys =
+        Map.of("io.mesh.default-policy", "deny", "proxy.sites.meshcentral.allow-from", "lan");
+    cluster.done(
+        TestCluster.createNetwork("n", TestCluster.request("back", null, null, null, true, keys)));
+    assertEquals(
+        List.of(
+            "host1: network back: label io.mesh.default-policy has no effect: meshd's labels begin with io.meshd."),
+        findings());
+  }
+
+  @Test
   void namesDowngradedNode() {
     Map<String, String> deny = Map.of(NetworkRecord.DEFAULT_POLICY, "deny");
     cluster.done(
