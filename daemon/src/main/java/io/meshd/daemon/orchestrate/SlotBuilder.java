@@ -205,7 +205,10 @@ final class SlotBuilder {
   private void stop(Slot slot, TaskRecord task) {
     Instant until = plan.time(task.updatedAt()).plus(stopTimeout(task));
     if (until.isAfter(plan.now())) {
-      if (!leftByScaling(task) && !hasSuccessor(slot, task) && !isStranded(task)) {
+      if (!leftByScaling(task)
+          && !hasSuccessor(slot, task)
+          && !isStranded(task)
+          && !leftOnLockedNode(task)) {
         slot.stopping.add(task);
       }
       plan.wakeAt(until);
@@ -224,14 +227,31 @@ final class SlotBuilder {
    */
   private boolean leftByScaling(TaskRecord task) {
     Services.ServiceSpec previous = service.previousSpec();
-    List<Containers.Mount> mounts = task.spec().containerSpec().mounts();
     return previous != null
         && ServiceSpecs.replicas(previous) < ServiceSpecs.replicas(service.spec())
         && previous.taskTemplate().equals(service.spec().taskTemplate())
         && task.version() < service.version()
         && service.isUpToDate(task)
         && mayStay(task)
-        && (mounts == null || mounts.isEmpty());
+        && !hasMounts(task);
+  }
+
+  /**
+   * Whether the task's node cannot learn that it must stop. Other nodes already avoid the task, so
+   * its successor waits only if both might write to the same volume.
+   */
+  private boolean leftOnLockedNode(TaskRecord task) {
+    NodeRecord node = state.nodes().get(task.nodeId());
+    return node != null
+        && node.impaired()
+        && !node.responds()
+        && !ServiceSpecs.global(service.spec())
+        && !hasMounts(task);
+  }
+
+  private static boolean hasMounts(TaskRecord task) {
+    List<Containers.Mount> mounts = task.spec().containerSpec().mounts();
+    return mounts != null && !mounts.isEmpty();
   }
 
   /** Decides whether and when ended tasks are restarted, by the restart policy and its delay. */

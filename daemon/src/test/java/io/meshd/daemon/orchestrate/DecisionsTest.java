@@ -525,6 +525,24 @@ class DecisionsTest {
   }
 
   @Test
+  void updateDoesNotWaitForTaskOfLockedManager() {
+    var spec = spec("web", 1);
+    cluster.done(createService("s", spec));
+    sim.settle();
+    String locked = sim.running().getFirst().nodeId();
+    sim.stuck = task -> task.nodeId().equals(locked);
+    cluster.done(
+        new Command.SetNodeStatus(
+            sim.at(), locked, NodeRecord.NodeState.UNKNOWN, NodeRecord.LOCKED));
+
+    cluster.done(
+        cluster.update("web", spec.withTaskTemplate(spec.taskTemplate().withForceUpdate(1))));
+    sim.run(Duration.ofSeconds(2));
+
+    assertEquals(1, sim.tasks(task -> task.serving() && !task.nodeId().equals(locked)).size());
+  }
+
+  @Test
   void impairedNodeKeepsRunningTasksAndLosesUnstartedOnes() {
     cluster.done(createService("s", spec("web", 3)));
     sim.settle();

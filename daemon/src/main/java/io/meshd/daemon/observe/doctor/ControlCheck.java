@@ -40,7 +40,7 @@ final class ControlCheck implements Check {
       throws InterruptedException {
     if (locked) {
       notes.error(
-          "this manager is locked and does not count toward the quorum",
+          "this manager is locked and does not count toward the quorum; it keeps the tasks and access rules that it last received",
           "run `meshctl swarm unlock` on this node");
       return false;
     }
