@@ -7,9 +7,11 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 
 /**
@@ -30,8 +32,13 @@ final class GossipCheck implements Check {
     int port = context.gossipPort();
     int answering = 0;
     List<NodeRecord> silent = new ArrayList<>();
-    for (var answer : NodeRequests.ask(context.peers(), LIMIT, node -> reach(context, node))) {
-      List<Reached> pings = Objects.requireNonNullElse(answer.answer(), List.of());
+    // Results count even if their series does not end in time.
+    Map<NodeRecord, List<Reached>> results = new ConcurrentHashMap<>();
+    NodeRequests.Question<NodeRecord, List<Reached>> series =
+        node ->
+            reach(context, node, results.computeIfAbsent(node, _ -> new CopyOnWriteArrayList<>()));
+    for (var answer : NodeRequests.ask(context.peers(), LIMIT, series)) {
+      List<Reached> pings = List.copyOf(results.getOrDefault(answer.target(), List.of()));
       Reached reach =
           new Reached(pings.stream().anyMatch(Reached::udp), pings.stream().anyMatch(Reached::tcp));
       if (reach.udp() && reach.tcp()) {
@@ -79,30 +86,28 @@ final class GossipCheck implements Check {
     }
   }
 
-  private static List<Reached> reach(CheckContext context, NodeRecord node)
+  /** Adds each result to {@code pings} as it arrives, and returns that list. */
+  private static List<Reached> reach(CheckContext context, NodeRecord node, List<Reached> pings)
       throws IOException, InterruptedException {
-    List<Reached> pings = ping(context, node, 1);
+    ping(context, node, 1, pings);
     if (!pings.getFirst().udp() || !pings.getFirst().tcp() || context.lostProbesTo(node)) {
-      pings.addAll(ping(context, node, SERIES));
+      ping(context, node, SERIES, pings);
     }
     return pings;
   }
 
-  private static List<Reached> ping(CheckContext context, NodeRecord node, int count)
+  private static void ping(CheckContext context, NodeRecord node, int count, List<Reached> results)
       throws IOException, InterruptedException {
-    List<CompletableFuture<Reached>> sent = new ArrayList<>();
+    CompletableFuture<?>[] sent = new CompletableFuture<?>[count];
+    long began = System.nanoTime();
     for (int i = 0; i < count; i++) {
-      sent.add(context.members().reach(node.id(), ANSWER));
-      Thread.sleep(SPACING);
+      Thread.sleep(SPACING.multipliedBy(i).minusNanos(System.nanoTime() - began));
+      sent[i] = context.members().reach(node.id(), ANSWER).thenAccept(results::add);
     }
-    List<Reached> results = new ArrayList<>();
     try {
-      for (CompletableFuture<Reached> ping : sent) {
-        results.add(ping.get());
-      }
+      CompletableFuture.allOf(sent).get();
     } catch (ExecutionException e) {
       throw new IOException(e.getCause());
     }
-    return results;
   }
 }
