@@ -82,7 +82,8 @@ final class CellRun {
       if (diagnosis != null) {
         changes.join();
         holdUntil(seconds - DOCTOR_SECONDS);
-        List<String> findings = nodes.doctor(manager);
+        List<String> findings =
+            seconds < row.seconds ? awaitDiagnosis(diagnosis) : nodes.doctor(manager);
         noteTime("doctor responded");
         findings.forEach(finding -> report.note("doctor: " + finding));
         diagnosis.violations(findings, sick).forEach(report::violation);
@@ -95,6 +96,12 @@ final class CellRun {
     noteTime("the fault ended");
     changes.join();
     return ended;
+  }
+
+  /** The short form of a cell waits for the diagnosis, instead of asking at a set time. */
+  private List<String> awaitDiagnosis(Diagnosis diagnosis) {
+    return MatrixServices.poll("doctor's diagnosis")
+        .until(() -> nodes.doctor(manager), found -> diagnosis.violations(found, sick).isEmpty());
   }
 
   private void changeServices() {

@@ -26,7 +26,10 @@ class FailureMatrixTest {
   private static final String SELECTED =
       System.getProperty("meshd.matrix.cells", Boolean.getBoolean("meshd.long") ? ".*" : "");
   private static final String RESULTS = System.getProperty("meshd.matrix.results", "");
-  private static final String FIRST_TIER = "disk-hung/worker|cut-from-leader/follower";
+  private static final String FIRST_TIER = "disk-hung/worker|stalled/worker";
+
+  /** Long enough for gossip to declare a node dead. */
+  private static final int FIRST_TIER_SECONDS = 6;
 
   private @Nullable MatrixCluster cluster;
   private int clusters;
@@ -46,7 +49,7 @@ class FailureMatrixTest {
     MatrixCluster nodes = clusterWith(cell.row().equipment);
     CellReport report = new CellReport(cell);
     report.note("logs: target/logs/" + clusterName());
-    int seconds = SELECTED.isEmpty() ? 0 : cell.row().seconds;
+    int seconds = SELECTED.isEmpty() ? FIRST_TIER_SECONDS : cell.row().seconds;
     if (!report.attempt(
         "the cell ended early", () -> new CellRun(nodes, cell, report).run(seconds))) {
       down();
