@@ -208,7 +208,7 @@ final class SlotBuilder {
       if (!leftByScaling(task)
           && !hasSuccessor(slot, task)
           && !isStranded(task)
-          && !leftOnLockedNode(task)) {
+          && !leftOnImpairedNode(task)) {
         slot.stopping.add(task);
       }
       plan.wakeAt(until);
@@ -237,14 +237,13 @@ final class SlotBuilder {
   }
 
   /**
-   * Whether the task's node cannot learn that it must stop. Other nodes already avoid the task, so
-   * its successor waits only if both might write to the same volume.
+   * Whether the task's node may be unable to stop it. Other nodes already avoid the task, so its
+   * successor waits only if both might write to the same volume.
    */
-  private boolean leftOnLockedNode(TaskRecord task) {
+  private boolean leftOnImpairedNode(TaskRecord task) {
     NodeRecord node = state.nodes().get(task.nodeId());
     return node != null
         && node.impaired()
-        && !node.responds()
         && !ServiceSpecs.global(service.spec())
         && !hasMounts(task);
   }
