@@ -107,8 +107,10 @@ final class HolderReport {
     boolean lasting = unheldTicks > WARN_AFTER;
     if (!heard.isEmpty() && (lasting || !nodeByMac.containsKey(heard.getFirst()))) {
       return new Verdict(
-          "is in use by another machine (" + heard.getFirst() + "), so no node takes it",
-          "choose an unused address outside the DHCP range, or remove it from that machine");
+          "is in use by another machine ("
+              + heard.getFirst()
+              + "), or by a node that this one has no gossip with",
+          "fix any gossip errors first; otherwise choose an unused address outside the DHCP range, or remove it from that machine");
     }
     if (claims.values().stream().anyMatch(claim -> claim.role() != Role.UNABLE)) {
       return lasting

@@ -2,6 +2,7 @@ package io.meshd.daemon.membership;
 
 import io.meshd.daemon.command.Proposer;
 import io.meshd.daemon.control.AgentMessages;
+import io.meshd.daemon.control.ErrorText;
 import io.meshd.daemon.control.LeaderForwarder;
 import io.meshd.daemon.control.Managers;
 import io.meshd.daemon.observe.metrics.MetricsSnapshot;
@@ -138,7 +139,7 @@ public abstract sealed class ClusterMember implements AutoCloseable
     try {
       message.send();
     } catch (IOException e) {
-      LOG.info("cannot notify a manager that {}: {}", what, e.getMessage());
+      LOG.info("cannot notify a manager that {}: {}", what, ErrorText.of(e));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
