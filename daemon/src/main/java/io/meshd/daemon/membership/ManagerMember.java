@@ -98,6 +98,7 @@ public final class ManagerMember extends ClusterMember {
   private final ManagerExit exit;
   private final ManagerLock lock;
   private final DiskProbe disk;
+  private final FallbackWatch fallback;
   private volatile String halted = "";
   private volatile boolean closed;
 
@@ -174,6 +175,7 @@ public final class ManagerMember extends ClusterMember {
     states.subscribe(state -> managersLog.transport().recheck());
     states.subscribe(_ -> followLock());
     probe = new RoleProbe(this, log, context.onRole());
+    fallback = new FallbackWatch(states, client, this::needsFallback);
     log.onBroken(
         words -> {
           LOG.error("reopening the Raft log after a failure: {}", words);
@@ -201,6 +203,13 @@ public final class ManagerMember extends ClusterMember {
       }
       LockSupport.parkNanos(DISK_RETRY.toNanos());
     }
+  }
+
+  /** False while a healthy manager replays its log, which a second state would only slow down. */
+  private boolean needsFallback() {
+    return !hasLeader()
+        && !probe.removed()
+        && (states.live() || log.leader() == null || !disk.problem().isEmpty());
   }
 
   /** Why this node cannot start tasks, or empty. */
@@ -324,6 +333,7 @@ public final class ManagerMember extends ClusterMember {
     heartbeat.start();
     roles.start();
     probe.start();
+    fallback.start();
     Thread.ofVirtual().name("state-relay").start(Supervisor.restarting(this::goLive));
     log.onRole(
         leads -> {
@@ -497,6 +507,7 @@ public final class ManagerMember extends ClusterMember {
   @Override
   public void announcePause(boolean followed) {
     heartbeat.close();
+    fallback.close();
     liveness.close();
     exit.pause(followed);
   }
@@ -510,6 +521,7 @@ public final class ManagerMember extends ClusterMember {
   @Override
   public void close() {
     closed = true;
+    fallback.close();
     probe.close();
     roles.close();
     orchestrator.stop();

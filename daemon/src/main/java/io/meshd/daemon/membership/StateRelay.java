@@ -22,6 +22,7 @@ final class StateRelay implements StateListener, AutoCloseable {
   private volatile ClusterState newest;
   private ClusterState heldBack = ClusterState.empty();
   private volatile boolean live;
+  private long streamedVersion;
 
   /** Loads the state on disk; {@code cache} is closed with this. */
   StateRelay(StateCache cache) {
@@ -31,11 +32,19 @@ final class StateRelay implements StateListener, AutoCloseable {
 
   @Override
   public synchronized void onState(ClusterState state) {
-    if (live || state.version() >= newest.version()) {
+    if ((live && state.version() >= streamedVersion) || state.version() >= newest.version()) {
       publish(state);
       heldBack = ClusterState.empty();
     } else {
       heldBack = state;
+    }
+  }
+
+  /** Passes on a state of {@link FallbackWatch}. The machine's states wait until they reach it. */
+  synchronized void onStreamed(ClusterState state) {
+    if (state.version() > newest.version()) {
+      streamedVersion = state.version();
+      publish(state);
     }
   }
 

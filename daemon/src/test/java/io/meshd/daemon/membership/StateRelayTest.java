@@ -1,6 +1,7 @@
 package io.meshd.daemon.membership;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertSame;
 
 import io.meshd.daemon.control.watch.StateCache;
 import io.meshd.daemon.control.watch.StateFiles;
@@ -49,6 +50,20 @@ final class StateRelayTest {
       assertEquals(states.get(4), relay.state());
     }
     assertEquals(states.get(2).version(), told.getFirst());
+    assertEquals(told.stream().sorted().toList(), told, "never back");
+  }
+
+  @Test
+  void logTakesOverOnlyWhenItReachesTheStreamedState() {
+    List<ClusterState> states = states(5);
+    try (StateRelay relay = relay(states.getFirst())) {
+      relay.goLive();
+      relay.onStreamed(states.get(3).redacted());
+      assertEquals(states.get(3).version(), relay.state().version());
+      states.subList(1, 4).forEach(relay::onState);
+      relay.onStreamed(states.get(3).redacted());
+      assertSame(states.get(3), relay.state());
+    }
     assertEquals(told.stream().sorted().toList(), told, "never back");
   }
 

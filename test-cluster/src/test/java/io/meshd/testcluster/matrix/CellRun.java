@@ -112,6 +112,10 @@ final class CellRun {
     services.createLate(sick);
     services.updateAndScaleWeb();
     noteTime("web was updated and scaled");
+    if (row.getsNewRules) {
+      services.closeSecondPort(sick);
+      noteTime("a new allow-list was enforced");
+    }
   }
 
   private void holdUntil(int second) throws InterruptedException {

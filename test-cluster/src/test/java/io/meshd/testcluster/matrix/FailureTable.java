@@ -99,11 +99,17 @@ final class FailureTable {
     String checks = "disk|nodes|internal";
     Diagnosis hung = ofNode("SICK disk: .*write.* has not finished", checks);
     return List.of(
-        new Row("disk-hung", disk("freeze", "thaw"), PAST_GRACE, WORKER, FOLLOWER).doctor(hung),
-        new Row("disk-hung", disk("freeze", "thaw"), PAST_ISOLATION, LEADER).doctor(hung),
+        new Row("disk-hung", disk("freeze", "thaw"), PAST_GRACE, WORKER, FOLLOWER)
+            .getsNewRules()
+            .doctor(hung),
+        new Row("disk-hung", disk("freeze", "thaw"), PAST_ISOLATION, LEADER)
+            .getsNewRules()
+            .doctor(hung),
         new Row("disk-full", disk("fill", "free"), PAST_GRACE, LEADER, EBPF_WORKER)
+            .getsNewRules()
             .doctor(ofNode("SICK disk: .*(is full|only 0 MiB)", checks)),
         new Row("disk-read-only", disk("protect", "unprotect"), PAST_GRACE, LEADER, WORKER)
+            .getsNewRules()
             .doctor(ofNode("SICK disk: cannot write", checks)),
         new Row("corrupt-state", corrupt("state.json seen-version /run/meshd/view"), 0, WORKER)
             .except(PAUSE),
@@ -162,6 +168,7 @@ final class FailureTable {
     return List.of(
         new Row("cut-from-leader", cutFromLeader(), PAST_GRACE, FOLLOWER, WORKER)
             .onLinkToLeader()
+            .getsNewRules()
             .doctor(silent)
             .except(NO_PATH, NOT_YET_NOTICED),
         new Row("cut-from-all", cutFromAllNodes(), PAST_GRACE, LEADER)

@@ -28,6 +28,7 @@ import org.awaitility.core.ConditionFactory;
 final class MatrixServices {
   static final int WEB_PORT = 8080;
   static final int SHARED_PORT = 8081;
+  private static final int SECOND_PORT = 8082;
   static final String RESOLVER = "10.0.50.1";
 
   /** On every node, a network namespace on the overlay. */
@@ -66,6 +67,7 @@ final class MatrixServices {
     options.addAll(
         words(
             "--replicas 2 --update-order start-first --update-parallelism 0 --update-monitor 1s"));
+    options.add("--publish=" + SECOND_PORT + ":80");
     avoidedNodes.forEach(node -> options.add("--constraint=node.hostname!=" + node));
     new ServiceCommands(nodes.cluster()).create("web", options, Cluster.nginx());
   }
@@ -97,6 +99,16 @@ final class MatrixServices {
       run("service scale -d web=" + replicas);
       poll("scaling web to " + replicas).until(() -> running("web").size() == replicas);
     }
+  }
+
+  /** Closes a port of web with an allow-list, and waits until the node enforces that. */
+  void closeSecondPort(String node) {
+    String request =
+        "curl -s -m 2 -o /dev/null -w %%{http_code} http://%s:%d/ || true"
+            .formatted(Cluster.address(node), SECOND_PORT);
+    poll("the open port").until(() -> nodes.cluster().sh("client", request).contains("200"));
+    run("service update -d --label-add io.meshd.port.%d.allow=none web".formatted(SECOND_PORT));
+    poll("the new allow-list").until(() -> nodes.cluster().sh("client", request).contains("000"));
   }
 
   /** Returns the nodes of the running tasks, by task ID. */

@@ -56,6 +56,8 @@ final class Row {
   /** Whether the fault is on the link to the leader, whose two ends then are both involved. */
   boolean linkToLeader;
 
+  boolean getsNewRules;
+
   /**
    * @param seconds how long the fault lasts; with a diagnosis, also until the service has changed
    *     and doctor has responded
@@ -84,6 +86,12 @@ final class Row {
 
   Row onLinkToLeader() {
     linkToLeader = true;
+    return this;
+  }
+
+  /** The sick node must enforce a rule that is added during the fault. */
+  Row getsNewRules() {
+    getsNewRules = true;
     return this;
   }
 

@@ -42,7 +42,7 @@ public final class StateWatch implements AutoCloseable {
 
   private final ManagerAddresses managers;
   private final ClusterClient client;
-  private final StateCache cache;
+  private final @Nullable StateCache cache;
   private final List<StateListener> listeners = new ArrayList<>();
   private final Backoff backoff = new Backoff();
   private volatile ClusterState state;
@@ -74,18 +74,21 @@ public final class StateWatch implements AutoCloseable {
   private volatile boolean closed;
   private @Nullable Thread thread;
 
-  /** Loads the state on disk. {@link #close} closes {@code cache} too. */
-  public StateWatch(ManagerAddresses managers, ClusterClient client, StateCache cache) {
+  /** Loads the state from the cache, if there is one. {@link #close} closes it too. */
+  public StateWatch(ManagerAddresses managers, ClusterClient client, @Nullable StateCache cache) {
     this(managers, client, cache, REMOVAL);
   }
 
   public StateWatch(
-      ManagerAddresses managers, ClusterClient client, StateCache cache, Duration removal) {
+      ManagerAddresses managers,
+      ClusterClient client,
+      @Nullable StateCache cache,
+      Duration removal) {
     this.removal = removal;
     this.managers = managers;
     this.client = client;
     this.cache = cache;
-    this.state = cache.load();
+    this.state = cache == null ? ClusterState.empty() : cache.load();
   }
 
   /** Calls the listener with the newest state now, on this thread, and with every later one. */
@@ -279,7 +282,9 @@ public final class StateWatch implements AutoCloseable {
     wantFull = false;
     tellVersion = false;
     managers.learn(next);
-    cache.keep(next);
+    if (cache != null) {
+      cache.keep(next);
+    }
     synchronized (listeners) {
       state = next;
       for (StateListener listener : listeners) {
@@ -307,6 +312,8 @@ public final class StateWatch implements AutoCloseable {
     } catch (IOException e) {
       LOG.debug("closing the watch failed", e);
     }
-    cache.close();
+    if (cache != null) {
+      cache.close();
+    }
   }
 }
