@@ -1,8 +1,10 @@
 package io.meshd.testcluster.matrix;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +45,7 @@ class FailureMatrixTest {
   @ParameterizedTest(name = "{0}")
   @MethodSource("cells")
   void faultHasOnlyTheEffectsOfItsRow(Row.Cell cell) throws IOException {
+    assumeTrue(Files.exists(Path.of("/dev/loop-control")), "the nodes' disks need loop devices");
     if (!RESULTS.isEmpty() && CellReport.passedEarlier(cell, Path.of(RESULTS))) {
       return;
     }
