@@ -33,7 +33,7 @@ public abstract class AbstractTaskRuntime<T extends ManagedTask> implements Task
 
   protected final @Nullable T findEnded(String taskId) {
     T task = find(taskId);
-    return task != null && task.stored().phase().terminal() ? task : null;
+    return task != null && task.status().phase().terminal() ? task : null;
   }
 
   /** The task with that ID; the error is the one that Docker gives for an unknown container. */

@@ -33,7 +33,7 @@ public abstract class ManagedTask {
   private final TaskStatus.Listener listener;
   private volatile StoredTask stored;
 
-  /** That of {@link #stored}: it is asked for several times in every reconcile pass. */
+  /** That of {@link #stored} once its step is complete, so an ended task holds no ports. */
   private volatile TaskStatus status;
 
   private boolean draining;
@@ -162,7 +162,7 @@ public abstract class ManagedTask {
     if (stored.phase().terminal()) {
       return;
     }
-    keep(next);
+    save(next);
     if (next.phase().terminal()) {
       beforeEndIsReported();
     }
@@ -175,17 +175,13 @@ public abstract class ManagedTask {
    */
   protected final synchronized void advance(StoredTask next) {
     if (!stored.phase().terminal()) {
-      use(next);
+      stored = next;
       report();
     }
   }
 
-  private void use(StoredTask next) {
-    stored = next;
-    status = next.status();
-  }
-
   private void report() {
+    status = stored.status();
     listener.onStatus(stored.task().id(), status);
     notifyAll();
   }
@@ -195,7 +191,12 @@ public abstract class ManagedTask {
 
   /** Keeps what nobody has to hear of. */
   protected final synchronized void keep(StoredTask next) {
-    use(next);
+    save(next);
+    status = next.status();
+  }
+
+  private void save(StoredTask next) {
+    stored = next;
     try {
       write(next);
     } catch (IOException e) {
