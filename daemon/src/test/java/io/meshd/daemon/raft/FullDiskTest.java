@@ -143,7 +143,8 @@ final class FullDiskTest {
   @Test
   void fullDisksEverywhereRefuseEntriesWithReason() throws Exception {
     managers.proposeAll("n1", "a", 20);
-    for (String node : managers.nodes()) {
+    // The leader comes last. A successor that cannot commit would wait for its log to be reopened.
+    for (String node : List.of("n3", "n2", "n1")) {
       fill(node);
     }
     await()
