@@ -213,9 +213,9 @@ class EncryptedNetworkTest {
   /** Sends a VXLAN header and 100 bytes from n2 to n1, as the meshd on n2 does. */
   private void inject(String header) {
     String frame = "\\x02\\x42".repeat(50);
-    cluster
-        .run("n2", "bash", "-c", "printf '" + header + frame + "' >/dev/udp/10.99.0.1/4789")
-        .orFail();
+    // Without dd, bash would end the datagram at a VNI's byte 0x0a.
+    String send = "printf '%s' | dd bs=1024 iflag=fullblock >/dev/udp/10.99.0.1/4789";
+    cluster.run("n2", "bash", "-c", send.formatted(header + frame)).orFail();
   }
 
   /** Returns the network's VNI as three escaped bytes for printf. */
