@@ -214,8 +214,8 @@ class EncryptedNetworkTest {
   private void inject(String header) {
     String frame = "\\x02\\x42".repeat(50);
     // Without dd, bash would end the datagram at a VNI's byte 0x0a.
-    String send = "printf '%s' | dd bs=1024 iflag=fullblock >/dev/udp/10.99.0.1/4789";
-    cluster.run("n2", "bash", "-c", send.formatted(header + frame)).orFail();
+    String send = "dd bs=1024 iflag=fullblock >/dev/udp/10.99.0.1/4789";
+    cluster.run("n2", "bash", "-c", "printf '" + header + frame + "' | " + send).orFail();
   }
 
   /** Returns the network's VNI as three escaped bytes for printf. */
