@@ -35,6 +35,7 @@ import io.meshd.cli.payload.SecretList;
 import io.meshd.cli.payload.SecretRemove;
 import io.meshd.cli.plugin.PluginInstall;
 import io.meshd.cli.plugin.PluginRemove;
+import io.meshd.cli.service.ServiceAccessShow;
 import io.meshd.cli.service.ServiceCreate;
 import io.meshd.cli.service.ServiceInspect;
 import io.meshd.cli.service.ServiceList;
@@ -108,6 +109,7 @@ final class CommandTree {
       case "network rm" -> new NetworkRemove();
       case "network connect" -> new NetworkConnect();
       case "network disconnect" -> new NetworkDisconnect();
+      case "service access" -> new ServiceAccessShow();
       case "service create" -> new ServiceCreate();
       case "service inspect" -> new ServiceInspect();
       case "service logs" -> new ServiceLogs();
@@ -206,7 +208,8 @@ final class CommandTree {
                   + " update";
           case "node" -> "demote inspect ls promote ps rm update";
           case "network" -> "connect create disconnect inspect ls prune rm";
-          case "service" -> "create inspect logs ls ps publish rm rollback scale unpublish update";
+          case "service" ->
+              "access create inspect logs ls ps publish rm rollback scale unpublish update";
           case "secret", "config" -> "create inspect ls rm";
           case "container" -> "exec ls";
           case "gossip" -> "keys members status";

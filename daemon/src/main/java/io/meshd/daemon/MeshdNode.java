@@ -31,6 +31,7 @@ import io.meshd.daemon.observe.trace.NodeQuestions;
 import io.meshd.daemon.observe.trace.TraceRoutes;
 import io.meshd.daemon.observe.traffic.TrafficRoutes;
 import io.meshd.daemon.reconcile.Reconciler;
+import io.meshd.daemon.rest.AccessRoutes;
 import io.meshd.daemon.rest.ClusterEvents;
 import io.meshd.daemon.rest.HostFacts;
 import io.meshd.daemon.rest.HostNetworks;
@@ -136,6 +137,7 @@ final class MeshdNode implements AutoCloseable {
             new NodeQuestions(
                 cluster, this::readFrom, () -> inspect(parts -> parts.trace()::answer)))
         .addTo(routes);
+    AccessRoutes.register(routes, cluster);
     new DoctorRoutes(cluster, this::readFrom, this::examination, host.hostname(), clock)
         .addTo(routes);
     new TrafficRoutes(cluster, this::readFrom, () -> ofActive(ActiveNode::traffic)).addTo(routes);

@@ -49,6 +49,7 @@ class PackageArrowsTest {
                   "control.certs",
                   "docker.engine",
                   "http",
+                  "observe.access",
                   "reconcile",
                   "state",
                   "tasks",
@@ -66,7 +67,9 @@ class PackageArrowsTest {
                   "host.linux",
                   "http",
                   "ingress",
+                  "observe.access",
                   "state")),
+          Map.entry("observe.access", Set.of("forwarding", "ingress", "state")),
           Map.entry(
               "observe.metrics",
               Set.of("command", "http", "ingress", "raft", "reconcile", "state")),

@@ -56,6 +56,9 @@ public final class Paths {
    */
   public static final String TRACE = MESH + "/trace";
 
+  /** {@code GET} on a manager: {@link Access.Report} of all services, or of {@code ?service=}. */
+  public static final String ACCESS = MESH + "/access";
+
   /** {@code GET} on a manager: {@link Checkups.Checkup} of all nodes. */
   public static final String DOCTOR = MESH + "/doctor";
 

@@ -82,6 +82,13 @@ public final class PolicyCompiler {
         || state.tasks().values().stream().anyMatch(task -> task.lastAccess() != null);
   }
 
+  /** The policy that {@link #complete} gives every node. */
+  static NetworkPolicy policyOf(ClusterState state, NetworkRecord network) {
+    return network.ingress() || !isUsed(state, network)
+        ? NetworkPolicy.NONE
+        : new PolicyCompiler(state, network).policy();
+  }
+
   private NetworkPolicy policy() {
     List<Rule> rules = new ArrayList<>();
     for (Member target : members.all()) {

@@ -217,6 +217,21 @@ class StackPolicyTest {
   }
 
   @Test
+  @Order(0)
+  void serviceAccessPrintsWhatThePageShows() throws IOException {
+    String page = Files.readString(Cluster.folder().resolveSibling("docs/STACKS.md"));
+    assertEquals(shopRows(page), shopRows(cluster.meshctl("n1", "service", "access").orFail()));
+  }
+
+  private static String shopRows(String text) {
+    return text.lines()
+        .filter(line -> line.startsWith("shop_"))
+        .toList()
+        .toString()
+        .replaceAll(" +", " ");
+  }
+
+  @Test
   @Order(1)
   void listedClientsGetIn() {
     SharedCluster.NODES.forEach(this::awaitShop);

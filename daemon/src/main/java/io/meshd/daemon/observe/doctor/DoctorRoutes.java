@@ -132,6 +132,7 @@ public final class DoctorRoutes {
     findings.addAll(
         SchedulerFindings.of(hostname, cluster.control().schedulingProblems(), proposer.state()));
     findings.addAll(RuleFindings.of(hostname, proposer.state()));
+    findings.addAll(AccessFindings.of(hostname, proposer.state()));
     findings.sort(Comparator.comparing(Checkups.Finding::node));
     exchange.respond(200, new Checkup(nodes.nodes(), findings));
   }

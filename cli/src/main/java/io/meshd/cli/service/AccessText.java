@@ -1,0 +1,80 @@
+package io.meshd.cli.service;
+
+import io.meshd.api.Access;
+import io.meshd.api.Access.Admission;
+import io.meshd.api.Access.Way;
+import io.meshd.cli.format.TabWriter;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Formats the output of {@code service access}: a line for each way in, then the warnings. */
+final class AccessText {
+  private AccessText() {}
+
+  static String of(Access.Report report) {
+    List<String> lines = new ArrayList<>();
+    lines.add("SERVICE\tWAY IN\tTASK SEES\tENCRYPTED\tADMITS");
+    Set<String> warnings = new LinkedHashSet<>();
+    for (Way way : report.ways()) {
+      lines.add(
+          String.join(
+              "\t", way.service(), name(way), way.clientAddress(), encrypted(way), admitted(way)));
+      for (Access.Flag flag : way.flags()) {
+        warnings.add(
+            "\n(!) %s: %s\n    fix: %s\n".formatted(way.service(), flag.text(), flag.fix()));
+      }
+    }
+    if (!report.staleNodes().isEmpty()) {
+      warnings.add(
+          "\nThese nodes are not ready, and may enforce older rules: "
+              + String.join(", ", report.staleNodes())
+              + "\n");
+    }
+    return TabWriter.align(lines) + String.join("", warnings);
+  }
+
+  private static String name(Way way) {
+    Access.Port port = way.port();
+    return way.kind().name().toLowerCase(Locale.ROOT)
+        + " "
+        + (port == null ? way.networks().getFirst() : port.describe())
+        + (way.flags().isEmpty() ? "" : " (!)");
+  }
+
+  private static String encrypted(Way way) {
+    Boolean encrypted = way.encrypted();
+    if (encrypted == null) {
+      return "-";
+    }
+    String networks = way.port() == null ? "" : " (" + String.join(", ", way.networks()) + ")";
+    return (encrypted ? "yes" : "no") + networks;
+  }
+
+  private static String admitted(Way way) {
+    if (way.admitted().isEmpty()) {
+      return "nobody";
+    }
+    return way.admitted().stream()
+        .map(one -> client(one) + (way.port() == null ? ports(one) : ""))
+        .collect(Collectors.joining(", ", "", way.audit() ? " (audit mode)" : ""));
+  }
+
+  private static String client(Admission admission) {
+    return admission.client().equals(Access.EVERYBODY) ? "everybody" : admission.client();
+  }
+
+  /** In the syntax of {@code allow-from}. */
+  private static String ports(Admission admission) {
+    String protocol = admission.protocol();
+    int first = admission.firstPort();
+    int last = admission.lastPort();
+    if (first == Admission.ALL.firstPort() && last == Admission.ALL.lastPort()) {
+      return protocol.equals(Admission.ALL.protocol()) ? "" : ":" + protocol;
+    }
+    return ":" + first + (last == first ? "" : "-" + last) + "/" + protocol;
+  }
+}

@@ -1,0 +1,44 @@
+package io.meshd.daemon.observe.access;
+
+import io.meshd.api.Access;
+import io.meshd.daemon.forwarding.ClusterTables;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.TaskRecord;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/** Lists the ways into services, with their flags. Pure. */
+public final class AccessReport {
+  private AccessReport() {}
+
+  public static Access.Report of(ClusterState state, Collection<ServiceRecord> services) {
+    ClusterTables tables = new ClusterTables(state);
+    Map<String, List<TaskRecord>> tasks =
+        state.tasks().values().stream()
+            .filter(task -> !task.status().state().terminal())
+            .sorted(Comparator.comparing(TaskRecord::id))
+            .collect(Collectors.groupingBy(TaskRecord::serviceId));
+    List<Access.Way> all = new ArrayList<>();
+    for (ServiceRecord service : services) {
+      List<Access.Way> ways =
+          new ServiceWays(state, tables, service, tasks.getOrDefault(service.id(), List.of()))
+              .list();
+      Bypasses bypasses = new Bypasses(state, service, ways);
+      ways.forEach(way -> all.add(way.with(bypasses.of(way))));
+    }
+    all.sort(Comparator.comparing(Access.Way::service));
+    return new Access.Report(
+        all,
+        state.nodes().values().stream()
+            .filter(node -> node.status() != NodeRecord.NodeState.READY)
+            .map(NodeRecord::hostname)
+            .sorted()
+            .toList());
+  }
+}

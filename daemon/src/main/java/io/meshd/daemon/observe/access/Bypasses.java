@@ -1,0 +1,156 @@
+package io.meshd.daemon.observe.access;
+
+import io.meshd.api.Access;
+import io.meshd.api.Access.Admission;
+import io.meshd.api.Access.Flag;
+import io.meshd.api.Access.Kind;
+import io.meshd.api.Access.Way;
+import io.meshd.api.Services;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.ServiceAccess;
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.ipam.AddressSet;
+import io.meshd.ipam.Cidr;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Finds the ways into a service that undo its policy, an allow-list or encryption. Pure. */
+final class Bypasses {
+  /** Where meshd and the Engine look first for the subnets of the tasks' egress bridges. */
+  private static final Cidr BRIDGES = Cidr.parse("172.16.0.0/12");
+
+  private static final int BRIDGE_PREFIX = 16;
+  private static final String POLICY = "policy";
+
+  private final ClusterState state;
+  private final ServiceRecord service;
+  private final List<Way> ways;
+
+  Bypasses(ClusterState state, ServiceRecord service, List<Way> ways) {
+    this.state = state;
+    this.service = service;
+    this.ways = ways;
+  }
+
+  List<Flag> of(Way way) {
+    Access.Port port = way.port();
+    if (port != null) {
+      String address = port.address();
+      if (address != null && InetAddress.ofLiteral(address).isLoopbackAddress()) {
+        return List.of(); // only the node's own programs connect, which no rule covers
+      }
+      return Stream.of(ofPolicy(way, port), ofAllowList(way, port))
+          .flatMap(Optional::stream)
+          .toList();
+    }
+    return way.kind() == Kind.LOCAL && hasAllowFrom()
+        ? List.of(
+            new Flag(
+                POLICY,
+                "allow-from does not apply to " + way.describe() + ", which is not an overlay",
+                "detach the service from that network, or remove allow-from and use a firewall"))
+        : List.of();
+  }
+
+  private boolean hasAllowFrom() {
+    ServiceAccess access = ServiceAccess.of(service.spec());
+    Services.Policy policy = access == null ? null : access.policy();
+    return policy != null && policy.allowFrom() != null && !"audit".equals(policy.mode());
+  }
+
+  /**
+   * A task reaches a published port like any other client. A port without a list on a default-deny
+   * network is not flagged, because that is how a public proxy is meant to be set up.
+   */
+  private Optional<Flag> ofPolicy(Way way, Access.Port port) {
+    List<Way> overlays = ways.stream().filter(other -> other.kind() == Kind.OVERLAY).toList();
+    if (overlays.isEmpty() && hasAllowFrom() && isOpen(way, port)) {
+      return Optional.of(
+          new Flag(
+              POLICY,
+              way.describe() + " admits everybody, because allow-from applies only to overlays",
+              "give the port an allow-list instead (" + listLabel(port) + ")"));
+    }
+    if (overlays.stream().allMatch(overlay -> isOpen(overlay, port))) {
+      return Optional.empty();
+    }
+    String text = "tasks that the policy denies can connect through " + way.describe();
+    String intended =
+        "; if this is intended, add *:%d/%s to allow-from"
+            .formatted(port.target(), port.protocol());
+    if (isOpen(way, port)) {
+      String fix = "give the port an allow-list (" + listLabel(port) + ")" + intended;
+      return hasAllowFrom()
+          ? Optional.of(new Flag(POLICY, text + ", which admits everybody", fix))
+          : Optional.empty();
+    }
+    return listedTaskAddress(way, port)
+        .map(
+            address ->
+                new Flag(
+                    POLICY,
+                    text + ", whose allow-list includes " + address,
+                    "limit the list to the clients' addresses" + intended));
+  }
+
+  /** A task has its egress address on its own node, and an address of its node elsewhere. */
+  private Optional<String> listedTaskAddress(Way way, Access.Port port) {
+    AddressSet listed = AddressSet.parse(way.admitted().stream().map(Admission::client).toList());
+    Optional<String> node =
+        state.nodes().values().stream()
+            .flatMap(
+                each ->
+                    Stream.of(each.address(), each.vtep())
+                        .filter(address -> listed.contains(InetAddress.ofLiteral(address)))
+                        .map(address -> "node %s (%s)".formatted(each.hostname(), address)))
+            .min(String::compareTo);
+    if (node.isPresent()) {
+      return node;
+    }
+    String own = port.address();
+    if (own != null && listed.contains(InetAddress.ofLiteral(own))) {
+      return Optional.of("the subnet of " + own + ", in which nodes have addresses");
+    }
+    return listed.ipv4().stream()
+        .filter(block -> block.prefix() <= BRIDGE_PREFIX && block.overlaps(BRIDGES))
+        .findFirst()
+        .map(block -> block + ", in which tasks usually have their egress addresses");
+  }
+
+  private Optional<Flag> ofAllowList(Way way, Access.Port port) {
+    if (!isOpen(way, port)) {
+      return Optional.empty();
+    }
+    return ways.stream()
+        .filter(other -> hasSameTarget(other, port) && !isOpen(other, port))
+        .findFirst()
+        .map(
+            listed ->
+                new Flag(
+                    "allow-list",
+                    "%s admits everybody to the target of %s, which has an allow-list"
+                        .formatted(way.describe(), listed.describe()),
+                    "give this port an allow-list too (" + listLabel(port) + ")"));
+  }
+
+  private static boolean hasSameTarget(Way way, Access.Port port) {
+    Access.Port other = way.port();
+    return other != null
+        && other.target() == port.target()
+        && other.protocol().equals(port.protocol());
+  }
+
+  /** Whether the way admits everybody to the port's target. */
+  private static boolean isOpen(Way way, Access.Port port) {
+    return way.admitted().stream()
+        .filter(one -> one.client().equals(Access.EVERYBODY))
+        .filter(one -> one.equals(Admission.ALL) || one.protocol().equals(port.protocol()))
+        .anyMatch(one -> one.firstPort() <= port.target() && port.target() <= one.lastPort());
+  }
+
+  private static String listLabel(Access.Port port) {
+    return "io.meshd.port." + port.published() + ".allow";
+  }
+}

@@ -1,0 +1,23 @@
+package io.meshd.daemon.observe.doctor;
+
+import io.meshd.api.Access;
+import io.meshd.api.Checkups.Finding;
+import io.meshd.daemon.observe.access.AccessReport;
+import io.meshd.daemon.state.ClusterState;
+import java.util.List;
+
+/** Repeats the flags of {@code meshctl service access}. */
+final class AccessFindings {
+  private AccessFindings() {}
+
+  /** {@code leader}: its hostname. */
+  static List<Finding> of(String leader, ClusterState state) {
+    Notes notes = new Notes(leader, "access");
+    for (Access.Way way : AccessReport.of(state, state.services().values()).ways()) {
+      for (Access.Flag flag : way.flags()) {
+        notes.warning("service " + way.service() + ": " + flag.text(), flag.fix());
+      }
+    }
+    return notes.findings().stream().distinct().toList();
+  }
+}

@@ -1,0 +1,144 @@
+package io.meshd.daemon.observe.access;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.api.Access;
+import io.meshd.api.Access.Admission;
+import io.meshd.api.Access.Way;
+import io.meshd.api.Json;
+import io.meshd.api.Services;
+import io.meshd.api.Services.PortConfig;
+import io.meshd.daemon.state.NetworkRecord;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.TaskState;
+import io.meshd.daemon.state.TestCluster;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class AccessReportTest {
+  private final TestCluster cluster = TestCluster.of(2);
+
+  @BeforeEach
+  void createNetworks() {
+    network("open", Map.of());
+    network("closed", Map.of(NetworkRecord.DEFAULT_POLICY, "deny"));
+    network("audited", Map.of(NetworkRecord.DEFAULT_POLICY, "audit"));
+    network("secret", Map.of(NetworkRecord.ENCRYPTED_OPTION, ""));
+    cluster.done(TestCluster.createService("app", TestCluster.spec("app", 1, "open")));
+  }
+
+  private void network(String name, Map<String, String> options) {
+    cluster.done(
+        TestCluster.createNetwork(
+            name, TestCluster.request(name, null, null, null, true, options)));
+  }
+
+  private static Services.ServiceSpec spec(
+      String networks, @Nullable String rule, PortConfig... ports) {
+    ObjectNode spec = Json.MAPPER.valueToTree(TestCluster.spec("db", 1, networks.split(" ", -1)));
+    ObjectNode endpoint = spec.putObject("EndpointSpec");
+    endpoint.set("Ports", Json.MAPPER.valueToTree(ports));
+    if (rule != null) {
+      endpoint.set("Policy", Json.MAPPER.valueToTree(new Services.Policy(List.of(rule), null)));
+    }
+    return Json.MAPPER.convertValue(spec, Services.ServiceSpec.class);
+  }
+
+  private void start(Services.ServiceSpec spec) {
+    cluster.done(TestCluster.createService("db", spec));
+    cluster.tasks("db", "n1", "db1");
+    cluster.report(TaskState.RUNNING, "db1");
+  }
+
+  private Access.Report report() {
+    return AccessReport.of(cluster.state(), List.of(cluster.service("db")));
+  }
+
+  private String flags() {
+    return report().ways().stream()
+        .flatMap(way -> way.flags().stream())
+        .map(Access.Flag::undoes)
+        .collect(Collectors.joining(" "));
+  }
+
+  private static PortConfig port(int published, String mode, @Nullable String allow) {
+    boolean floating = mode.equals("floating");
+    return new PortConfig(null, "tcp", 80, published, floating ? "ingress" : mode)
+        .with(null, allow == null ? null : List.of(allow), floating ? List.of("192.0.2.50") : null);
+  }
+
+  @Test
+  void ruleAdmitsItsClientOnlyOnTheNetworksThatItIsOn() {
+    start(spec("open closed", "app:53/udp"));
+
+    assertEquals(
+        List.of(List.of(), List.of(new Admission("app", "udp", 53, 53))),
+        report().ways().stream().map(Way::admitted).toList());
+  }
+
+  @Test
+  void auditModeAdmitsEverybody() {
+    start(spec("audited", null));
+
+    assertEquals(List.of(Admission.ALL), report().ways().getFirst().admitted());
+    assertTrue(report().ways().getFirst().audit());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "open,   app,      ingress,  ,               policy",
+    "open,   app,      host,     ,               policy",
+    "open,   app,      ingress,  NODE,           policy",
+    "open,   app,      host,     172.16.0.0/12,  policy",
+    "open,   app,      floating, 192.0.2.0/24,   policy",
+    "open,   *:80/udp, ingress,  ,               policy",
+    "closed, ,         ingress,  NODE,           policy",
+    "open,   app,      ingress,  203.0.113.0/24, ''",
+    "open,   *:80,     ingress,  NODE,           ''",
+    "open,   ,         ingress,  NODE,           ''",
+    "closed, ,         ingress,  ,               ''"
+  })
+  void portThatDeniedTasksCanUseIsFlagged(
+      String network, @Nullable String rule, String mode, @Nullable String allow, String expected) {
+    String node = cluster.state().nodes().values().iterator().next().address();
+    start(spec(network, rule, port(8080, mode, "NODE".equals(allow) ? node : allow)));
+
+    assertEquals(expected, flags());
+  }
+
+  @Test
+  void secondPortToTheSameTargetUndoesTheAllowList() {
+    start(spec("open", null, port(8080, "ingress", "203.0.113.0/24"), port(8081, "host", null)));
+
+    assertEquals("allow-list", flags());
+    assertEquals(1, report().ways().getLast().flags().size());
+  }
+
+  @Test
+  void outdatedTaskKeepsItsNetworkAndItsPortUnencrypted() {
+    start(spec("open", null, port(8080, "ingress", null)));
+    cluster.done(cluster.update("db", spec("secret", null, port(8080, "ingress", null))));
+
+    assertEquals(
+        List.of("network open false", "network secret true", "port *:8080->80/tcp false"),
+        report().ways().stream().map(way -> way.describe() + " " + way.encrypted()).toList());
+  }
+
+  @Test
+  void namesNodesThatMayHaveOlderRules() {
+    start(spec("open", "app"));
+    assertEquals(List.of(), report().staleNodes());
+
+    cluster.status(2, NodeRecord.NodeState.DOWN);
+
+    assertEquals(1, report().staleNodes().size());
+  }
+}
