@@ -89,7 +89,8 @@ class PackageTest {
   @Test
   @Order(2)
   void installationStartsAndEnablesDaemon() {
-    String said = run("dpkg -i /root/meshd.deb 2>&1");
+    // The AOT training has a time limit, and must not share one session's CPU time with the build.
+    String said = run("setsid --wait dpkg -i /root/meshd.deb 2>&1");
     assertFalse(said.contains("could not create all AOT caches"), said);
     assertEquals("meshd version " + Version.TEXT, run("meshd --version"));
     assertEquals("meshctl version " + Version.TEXT, run("meshctl --version"));
