@@ -51,7 +51,7 @@ final class ServiceWays {
     List<Way> ways = new ArrayList<>();
     overlays().forEach(network -> ways.add(overlay(network)));
     localNetworks().forEach(name -> ways.add(local(name)));
-    List<NetworkRecord> carriers = carriers();
+    List<NetworkRecord> carriers = tables.ports(service).isEmpty() ? List.of() : carriers();
     for (IngressPort port : tables.ports(service)) {
       targets(port).forEach(target -> ways.add(ingress(port, target, carriers)));
     }
