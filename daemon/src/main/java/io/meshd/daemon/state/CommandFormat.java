@@ -89,8 +89,11 @@ public final class CommandFormat {
   /** Allow-lists, policies, routes, floating and fixed addresses, and access to the host. */
   public static final int ACCESS_AND_ADDRESSES = 11;
 
+  /** Published ports on an encrypted ingress network, or on a network that the service chooses. */
+  public static final int PUBLISH_NETWORK = 12;
+
   /** The highest format that this meshd knows. */
-  public static final int CURRENT = ACCESS_AND_ADDRESSES;
+  public static final int CURRENT = PUBLISH_NETWORK;
 
   /** The format of managers that announce none and of entries without a number. */
   static final int FIRST = 1;
