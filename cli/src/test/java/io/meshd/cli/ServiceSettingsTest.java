@@ -81,6 +81,13 @@ class ServiceSettingsTest {
   }
 
   @Test
+  void publishNetworkIsSetAndReset() throws IOException {
+    String field = "/EndpointSpec/PublishNetwork";
+    assertEquals("'back'", update("--publish-network back").at(field));
+    assertEquals("", update("--publish-network=").at(field));
+  }
+
+  @Test
   void removingLastAllowedServiceAdmitsNobody() throws IOException {
     String list = "/EndpointSpec/Policy/AllowFrom";
     assertEquals("['app:80','db']", update("--allow-from-add db").at(list));

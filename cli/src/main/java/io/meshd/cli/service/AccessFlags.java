@@ -30,10 +30,21 @@ final class AccessFlags {
   @Option(names = "--shm-size", paramLabel = "bytes", description = "Size of /dev/shm")
   @Nullable String shmSize;
 
+  @Option(
+      names = "--publish-network",
+      paramLabel = "string",
+      description = "Network over which ingress ports reach the tasks (\"\" for the default)")
+  @Nullable String publishNetwork;
+
   void applyTo(SpecTree spec) {
     set(policyMode, v -> put(spec, ServiceSetting.POLICY_MODE, "policy-mode", v));
     set(privileged, v -> put(spec, ServiceSetting.PRIVILEGED, "privileged", v.toString()));
     set(shmSize, v -> put(spec, ServiceSetting.SHM_SIZE, "shm-size", v));
+    if ("".equals(publishNetwork)) {
+      ServiceSetting.PUBLISH_NETWORK.remove(spec.root());
+    } else {
+      set(publishNetwork, v -> put(spec, ServiceSetting.PUBLISH_NETWORK, "publish-network", v));
+    }
   }
 
   /** The lists of {@code service create}. */

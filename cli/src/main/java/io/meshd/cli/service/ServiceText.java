@@ -322,6 +322,7 @@ final class ServiceText {
       field(" Mode:\t\t", policy.mode());
     }
     list("Routes:\t\t", spec.routes());
+    field("Publish network:\t", spec.publishNetwork());
     Services.FixedAddresses addresses = spec.addresses();
     if (addresses != null) {
       line("Fixed addresses:");

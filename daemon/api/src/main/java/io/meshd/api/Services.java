@@ -396,6 +396,7 @@ public final class Services {
    * @param policy meshd's own field: who may connect to the tasks; null for the networks' defaults
    * @param routes meshd's own field: the subnets (CIDR) for which the tasks route
    * @param addresses meshd's own field: addresses chosen by the user
+   * @param publishNetwork meshd's own field: the overlay over which ingress ports reach the tasks
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record EndpointSpec(
@@ -405,7 +406,21 @@ public final class Services {
       @Extension @JsonProperty("IngressDNSRR") @Nullable Boolean ingressDnsrr,
       @Extension @JsonProperty("Policy") @Nullable Policy policy,
       @Extension @JsonProperty("Routes") @Nullable List<String> routes,
-      @Extension @JsonProperty("Addresses") @Nullable FixedAddresses addresses) {
+      @Extension @JsonProperty("Addresses") @Nullable FixedAddresses addresses,
+      @Extension @JsonProperty("PublishNetwork") @Nullable String publishNetwork) {
+
+    /** Creates a spec that chooses no network for its ports. */
+    public EndpointSpec(
+        @Nullable String mode,
+        @Nullable List<PortConfig> ports,
+        @Nullable Balancing balancing,
+        @Nullable Boolean ingressDnsrr,
+        @Nullable Policy policy,
+        @Nullable List<String> routes,
+        @Nullable FixedAddresses addresses) {
+      this(mode, ports, balancing, ingressDnsrr, policy, routes, addresses, null);
+    }
+
     /** Creates a spec without meshd's own fields. */
     public EndpointSpec(@Nullable String mode, @Nullable List<PortConfig> ports) {
       this(mode, ports, null, null);
@@ -423,7 +438,14 @@ public final class Services {
     /** Replaces Docker's fields, and keeps meshd's own. */
     public EndpointSpec with(@Nullable String otherMode, @Nullable List<PortConfig> otherPorts) {
       return new EndpointSpec(
-          otherMode, otherPorts, balancing, ingressDnsrr, policy, routes, addresses);
+          otherMode,
+          otherPorts,
+          balancing,
+          ingressDnsrr,
+          policy,
+          routes,
+          addresses,
+          publishNetwork);
     }
   }
 

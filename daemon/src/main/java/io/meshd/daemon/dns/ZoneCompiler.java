@@ -187,7 +187,7 @@ final class ZoneCompiler {
     Map<String, List<Attachment>> here = new TreeMap<>();
     for (TaskRecord task : ownTasks) {
       if (!task.status().state().terminal()) {
-        here.put(task.id(), task.attachments());
+        here.put(task.id(), task.ownAttachments(state));
       }
     }
     state.endpoints().values().stream()

@@ -13,6 +13,7 @@ import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeAddress;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.NodeRecord.NodeState;
+import io.meshd.daemon.state.PublishNetwork;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
@@ -241,6 +242,7 @@ final class IngressCompiler {
       if (task.serving()
           && !task.attachments().isEmpty()
           && !task.isAheadOf(state, nodeId)
+          && !awaitsEncryption(task)
           && node != null) {
         Attachment at = task.attachments().getFirst();
         byService
@@ -265,6 +267,21 @@ final class IngressCompiler {
     }
     byService.replaceAll((service, all) -> NodeRecord.preferUp(all, backend -> backend.node.up()));
     return byService;
+  }
+
+  /** Whether the task is from before its service's first port, and would get that in plaintext. */
+  private boolean awaitsEncryption(TaskRecord task) {
+    ServiceRecord service = state.services().get(task.serviceId());
+    if (service == null || service.isUpToDate(task)) {
+      return false;
+    }
+    List<PortConfig> before =
+        service.portsBefore().getOrDefault(task.specVersion(), service.ports());
+    NetworkRecord network = state.networks().get(task.attachments().getFirst().networkId());
+    return !ServiceSpecs.publishesIngress(before)
+        && network != null
+        && !network.encrypted()
+        && PublishNetwork.isIngressEncrypted(state.networks());
   }
 
   /** Whether nodes have addresses on the endpoint's network, to connect from. */

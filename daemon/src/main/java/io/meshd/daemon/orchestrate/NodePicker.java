@@ -9,6 +9,7 @@ import io.meshd.daemon.state.HostAccessCheck;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.PayloadReference;
+import io.meshd.daemon.state.PublishNetwork;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
@@ -124,7 +125,7 @@ final class NodePicker {
         task,
         ServiceSpecs.reserved(task),
         GenericResources.reserved(task),
-        networks(service),
+        PublishNetwork.taskNetworks(service.spec(), state.networks()),
         fixedHostPorts(service.ports()),
         ServiceSpecs.needsFormat10(task),
         ServiceSpecs.container(service.spec()) ? EngineFeature.newestRequired(task) : null);
@@ -404,19 +405,5 @@ final class NodePicker {
     return maxReplicas > 0 && placesInUse(demand.service, node) >= maxReplicas
         ? Optional.of(Obstacle.MAX_REPLICAS)
         : Optional.empty();
-  }
-
-  /** The networks that the service's tasks may be on. */
-  private List<NetworkRecord> networks(ServiceRecord service) {
-    List<Services.NetworkAttachmentConfig> chosen = ServiceSpecs.networks(service.spec());
-    if (!chosen.isEmpty()) {
-      return chosen.stream()
-          .map(one -> state.networks().get(one.target()))
-          .filter(Objects::nonNull)
-          .toList();
-    }
-    return ServiceSpecs.publishesIngress(service.ports())
-        ? state.networks().values().stream().filter(NetworkRecord::ingress).toList()
-        : List.of();
   }
 }

@@ -203,9 +203,19 @@ final class LiveState {
     }
     TaskRecord present =
         there.size() == task.attachments().size() ? task : task.withAttachments(List.copyOf(there));
+    if (!there.isEmpty() && !there.contains(task.attachments().getFirst()) && publishes(task)) {
+      // Published connections would take the next network, which may not be encrypted.
+      return withAnswers(
+          present.with(task.desiredState(), task.status().withOpenPorts(null)), null);
+    }
     // The announcement never comes if gossip is blocked.
     boolean byState = heard == Heard.AWAITED && announced == null && !preserves(task);
     return hasAnnouncement && !byState ? withAnswers(present, announced) : present;
+  }
+
+  private boolean publishes(TaskRecord task) {
+    ServiceRecord service = state.services().get(task.serviceId());
+    return service != null && ServiceSpecs.publishesIngress(service.ports());
   }
 
   /** Whether the task needs reply routes, of which only its announcement tells. */

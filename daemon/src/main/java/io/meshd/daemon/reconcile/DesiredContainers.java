@@ -40,7 +40,7 @@ final class DesiredContainers {
       return null;
     }
     List<DesiredContainer.Network> networks = new ArrayList<>();
-    for (Attachment attachment : task.attachments()) {
+    for (Attachment attachment : task.interfaces(state)) {
       NetworkRecord network = state.networks().get(attachment.networkId());
       if (network == null) {
         throw new IOException("network " + attachment.networkId() + " not found");

@@ -40,7 +40,7 @@ final class DesiredTasks {
     filled = withResources(task, filled);
     ContainerSpec spec = filled.containerSpec();
     List<TaskNetwork> networks = new ArrayList<>();
-    for (Attachment attachment : task.attachments()) {
+    for (Attachment attachment : task.interfaces(state)) {
       NetworkRecord network = state.networks().get(attachment.networkId());
       if (network == null) {
         throw new IOException("network " + attachment.networkId() + " not found");
@@ -53,7 +53,7 @@ final class DesiredTasks {
               network.subnetOf(attachment.address()).prefixLength(),
               attachment.mac(),
               OverlayNetwork.mtu(network, underlay),
-              network.internal(),
+              network.internal() || !task.ownAttachments(state).contains(attachment),
               network.ipv6WithPrefix(attachment.address()),
               network.subnetsBeside(attachment.address())));
     }
@@ -135,7 +135,7 @@ final class DesiredTasks {
     NetworkRecord first =
         task.attachments().isEmpty()
             ? null
-            : state.networks().get(task.attachments().getFirst().networkId());
+            : state.networks().get(task.ownAttachments(state).getFirst().networkId());
     List<String> nameservers = new ArrayList<>(dns(spec, "Nameservers"));
     if (first != null && !first.ingress()) {
       nameservers.retainAll(ResolvConf.loopback(nameservers));

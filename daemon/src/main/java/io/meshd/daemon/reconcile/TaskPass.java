@@ -31,7 +31,7 @@ import java.util.function.Predicate;
 
 /** The steps of a reconcile pass that concern this node's tasks, in the order in which they run. */
 final class TaskPass {
-  /** The interface of the task's first attachment, which published ports lead to. */
+  /** The usual interface of the task's first attachment, which published ports lead to. */
   private static final String FIRST_OVERLAY = "eth0";
 
   private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(2);

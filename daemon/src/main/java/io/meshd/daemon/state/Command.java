@@ -257,6 +257,11 @@ public sealed interface Command {
     }
 
     @Override
+    public int meaning() {
+      return CommandFormat.PUBLISH_NETWORK;
+    }
+
+    @Override
     public int format() {
       return ServiceSpecs.format(spec);
     }
@@ -296,7 +301,7 @@ public sealed interface Command {
 
     @Override
     public int meaning() {
-      return CommandFormat.EARLIER_PORTS;
+      return CommandFormat.PUBLISH_NETWORK;
     }
   }
 
@@ -328,6 +333,11 @@ public sealed interface Command {
     public int format() {
       return jobIteration == null ? CommandFormat.FIRST : CommandFormat.JOBS;
     }
+
+    @Override
+    public int meaning() {
+      return CommandFormat.PUBLISH_NETWORK;
+    }
   }
 
   /** {@code nodeId}: empty for a pending task; {@code message} then says why it is pending. */
@@ -335,7 +345,12 @@ public sealed interface Command {
       String id, long slot, String nodeId, TaskState desiredState, @Nullable String message) {}
 
   /** Assigns pending tasks to nodes. */
-  record AssignTasks(String at, List<Assignment> assignments) implements Command {}
+  record AssignTasks(String at, List<Assignment> assignments) implements Command {
+    @Override
+    public int meaning() {
+      return CommandFormat.PUBLISH_NETWORK;
+    }
+  }
 
   record Assignment(String taskId, String nodeId) {}
 

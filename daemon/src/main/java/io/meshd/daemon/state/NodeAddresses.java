@@ -95,8 +95,9 @@ final class NodeAddresses {
         .forEach(network -> needed.add(network.id()));
     draft.services.values().stream()
         .filter(service -> ServiceSpecs.publishesIngress(service.ports()))
-        .filter(service -> !ServiceSpecs.networks(service.spec()).isEmpty())
-        .forEach(service -> needed.add(ServiceSpecs.networks(service.spec()).getFirst().target()));
+        .flatMap(
+            service -> PublishNetwork.overlays(service.spec(), draft.networks).stream().limit(1))
+        .forEach(network -> needed.add(network.id()));
     return new TreeSet<>(needed);
   }
 }

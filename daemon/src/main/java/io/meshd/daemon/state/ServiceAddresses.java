@@ -103,13 +103,15 @@ final class ServiceAddresses {
   }
 
   /**
-   * The networks that the service's tasks are attached to, in order: the spec's; without any,
-   * {@code ingress} if a port is published in ingress mode.
+   * The networks that the service's tasks are attached to, beginning with the {@link
+   * PublishNetwork}.
    */
   static List<NetworkRecord> taskNetworks(Draft draft, Services.ServiceSpec spec) {
     List<Services.NetworkAttachmentConfig> networks = ServiceSpecs.networks(spec);
     if (!networks.isEmpty()) {
-      return networks.stream().map(n -> draft.network(n.target())).toList();
+      return draft.means(CommandFormat.PUBLISH_NETWORK)
+          ? PublishNetwork.taskNetworks(spec, draft.networks)
+          : PublishNetwork.overlays(spec, draft.networks);
     }
     return ServiceSpecs.publishesIngress(ServiceSpecs.ports(spec))
         ? List.of(draft.ingress())

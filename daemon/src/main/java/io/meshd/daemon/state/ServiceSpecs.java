@@ -19,6 +19,9 @@ public final class ServiceSpecs {
 
   /** The lowest {@link CommandFormat} that supports such a service. */
   static int format(Services.ServiceSpec spec) {
+    if (PublishNetwork.setting(spec) != null) {
+      return CommandFormat.PUBLISH_NETWORK;
+    }
     if (format11Setting(spec) != null) {
       return CommandFormat.ACCESS_AND_ADDRESSES;
     }

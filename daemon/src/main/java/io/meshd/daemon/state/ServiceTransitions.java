@@ -6,6 +6,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Applies commands that create, update and remove services. */
@@ -15,6 +17,7 @@ final class ServiceTransitions {
   static String create(Draft draft, Command.CreateService command) {
     Services.ServiceSpec spec = resolved(draft, ServiceSpecCheck.checked(command.spec()));
     EndpointSpecCheck.checkNodes(draft, spec, null);
+    PublishNetwork.check(draft, spec);
     PayloadReference.check(draft, spec.taskTemplate());
     if (!draft.groups.servicesNamed(draft, spec.name()).isEmpty()) {
       throw Refusal.alreadyExists(
@@ -64,15 +67,20 @@ final class ServiceTransitions {
     if (command.rollback() == null || command.rollback().equals(Command.UpdateService.BY_USER)) {
       PayloadReference.check(draft, spec.taskTemplate());
     }
+    PublishNetwork.check(draft, spec);
     ServiceRecord.Edit edit = old.new Edit();
     edit.spec = spec;
     edit.previousSpec = old.spec();
     edit.previousSpecVersion = old.specVersion();
     edit.ports = PublishedPorts.allocate(draft, old.id(), spec, old.ports());
     edit.specVersion = specVersion(draft, old, spec, edit.ports, command.rollback() != null);
-    edit.specVersion =
-        SlotAddresses.specVersion(
-            draft, old, spec, edit.specVersion, task -> isSameTask(task, old, spec, edit.ports));
+    String published = PublishNetwork.idOf(draft, spec);
+    Predicate<TaskRecord> stays =
+        task -> isSameTask(task, old, spec, edit.ports) && PublishNetwork.reaches(published, task);
+    if (published != null && !published.equals(PublishNetwork.idOf(draft, old.spec()))) {
+      edit.specVersion = versionOnNetwork(draft, old, edit.specVersion, published, stays);
+    }
+    edit.specVersion = SlotAddresses.specVersion(draft, old, spec, edit.specVersion, stays);
     if (draft.means(CommandFormat.EARLIER_PORTS)) {
       edit.earlierPorts = earlierPorts(draft, old, edit);
     }
@@ -170,6 +178,32 @@ final class ServiceTransitions {
         .mapToLong(TaskRecord::specVersion)
         .max()
         .orElse(draft.version());
+  }
+
+  /**
+   * The specVersion after an update that gives ingress ports a new network, so that tasks which are
+   * not reached there are replaced. A rollback keeps the tasks that its update had left.
+   */
+  private static long versionOnNetwork(
+      Draft draft, ServiceRecord old, long version, String networkId, Predicate<TaskRecord> stays) {
+    Map<Long, List<TaskRecord>> live =
+        draft.groups.tasksOfService(draft, old.id()).stream()
+            .filter(task -> !task.status().state().terminal())
+            .filter(task -> task.desiredState().compareTo(TaskState.RUNNING) <= 0)
+            .collect(Collectors.groupingBy(TaskRecord::specVersion));
+    List<TaskRecord> current = live.getOrDefault(version, List.of());
+    boolean reached = current.stream().allMatch(task -> PublishNetwork.reaches(networkId, task));
+    if (reached && !current.isEmpty()) {
+      return version;
+    }
+    return live.entrySet().stream()
+        .filter(
+            tasks ->
+                tasks.getValue().stream()
+                    .allMatch(stays.and(task -> !task.attachments().isEmpty())))
+        .mapToLong(Map.Entry::getKey)
+        .max()
+        .orElse(reached ? version : draft.version());
   }
 
   /** Whether a new spec with these ports would make the task of {@code old} again. */

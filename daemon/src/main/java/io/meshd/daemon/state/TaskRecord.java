@@ -5,6 +5,7 @@ import io.meshd.api.Services;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.apache.commons.lang3.StringUtils;
 import org.jspecify.annotations.Nullable;
 
@@ -102,7 +103,7 @@ public record TaskRecord(
           || (openPorts != null && openPorts.contains(targetPort + "/" + protocol));
     }
 
-    Status withOpenPorts(@Nullable List<String> ports) {
+    public Status withOpenPorts(@Nullable List<String> ports) {
       return new Status(
           state, timestamp, message, err, pid, exitCode, hostPorts, containerId, imageId, ports);
     }
@@ -193,6 +194,23 @@ public record TaskRecord(
         && !state
             .nodeAddresses()
             .containsKey(NodeAddress.key(attachments.getFirst().networkId(), fromNode));
+  }
+
+  /**
+   * The attachments without one to {@code ingress} that only encrypts published ports; see {@link
+   * PublishNetwork}. They alone decide the task's names and egress.
+   */
+  public List<Attachment> ownAttachments(ClusterState state) {
+    NetworkRecord first =
+        attachments.size() < 2 ? null : state.networks().get(attachments.getFirst().networkId());
+    return first != null && first.ingress()
+        ? attachments.subList(1, attachments.size())
+        : attachments;
+  }
+
+  /** The attachments in the order of the task's interfaces: its own come first. */
+  public List<Attachment> interfaces(ClusterState state) {
+    return Stream.concat(ownAttachments(state).stream(), attachments.stream()).distinct().toList();
   }
 
   public TaskRecord with(TaskState desired, Status now) {

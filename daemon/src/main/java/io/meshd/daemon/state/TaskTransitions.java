@@ -86,7 +86,7 @@ final class TaskTransitions {
       attachments.add(attachment.get());
     }
     TaskRecord.Status status = nodeId.isEmpty() ? pending(draft, why) : assigned(draft);
-    return new Placement(nodeId, status, List.copyOf(attachments));
+    return new Placement(nodeId, status, PublishNetwork.onNode(draft, nodeId, attachments));
   }
 
   private static TaskRecord.Status pending(Draft draft, @Nullable String why) {
@@ -126,7 +126,10 @@ final class TaskTransitions {
                   task.slot(),
                   assignment.nodeId(),
                   null)
-              : new Placement(assignment.nodeId(), assigned(draft), task.attachments());
+              : new Placement(
+                  assignment.nodeId(),
+                  assigned(draft),
+                  PublishNetwork.onNode(draft, assignment.nodeId(), task.attachments()));
       TaskRecord.Edit edit = task.new Edit();
       edit.nodeId = placement.nodeId;
       edit.status = placement.status;

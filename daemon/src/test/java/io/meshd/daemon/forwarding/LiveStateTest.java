@@ -6,6 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.api.Json;
+import io.meshd.api.Networks;
+import io.meshd.api.Services;
 import io.meshd.daemon.peers.PeerFacts;
 import io.meshd.daemon.peers.PeerFacts.Announcer;
 import io.meshd.daemon.peers.PeerFacts.Life;
@@ -13,6 +16,7 @@ import io.meshd.daemon.peers.Presence;
 import io.meshd.daemon.peers.Presence.Answers;
 import io.meshd.daemon.peers.WholeLiveState;
 import io.meshd.daemon.reconcile.LeaderState;
+import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NodeRecord;
@@ -329,5 +333,37 @@ class LiveStateTest {
             new PeerFacts(Map.of(), Map.of(new Announcer("n2", net).key(), Map.of())),
             "n2");
     assertSame(cluster.state().tasks(), live.tasks());
+  }
+
+  @Test
+  void portNeverFallsBackToPlaintextNetworkIfIngressIsEncrypted() {
+    TestCluster two = TestCluster.of(2);
+    two.done(new Command.RemoveIngress(TestCluster.AT, "ingress"));
+    Map<String, Object> request =
+        Map.of("Name", "in", "Ingress", true, "Options", Map.of("encrypted", ""));
+    two.done(
+        TestCluster.createNetwork(
+            "in", Json.MAPPER.convertValue(request, Networks.CreateRequest.class)));
+    two.done(TestCluster.createNetwork("plain", "plain"));
+    Services.ServiceSpec web = TestCluster.spec("web", 1, "plain");
+    two.done(TestCluster.createService("s", web));
+    two.tasks("s", "n2", "old");
+    two.done(two.update("web", TestCluster.with(web, null, TestCluster.port(80, 80))));
+    two.tasks("s", "n2", "new");
+    two.report(TaskState.RUNNING, "old", "new");
+    assertEquals(
+        1, IngressCompiler.compile(two.state(), "n1", List.of()).getFirst().backends().size());
+
+    Attachment own = two.task("new").interfaces(two.state()).getFirst();
+    assertEquals("plain", own.networkId());
+    PeerFacts onlyPlain =
+        new PeerFacts(
+            Map.of("n2", Life.ALIVE),
+            Map.of(
+                new Announcer("n2", "in").key(),
+                Map.of(),
+                new Announcer("n2", "plain").key(),
+                Map.of("new", new Presence(own.address(), own.mac(), Answers.NEW_FLOWS, 1))));
+    assertFalse(task(WholeLiveState.of(two.state(), onlyPlain, "n1"), "new").serving());
   }
 }

@@ -188,7 +188,8 @@ class CommandFormatTest {
                 "s",
                 TestCluster.with(
                     TestCluster.spec("job", 1),
-                    new Services.ServiceMode(new Services.ReplicatedJob(1L, 1L), null))));
+                    new Services.ServiceMode(new Services.ReplicatedJob(1L, 1L), null))),
+            5);
     assertEquals(
         "this change requires Raft log format 6, but some managers support only formats up to 5:"
             + " upgrade all managers first",

@@ -94,7 +94,8 @@ public final class TestCluster {
   }
 
   public Outcome apply(Command command) {
-    return StateCodec.decodeOutcome(machine.apply(StateCodec.encode(command)));
+    byte[] entry = StateCodec.encode(command, CommandFormat.agreed(state()));
+    return StateCodec.decodeOutcome(machine.apply(entry));
   }
 
   public Outcome.Done done(Command command) {

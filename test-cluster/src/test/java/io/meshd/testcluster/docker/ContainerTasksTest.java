@@ -168,6 +168,42 @@ class ContainerTasksTest {
     removeServices("only");
   }
 
+  /** The interface on ingress gives the tasks no egress, no names and no way to each other. */
+  @Test
+  @Order(-1)
+  void encryptedIngressReachesTasksOnPlaintextNetwork() {
+    cluster.sh("n1", "echo y | DOCKER_HOST=unix:///run/meshd/meshd.sock docker network rm ingress");
+    stock.docker(
+        "network create -d overlay --ingress --subnet 10.78.0.0/24 --opt encrypted ingress"
+            .split(" ", -1));
+    stock.docker("network create -d overlay --internal --subnet 10.79.0.0/24 inner".split(" ", -1));
+    String options =
+        "--replicas 2 --network inner -p 8091:80 -p published=8092,target=80,client-address=preserve";
+    createService("sealed", List.of(options.split(" ", -1)), "busybox", "sh", "-c", SERVER_SCRIPT);
+    List<Task> tasks = services.awaitRunning("sealed", 2);
+    for (String node : NODES) {
+      awaitClient(node, 8091, "10.78.0.");
+      awaitClient(node, 8092, "10.99.0.254");
+    }
+    Task task = tasks.getFirst();
+    String own = sh(task, "grep $(hostname) /etc/hosts | grep -v '^#'").strip();
+    assertTrue(own.matches("10\\.79\\.0\\..*"), own);
+    assertEquals("", sh(task, "ip route | grep default; true").strip());
+    assertTrue(sh(task, "wget -q -O - http://sealed/").startsWith("task "));
+    String other =
+        sh(tasks.getLast(), "ip addr").replaceFirst("(?s).*inet (10\\.78[0-9.]+).*", "$1");
+    assertTrue(sh(task, "ping -c 1 -W 1 " + other + "; true").contains("100% packet loss"));
+    removeServices("sealed");
+  }
+
+  private void awaitClient(String node, int port, String address) {
+    String url = Cluster.address(node) + ":" + port + "/cgi-bin/who";
+    CommandWait.await(url + " sees " + address)
+        .until(
+            () -> cluster.run("client", "curl", "-sf", "-m", "5", url).out(),
+            page -> page.contains(address));
+  }
+
   @Test
   @Order(1)
   void tasksAreContainersOnTheirNetworks() {

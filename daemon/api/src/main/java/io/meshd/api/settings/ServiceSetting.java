@@ -27,7 +27,8 @@ public enum ServiceSetting {
   SLOT_ADDRESSES("slot-addresses", "/EndpointSpec/Addresses/Slots"),
   DEVICES("devices", "/TaskTemplate/ContainerSpec/HostAccess/Devices"),
   PRIVILEGED("privileged", "/TaskTemplate/ContainerSpec/HostAccess/Privileged"),
-  SHM_SIZE("shm-size", "/TaskTemplate/ContainerSpec/HostAccess/ShmSize");
+  SHM_SIZE("shm-size", "/TaskTemplate/ContainerSpec/HostAccess/ShmSize"),
+  PUBLISH_NETWORK("publish-network", "/EndpointSpec/PublishNetwork");
 
   /** Stands for an empty list of clients, which admits nobody. */
   public static final String NOBODY = "none";

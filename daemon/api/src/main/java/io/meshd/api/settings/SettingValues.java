@@ -39,7 +39,7 @@ public final class SettingValues {
       case SLOW_START -> NODES.numberNode(duration(word));
       case SHM_SIZE -> NODES.numberNode(size(word));
       case WEIGHTS -> weights(items(text, "[=:]"));
-      case HOST_IP -> NODES.textNode(text);
+      case HOST_IP, PUBLISH_NETWORK -> NODES.textNode(text);
       case FLOATING_IPS, ROUTES, VIRTUAL_IPS, SLOT_ADDRESSES -> list(items(lower, "/"));
       case ALLOW -> clients(items(lower, "/"));
       case ALLOW_FROM -> clients(items(text, "[:/-]"));

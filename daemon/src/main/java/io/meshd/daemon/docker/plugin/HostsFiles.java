@@ -42,7 +42,7 @@ final class HostsFiles {
   private final Map<String, List<Path>> corrected = new HashMap<>();
   private boolean rootKnown;
 
-  private record Joined(String address, Instant time) {}
+  private record Joined(String address, Instant time, boolean hidden) {}
 
   /** Sets the Engine's {@code data-root}. Until then its default is tried. */
   synchronized void setRoot(Path root) {
@@ -52,7 +52,12 @@ final class HostsFiles {
   }
 
   synchronized void joined(BoundEndpoint endpoint) {
-    unchecked.put(endpoint.id(), new Joined(endpoint.address(), Instant.now()));
+    unchecked.put(endpoint.id(), new Joined(endpoint.address(), Instant.now(), false));
+  }
+
+  /** Has a joined endpoint's line commented out, as Swarm writes none for the ingress network. */
+  synchronized void hide(BoundEndpoint endpoint) {
+    unchecked.put(endpoint.id(), new Joined(endpoint.address(), Instant.now(), true));
   }
 
   /** Corrects the line of an endpoint that has just joined, if it is wrong. */
@@ -64,9 +69,14 @@ final class HostsFiles {
     try (DirectoryStream<Path> all = Files.newDirectoryStream(containers)) {
       for (Path container : all) {
         Path file = container.resolve("hosts");
-        if (file.toFile().lastModified() > joined.time().minus(RESOLUTION).toEpochMilli()
-            && replace(file, MAPPED + joined.address(), joined.address())) {
+        if (file.toFile().lastModified() <= joined.time().minus(RESOLUTION).toEpochMilli()) {
+          continue;
+        }
+        if (replace(file, MAPPED + joined.address(), joined.address())) {
           corrected.computeIfAbsent(endpointId, _ -> new ArrayList<>()).add(file);
+        }
+        if (joined.hidden()) {
+          var _ = replace(file, joined.address(), "#" + joined.address());
         }
       }
     } catch (IOException e) {

@@ -234,7 +234,13 @@ final class NetworkDriver {
     taps.make(endpoint.port(), endpoint.device(), network);
     taps.follow(endpoint.port(), Path.of(request.sandboxKey()), endpoint.mac());
     updateNames();
+    // Beside a task's own networks, ingress changes neither its egress nor its hostname's address.
+    TaskRecord task = network.ingress() ? addresses.taskAt(network, endpoint.address()) : null;
+    boolean onlyForPorts = task != null && task.attachments().size() > 1;
     hostsFiles.joined(endpoint);
+    if (onlyForPorts) {
+      hostsFiles.hide(endpoint);
+    }
     List<PluginMessages.StaticRoute> routes = new ArrayList<>();
     if (prefix != 0) {
       routes.add(onLink(Cidr.parse(NodeNamespace.RESOLVER + "/" + prefix).toString()));
@@ -246,7 +252,9 @@ final class NetworkDriver {
     String name =
         interfaceNames.join(endpoint.id(), routes, network.ipv6WithPrefix(endpoint.address()));
     return new PluginMessages.JoinAnswer(
-        new PluginMessages.InterfaceName(endpoint.device(), name), routes, network.internal());
+        new PluginMessages.InterfaceName(endpoint.device(), name),
+        routes,
+        network.internal() || onlyForPorts);
   }
 
   /**

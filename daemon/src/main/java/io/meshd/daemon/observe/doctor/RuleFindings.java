@@ -8,6 +8,7 @@ import io.meshd.api.settings.ServiceLabels;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.PlaintextPorts;
 import io.meshd.daemon.state.RuleSupport;
 import io.meshd.daemon.state.ServiceRecord;
 import java.util.List;
@@ -33,6 +34,10 @@ final class RuleFindings {
     for (ServiceRecord service : state.services().values()) {
       storedLabels(service, notes);
       String owner = "service " + service.name();
+      PlaintextPorts plaintext = PlaintextPorts.of(state, service);
+      if (plaintext != null) {
+        notes.warning(owner + ": " + plaintext.text(), plaintext.fix());
+      }
       String fix = "correct the key, and set it as a service label (deploy.labels)";
       mistyped(owner, service.spec().labels(), fix, notes);
       mistyped(owner, service.spec().taskTemplate().containerSpec().labels(), fix, notes);

@@ -173,8 +173,9 @@ final class Tracer {
     }
     boolean task = place.owner().kind().equals("task"); // others may have interfaces of their own
     if (task
-        && !place.attachments().isEmpty()
-        && place.attachments().stream().allMatch(this::isInternal)) {
+        && place.attachments().stream().anyMatch(this::isInternal)
+        && place.attachments().stream()
+            .allMatch(at -> isInternal(at) || lookup.network(at.networkId()).ingress())) {
       throw TraceRun.end(End.NO_WAY_OUT);
     }
     NodeRecord sender = run.node(place.nodeId());
