@@ -18,6 +18,7 @@ import io.meshd.cli.network.NetworkInspect;
 import io.meshd.cli.network.NetworkList;
 import io.meshd.cli.network.NetworkPrune;
 import io.meshd.cli.network.NetworkRemove;
+import io.meshd.cli.network.NetworkUpdate;
 import io.meshd.cli.node.NodeDemote;
 import io.meshd.cli.node.NodeInspect;
 import io.meshd.cli.node.NodeList;
@@ -107,6 +108,7 @@ final class CommandTree {
       case "network inspect" -> new NetworkInspect();
       case "network prune" -> new NetworkPrune();
       case "network rm" -> new NetworkRemove();
+      case "network update" -> new NetworkUpdate();
       case "network connect" -> new NetworkConnect();
       case "network disconnect" -> new NetworkDisconnect();
       case "service access" -> new ServiceAccessShow();
@@ -207,7 +209,7 @@ final class CommandTree {
               "backup ca import init join join-token leave restore rotate-keys unlock unlock-key"
                   + " update";
           case "node" -> "demote inspect ls promote ps rm update";
-          case "network" -> "connect create disconnect inspect ls prune rm";
+          case "network" -> "connect create disconnect inspect ls prune rm update";
           case "service" ->
               "access create inspect logs ls ps publish rm rollback scale unpublish update";
           case "secret", "config" -> "create inspect ls rm";

@@ -237,4 +237,7 @@ public final class Mesh {
    */
   public record State(
       @JsonProperty("Version") long version, @JsonProperty("Digest") String digest) {}
+
+  /** A change of an existing overlay. {@code defaultPolicy}: allow, deny or audit. */
+  public record NetworkChange(@JsonProperty("DefaultPolicy") String defaultPolicy) {}
 }

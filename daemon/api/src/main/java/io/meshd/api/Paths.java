@@ -44,6 +44,9 @@ public final class Paths {
    */
   public static final String SWARM_NETWORKS = MESH + "/swarm-networks";
 
+  /** {@code POST .../ID/update} on a manager: {@link Mesh.NetworkChange}. */
+  public static final String OVERLAYS = MESH + "/networks";
+
   /**
    * The managed plugin of this node's Engine. {@code POST} installs it and answers once it is
    * enabled; {@code DELETE} removes it.

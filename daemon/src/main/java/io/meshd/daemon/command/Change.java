@@ -54,6 +54,8 @@ public record Change(String verb, String kind, String name, String id) {
       case Command.CreateNetwork c -> new Change("create", "network", c.request().name(), c.id());
       case Command.RemoveNetwork c ->
           named("remove", "network", before.networks(), NetworkRecord::name, c.network());
+      case Command.SetDefaultPolicy c ->
+          named("update", "network", before.networks(), NetworkRecord::name, c.network());
       case Command.RemoveIngress c ->
           named("remove", "network", before.networks(), NetworkRecord::name, c.network());
       case Command.CreateNodeLocalNetwork c ->

@@ -71,7 +71,8 @@ final class NetworkLabels {
     return checked;
   }
 
-  private static String policy(String key, String value) {
+  /** The label's value as the state reads it; 400 for another key or an invalid value. */
+  static String policy(String key, String value) {
     if (!LabelKeys.canonical(key).equals(LabelKeys.DEFAULT_POLICY)) {
       throw new ApiException(
           400,

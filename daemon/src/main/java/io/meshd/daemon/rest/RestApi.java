@@ -102,6 +102,7 @@ public record RestApi(
     new EngineRoutes(engine, containers).addTo(routes);
     new SwarmRoutes(cluster, ids).addTo(routes);
     new KeyRoutes(cluster).addTo(routes);
+    new NetworkUpdateRoutes(cluster).addTo(routes);
     SpecVersions versions = new SpecVersions();
     new NodeRoutes(cluster, versions).addTo(routes);
     EngineNetworkMirror mirror = new EngineNetworkMirror(engine);

@@ -58,6 +58,7 @@ import org.jspecify.annotations.Nullable;
   @JsonSubTypes.Type(
       value = Command.RemoveNodeLocalNetwork.class,
       name = "remove-node-local-network"),
+  @JsonSubTypes.Type(value = Command.SetDefaultPolicy.class, name = "set-default-policy"),
 })
 public sealed interface Command {
 
@@ -238,6 +239,14 @@ public sealed interface Command {
 
   /** {@code network}: ID, name or unambiguous ID prefix, as in every command below. */
   record RemoveNetwork(String at, String network) implements Command {}
+
+  /** {@code policy}: allow, deny or audit. */
+  record SetDefaultPolicy(String at, String network, String policy) implements Command {
+    @Override
+    public int format() {
+      return CommandFormat.CHANGED_DEFAULT_POLICY;
+    }
+  }
 
   /** Removes the ingress network, which {@link RemoveNetwork} refuses. */
   record RemoveIngress(String at, String network) implements Command {

@@ -92,6 +92,9 @@ public final class CommandFormat {
   /** Published ports on an encrypted ingress network, or on a network that the service chooses. */
   public static final int PUBLISH_NETWORK = 12;
 
+  /** Changes of the default policies of existing networks. */
+  static final int CHANGED_DEFAULT_POLICY = 12;
+
   /** The highest format that this meshd knows. */
   public static final int CURRENT = PUBLISH_NETWORK;
 

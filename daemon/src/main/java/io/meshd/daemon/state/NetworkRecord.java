@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -76,6 +77,27 @@ public record NetworkRecord(
 
   /** This network with newer decisions of its Docker Swarm. */
   public NetworkRecord withSwarm(long newVersion, SwarmNetwork other) {
+    return with(newVersion, options, labels, other);
+  }
+
+  /** This network with one label in place of all that were meant as its default policy. */
+  NetworkRecord withDefaultPolicy(long newVersion, String policy) {
+    Map<String, String> newLabels = withoutDefaultPolicy(labels);
+    newLabels.put(DEFAULT_POLICY, policy);
+    return with(newVersion, withoutDefaultPolicy(options), newLabels, swarm);
+  }
+
+  private static Map<String, String> withoutDefaultPolicy(Map<String, String> all) {
+    Map<String, String> rest = new TreeMap<>(all);
+    rest.keySet().removeIf(key -> key.matches("(?i)(io\\.)?meshd?\\.default[-_]?policy"));
+    return rest;
+  }
+
+  private NetworkRecord with(
+      long newVersion,
+      Map<String, String> newOptions,
+      Map<String, String> newLabels,
+      @Nullable SwarmNetwork other) {
     return new NetworkRecord(
         id,
         newVersion,
@@ -88,8 +110,8 @@ public record NetworkRecord(
         attachable,
         internal,
         ingress,
-        options,
-        labels,
+        newOptions,
+        newLabels,
         other,
         ipv6,
         auxiliaryAddresses,

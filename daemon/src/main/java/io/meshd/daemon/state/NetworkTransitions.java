@@ -244,6 +244,21 @@ final class NetworkTransitions {
     return vni;
   }
 
+  static String setDefaultPolicy(Draft draft, Command.SetDefaultPolicy command) {
+    NetworkRecord network = draft.network(command.network());
+    if (network.ingress() || network.swarm() != null) {
+      throw Refusal.invalid(
+          "network %s cannot have a default policy: it %s"
+              .formatted(
+                  network.name(),
+                  network.ingress() ? "is the ingress network" : "belongs to the Docker Swarm"));
+    }
+    draft.networks =
+        draft.networks.plus(
+            network.id(), network.withDefaultPolicy(draft.version(), command.policy()));
+    return network.id();
+  }
+
   /** Removes a network, unless a service, a task that is to run or an endpoint uses it. */
   static String remove(Draft draft, Command.RemoveNetwork command) {
     NetworkRecord network = draft.network(command.network());

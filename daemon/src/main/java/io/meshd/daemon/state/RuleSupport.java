@@ -49,6 +49,7 @@ public final class RuleSupport {
           checkDefault(
               draft,
               NetworkRecord.defaultPolicy(create.request().labels(), create.request().options()));
+      case Command.SetDefaultPolicy set -> checkDefault(draft, set.policy());
       case Command.AdoptNetwork adopt when !isAdopted(draft, adopt.swarmId()) ->
           checkDefault(draft, NetworkRecord.defaultPolicy(null, adopt.options()));
       case Command.UpsertNode join when !draft.nodes.containsKey(join.nodeId()) ->

@@ -41,6 +41,7 @@ final class Transitions {
       case Command.RemoveNode c -> NodeTransitions.remove(draft, c);
       case Command.CreateNetwork c -> NetworkTransitions.create(draft, c);
       case Command.RemoveNetwork c -> NetworkTransitions.remove(draft, c);
+      case Command.SetDefaultPolicy c -> NetworkTransitions.setDefaultPolicy(draft, c);
       case Command.RemoveIngress c -> NetworkTransitions.removeIngress(draft, c);
       case Command.CreateNodeLocalNetwork c -> NodeLocalTransitions.create(draft, c);
       case Command.RemoveNodeLocalNetwork c -> NodeLocalTransitions.remove(draft, c);

@@ -193,6 +193,12 @@ class ContainerTasksTest {
     String other =
         sh(tasks.getLast(), "ip addr").replaceFirst("(?s).*inet (10\\.78[0-9.]+).*", "$1");
     assertTrue(sh(task, "ping -c 1 -W 1 " + other + "; true").contains("100% packet loss"));
+    String ping = "ping -c 1 -W 1 " + own.split("\\s", -1)[0] + "; true";
+    cluster.meshctl(List.of("network", "update", "--default-policy", "deny", "inner"));
+    awaitTrue(
+        "the network is closed", () -> sh(tasks.getLast(), ping).contains("100% packet loss"));
+    cluster.meshctl(List.of("network", "update", "--default-policy", "allow", "inner"));
+    awaitTrue("the network is open", () -> sh(tasks.getLast(), ping).contains(" 0% packet loss"));
     removeServices("sealed");
   }
 
