@@ -26,8 +26,13 @@ public final class AuditLog {
 
   /** {@code version}: of the state after the change. */
   public static void accepted(Requester requester, Change change, long version) {
+    accepted(requester, change, version, "");
+  }
+
+  /** {@code removed}: the {@link RemovedSettings}. */
+  static void accepted(Requester requester, Change change, long version, String removed) {
     if (LOG.isInfoEnabled()) {
-      LOG.info(line("accepted", requester, change, version, ""));
+      LOG.info(line("accepted", requester, change, version, removed));
     }
   }
 
@@ -46,13 +51,13 @@ public final class AuditLog {
   }
 
   private static String line(
-      String result, Requester requester, Change change, long version, String reason) {
+      String result, Requester requester, Change change, long version, String detail) {
     StringBuilder line = new StringBuilder(result).append(" version=").append(version);
     add(line, "verb", change.verb());
     add(line, "kind", change.kind());
     add(line, "name", change.name());
     add(line, "id", change.id());
-    add(line, "reason", reason);
+    add(line, result.equals("accepted") ? "removed" : "reason", detail);
     for (Map.Entry<String, String> field : requester.fields().entrySet()) {
       add(line, field.getKey(), field.getValue());
     }

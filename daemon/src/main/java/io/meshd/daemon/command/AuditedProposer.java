@@ -17,10 +17,13 @@ public final class AuditedProposer implements Proposer {
 
   @Override
   public Outcome propose(Command command) {
-    Change change = Change.of(command, proposer.state());
+    ClusterState before = proposer.state();
+    Change change = Change.of(command, before);
     Outcome outcome = proposer.propose(command);
     switch (outcome) {
-      case Outcome.Done done -> AuditLog.accepted(requester, change, done.version());
+      case Outcome.Done done ->
+          AuditLog.accepted(
+              requester, change, done.version(), RemovedSettings.of(command, before, done.id()));
       case Outcome.Refused(Outcome.Reason reason, String message)
           when reason == Outcome.Reason.UNKNOWN ->
           AuditLog.unknown(requester, change, proposer.state().version(), message);

@@ -229,4 +229,35 @@ class AuditTest {
     assertEquals(0, curl.waitFor());
     return answer.strip();
   }
+
+  @Test
+  void namesRulesThatAnUpdateRemoves() throws IOException {
+    call("POST", "/networks/create", "{\"Name\":\"ov1\",\"Driver\":\"overlay\"}");
+    String spec =
+        """
+        {"Name":"web","Labels":{%s},"TaskTemplate":{"ContainerSpec":{"Command":["serve"]},
+         "Networks":[{"Target":"ov1"}],"Runtime":"process"},
+         "EndpointSpec":{%s"Ports":[{"TargetPort":80}]}}
+        """;
+    String labels = "\"io.meshd.allow-from\":\"app\",\"io.meshd.port.80.allow\":\"none\"";
+    call("POST", "/services/create", spec.formatted(labels, "\"PublishNetwork\":\"ov1\","));
+    call(
+        "POST",
+        "/services/web/update?version=" + machine.service("web").version(),
+        spec.formatted("", ""));
+    String line = newLines().getLast();
+    // The setting that was not made by a label stays.
+    assertTrue(line.endsWith(" removed=\"allow-from port.80.allow\"" + REQUESTER), line);
+
+    String update = "/mesh/v1/networks/ov1/update";
+    assertEquals(400, call("POST", update, "{}").status());
+    assertEquals(400, call("POST", update, "{\"DefaultPolicy\":\"drop\"}").status());
+    assertEquals(
+        400,
+        call("POST", update.replace("ov1", "ingress"), "{\"DefaultPolicy\":\"deny\"}").status());
+    call("POST", update, "{\"DefaultPolicy\":\"Deny\"}");
+    call("POST", update, "{\"DefaultPolicy\":\"allow\"}");
+    line = newLines().getLast();
+    assertTrue(line.endsWith(" removed=default-policy" + REQUESTER), line);
+  }
 }
