@@ -159,7 +159,7 @@ final class AttachRoutes {
       changed |=
           editEndpoints(
               JsonBody.field(JsonBody.field(request, "NetworkingConfig"), "EndpointsConfig"));
-      engine.pass(exchange, exchange.path(), changed ? Json.bytes(request) : body);
+      ContainerWarnings.create(engine, exchange, request, changed ? Json.bytes(request) : body);
     } catch (NoEngineException e) {
       throw new ApiException(503, String.valueOf(e.getMessage()));
     } finally {

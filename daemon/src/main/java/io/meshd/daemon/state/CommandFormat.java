@@ -95,6 +95,9 @@ public final class CommandFormat {
   /** Changes of the default policies of existing networks. */
   static final int CHANGED_DEFAULT_POLICY = 12;
 
+  /** Weights that name a node in another letter case. */
+  static final int WEIGHTS_IN_ANY_CASE = 12;
+
   /** The highest format that this meshd knows. */
   public static final int CURRENT = PUBLISH_NETWORK;
 

@@ -164,11 +164,20 @@ final class EndpointSpecCheck {
     for (String node : weights(spec).keySet()) {
       boolean exists =
           draft.nodes.containsKey(node)
-              || draft.nodes.values().stream().anyMatch(n -> n.hostname().equals(node));
+              || draft.nodes.values().stream().anyMatch(n -> n.hostname().equals(node))
+              || matchesInOtherCase(draft, node);
       if (!exists && !known.contains(node)) {
         throw Refusal.notFound("node", node);
       }
     }
+  }
+
+  /** Only if every node would apply such a weight. */
+  private static boolean matchesInOtherCase(Draft draft, String hostname) {
+    return draft.means(CommandFormat.WEIGHTS_IN_ANY_CASE)
+        && draft.nodes.values().stream()
+            .allMatch(n -> CommandFormat.of(n.description()) >= CommandFormat.WEIGHTS_IN_ANY_CASE)
+        && draft.nodes.values().stream().anyMatch(n -> n.hostname().equalsIgnoreCase(hostname));
   }
 
   private static Map<String, Integer> weights(Services.ServiceSpec spec) {

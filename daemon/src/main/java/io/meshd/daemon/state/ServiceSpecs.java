@@ -263,8 +263,16 @@ public final class ServiceSpecs {
     if (weights == null) {
       return DEFAULT_WEIGHT;
     }
-    Integer byName = weights.getOrDefault(node.hostname(), DEFAULT_WEIGHT);
-    return weights.getOrDefault(node.id(), byName);
+    Integer exact = weights.get(weights.containsKey(node.id()) ? node.id() : node.hostname());
+    if (exact != null) {
+      return exact;
+    }
+    // Letter case makes no difference, as in placement constraints.
+    return weights.entrySet().stream()
+        .filter(weight -> weight.getKey().equalsIgnoreCase(node.hostname()))
+        .mapToInt(Map.Entry::getValue)
+        .min()
+        .orElse(DEFAULT_WEIGHT);
   }
 
   public static boolean ingress(Services.PortConfig port) {

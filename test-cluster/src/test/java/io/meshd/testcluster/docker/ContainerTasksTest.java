@@ -202,6 +202,24 @@ class ContainerTasksTest {
     removeServices("sealed");
   }
 
+  @Test
+  @Order(-2)
+  void ruleOnPlainContainerIsReported() {
+    String warning = "label io.meshd.allow-from has no effect";
+    CommandResult run =
+        stock.on(
+            "n1",
+            "run -d --name loose --network none -l io.meshd.allow-from=none busybox sleep 600"
+                .split(" ", -1));
+    try {
+      assertTrue(run.err().contains("WARNING: " + warning), run.toString());
+      String doctor = cluster.meshctl("n1", "doctor").out();
+      assertTrue(doctor.contains("container loose: " + warning), doctor);
+    } finally {
+      docker("n1", "rm", "-f", "loose");
+    }
+  }
+
   private void awaitClient(String node, int port, String address) {
     String url = Cluster.address(node) + ":" + port + "/cgi-bin/who";
     CommandWait.await(url + " sees " + address)

@@ -1,5 +1,6 @@
 package io.meshd.api.settings;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
@@ -18,6 +19,9 @@ public final class LabelKeys {
 
   /** The only label of a network. */
   public static final String DEFAULT_POLICY = PREFIX + "default-policy";
+
+  /** Marks the containers of tasks, and the images that were committed from them. */
+  public static final String TASK = PREFIX + "task";
 
   private static final Pattern PORT = Pattern.compile("\\d{1,5}(-\\d{1,5})?(/(tcp|udp))?");
 
@@ -45,6 +49,19 @@ public final class LabelKeys {
                 key ->
                     "label %s has no effect: meshd's labels begin with %s".formatted(key, PREFIX))
             .toList();
+  }
+
+  /** A warning for each of meshd's settings among the labels of a container that is no task. */
+  public static List<String> onContainer(JsonNode labels) {
+    return labels
+        .propertyStream()
+        .map(Map.Entry::getKey)
+        .filter(key -> (isMeshds(key) && !key.equals(TASK)) || hasWrongPrefix(key))
+        .map(
+            key ->
+                "label %s has no effect: meshd reads its settings only from services"
+                    .formatted(key))
+        .toList();
   }
 
   /** Whether a key looks like one of meshd's with a mistyped prefix: {@code meshd.allow-from}. */

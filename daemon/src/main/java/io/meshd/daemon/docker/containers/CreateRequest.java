@@ -4,6 +4,7 @@ import com.google.common.math.LongMath;
 import io.meshd.api.Containers;
 import io.meshd.api.Json;
 import io.meshd.api.Services;
+import io.meshd.api.settings.LabelKeys;
 import io.meshd.daemon.docker.plugin.PluginOptions;
 import io.meshd.daemon.host.linux.NodeNamespace;
 import io.meshd.daemon.host.linux.ResolvConf;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class CreateRequest {
   /** Label with the task's ID on all containers of this runtime, even of an earlier cluster. */
-  static final String LABEL = "io.meshd.task";
+  static final String LABEL = LabelKeys.TASK;
 
   private final DesiredTask task;
   private final DesiredContainer container;

@@ -317,6 +317,11 @@ public final class Engine {
     }
   }
 
+  /** Sends a client's request with another body, without a time limit. */
+  public EngineAnswer callWith(Exchange exchange, byte[] body) throws IOException {
+    return call(exchange.method(), exchange.apiVersion(), target(exchange), body, Map.of(), null);
+  }
+
   private static String target(Exchange exchange) {
     String query = exchange.rawQuery();
     return query.isEmpty() ? exchange.path() : exchange.path() + "?" + query;

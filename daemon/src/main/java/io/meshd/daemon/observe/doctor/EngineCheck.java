@@ -1,6 +1,7 @@
 package io.meshd.daemon.observe.doctor;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.api.settings.LabelKeys;
 import io.meshd.daemon.control.NodeRequests;
 import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.host.linux.NodeNamespace;
@@ -76,6 +77,27 @@ final class EngineCheck implements Check {
           "restart Docker, which restores its rules, and keep the firewall from flushing them");
     } else {
       notes.ok("the Docker Engine is running, or this node has none");
+      if (engine.answers()) {
+        checkLabels(engine, notes);
+      }
+    }
+  }
+
+  /** The labels of tasks are reported for their services. */
+  private static void checkLabels(Engine engine, Notes notes) throws IOException {
+    for (JsonNode container : engine.document("/containers/json")) {
+      JsonNode labels = container.path("Labels");
+      if (labels.has(LabelKeys.TASK)) {
+        continue;
+      }
+      String name = container.at("/Names/0").asText().replaceFirst("^/", "");
+      for (String text : LabelKeys.onContainer(labels)) {
+        notes
+            .of("rules")
+            .warning(
+                "container " + name + ": " + text,
+                "run it as a service with this label, or remove the label");
+      }
     }
   }
 }

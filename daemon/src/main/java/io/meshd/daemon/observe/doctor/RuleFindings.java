@@ -5,18 +5,27 @@ import io.meshd.api.Checkups.Finding;
 import io.meshd.api.Json;
 import io.meshd.api.settings.LabelKeys;
 import io.meshd.api.settings.ServiceLabels;
+import io.meshd.api.settings.ServiceSetting;
+import io.meshd.daemon.forwarding.ForeignClients;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.PlaintextPorts;
 import io.meshd.daemon.state.RuleSupport;
 import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.ServiceSpecs;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Reports access rules that are not enforced. A cluster without such rules gets no finding. */
 final class RuleFindings {
+  /** The values that the state may store as no value. */
+  private static final Set<String> DEFAULTS = Set.of("false", "0", "0.0.0.0", "snat");
+
   private RuleFindings() {}
 
   /** {@code leader}: its hostname. */
@@ -31,8 +40,20 @@ final class RuleFindings {
             "upgrade meshd, then run meshctl node update --availability active " + node.hostname());
       }
     }
+    ForeignClients foreign = new ForeignClients(state);
     for (ServiceRecord service : state.services().values()) {
       storedLabels(service, notes);
+      misplacedLabels(service, notes);
+      weights(service, state, notes);
+      foreign
+          .of(service)
+          .forEach(
+              (item, client) ->
+                  notes.warning(
+                      "service %s: allow-from %s admits service %s, which is not in its stack"
+                          .formatted(service.name(), item, client),
+                      "attach the stack's own service to that network or remove the rule; if this is intended, write service/"
+                          + item));
       String owner = "service " + service.name();
       PlaintextPorts plaintext = PlaintextPorts.of(state, service);
       if (plaintext != null) {
@@ -43,7 +64,13 @@ final class RuleFindings {
       mistyped(owner, service.spec().taskTemplate().containerSpec().labels(), fix, notes);
     }
     for (NetworkRecord network : state.networks().values()) {
-      String fix = "create the network again with the correct key";
+      String fix =
+          network.ingress() || network.swarm() != null
+              ? "create the network again without it"
+              : "run `meshctl network update --default-policy POLICY %s`; any other label needs a new network"
+                  .formatted(network.name());
+      networkLabels(network, network.labels(), fix, notes);
+      networkLabels(network, network.options(), fix, notes);
       mistyped("network " + network.name(), network.labels(), fix, notes);
       mistyped("network " + network.name(), network.options(), fix, notes);
     }
@@ -68,8 +95,7 @@ final class RuleFindings {
       notes.warning("service " + name + ": " + error, "correct the label");
     }
     stored.assignments().stream()
-        // Lists only: the state does not store every other value that equals the default.
-        .filter(label -> label.value().isArray() && !label.inEffect())
+        .filter(label -> !label.inEffect() && !isDefault(label))
         .map(ServiceLabels.Assignment::key)
         .distinct()
         .forEach(
@@ -77,5 +103,57 @@ final class RuleFindings {
                 notes.warning(
                     "service %s: label %s has no effect until the next update".formatted(name, key),
                     "run meshctl service update " + name));
+  }
+
+  private static boolean isDefault(ServiceLabels.Assignment label) {
+    return label.field().isMissingNode()
+        && label.setting() != ServiceSetting.EJECT
+        && DEFAULTS.contains(label.value().asText());
+  }
+
+  /** Finds container labels and driver options that an earlier meshd accepted. */
+  private static void misplacedLabels(ServiceRecord service, Notes notes) {
+    Map<String, String> own = Objects.requireNonNullElse(service.spec().labels(), Map.of());
+    Stream.concat(
+            Stream.ofNullable(service.spec().taskTemplate().containerSpec().labels()),
+            ServiceSpecs.attachments(service.spec()).stream()
+                .flatMap(network -> Stream.ofNullable(network.driverOpts())))
+        .flatMap(labels -> labels.entrySet().stream())
+        .filter(label -> LabelKeys.isMeshds(label.getKey()) && !own.entrySet().contains(label))
+        .forEach(
+            label ->
+                notes.warning(
+                    "service %s: %s has no effect as a container label or driver option"
+                        .formatted(service.name(), label.getKey()),
+                    "set it as a service label (deploy.labels)"));
+  }
+
+  /** Finds keys and values that an earlier meshd or a Docker Swarm accepted. */
+  private static void networkLabels(
+      NetworkRecord network, Map<String, String> labels, String fix, Notes notes) {
+    String policy =
+        network.ingress() || network.swarm() != null ? "allow" : network.defaultPolicy();
+    labels.forEach(
+        (key, value) -> {
+          if (LabelKeys.isMeshds(key)
+              && !(key.equals(LabelKeys.DEFAULT_POLICY) && policy.equals(value))) {
+            notes.warning(
+                "network %s: label %s=%s has no effect".formatted(network.name(), key, value), fix);
+          }
+        });
+  }
+
+  /** Finds weights of nodes that were removed or renamed. */
+  private static void weights(ServiceRecord service, ClusterState state, Notes notes) {
+    Map<String, Integer> weights = ServiceSpecs.balancing(service.spec()).weights();
+    for (String name : weights == null ? Set.<String>of() : weights.keySet()) {
+      if (state.nodes().values().stream()
+          .noneMatch(node -> node.id().equals(name) || node.hostname().equalsIgnoreCase(name))) {
+        notes.warning(
+            "service %s: the weight of %s has no effect: there is no such node"
+                .formatted(service.name(), name),
+            "correct or remove it in endpoint-weight");
+      }
+    }
   }
 }
