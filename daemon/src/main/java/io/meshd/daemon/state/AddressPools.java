@@ -97,6 +97,7 @@ final class AddressPools {
           .slots()
           .forEach(a -> reserve(pool, block, Ipv4.parse(a)));
     }
+    RollbackAddresses.on(draft, network).keySet().forEach(a -> reserve(pool, block, Ipv4.parse(a)));
     groups
         .tasksOn(draft, id)
         .forEach(task -> task.attachments().forEach(a -> reserve(pool, block, id, a)));

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,6 +55,11 @@ record ChosenAddresses(NetworkRecord network, @Nullable String vip, List<String>
     }
     return new ChosenAddresses(
         network, vips.isEmpty() ? null : vips.getFirst(), select(network, slots(spec)));
+  }
+
+  /** The slots' addresses, then the virtual IP. */
+  List<String> all() {
+    return Stream.concat(slots.stream(), Stream.ofNullable(vip)).toList();
   }
 
   /** The address of a slot; null if it has none here. */

@@ -98,6 +98,9 @@ public final class CommandFormat {
   /** Weights that name a node in another letter case. */
   static final int WEIGHTS_IN_ANY_CASE = 12;
 
+  /** Fixed addresses that are kept for a rollback, and taken from tasks on lost nodes. */
+  static final int ROLLBACK_ADDRESSES = 12;
+
   /** The highest format that this meshd knows. */
   public static final int CURRENT = PUBLISH_NETWORK;
 
@@ -126,7 +129,7 @@ public final class CommandFormat {
     return agreed(state.nodes().values());
   }
 
-  private static int agreed(Iterable<NodeRecord> nodes) {
+  static int agreed(Iterable<NodeRecord> nodes) {
     int lowest = Integer.MAX_VALUE;
     for (NodeRecord node : nodes) {
       if (node.manager()) {

@@ -187,6 +187,10 @@ final class EndpointTransitions {
         .filter(service -> ChosenAddresses.on(network, service.spec()).slots().contains(address))
         .map(service -> " is a slot address of service " + service.name())
         .findFirst()
+        .or(
+            () ->
+                Optional.ofNullable(RollbackAddresses.on(draft, network).get(address))
+                    .map(name -> " is reserved until the update of service " + name + " has ended"))
         .orElse("");
   }
 

@@ -3,7 +3,6 @@ package io.meshd.daemon.state;
 import io.meshd.api.Services;
 import io.meshd.ipam.Cidr;
 import io.meshd.ipam.Ipv4;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -36,9 +35,9 @@ final class FixedAddressCheck {
             "%d replicas need as many slot addresses on network %s, but service %s lists %d"
                 .formatted(ServiceSpecs.replicas(spec), network.name(), spec.name(), count));
       }
-      List<String> addresses = new ArrayList<>(chosen.slots());
-      if (chosen.vip() != null) {
-        addresses.add(chosen.vip());
+      List<String> addresses = chosen.all();
+      if (draft.means(CommandFormat.ROLLBACK_ADDRESSES) && chosen.vip() != null) {
+        takeFromLostTask(draft, Draft.attachment(network, Ipv4.parse(chosen.vip())));
       }
       Map<String, String> holders = addresses.isEmpty() ? Map.of() : holders(draft, spec, chosen);
       Set<String> seen = new HashSet<>();
@@ -53,6 +52,15 @@ final class FixedAddressCheck {
       }
     }
     return all;
+  }
+
+  /** Frees an address of a task whose node is down, as {@link SlotAddresses} does for slots. */
+  private static void takeFromLostTask(Draft draft, Attachment wanted) {
+    for (TaskRecord task : draft.groups.tasksOn(draft, wanted.networkId())) {
+      if (task.attachments().contains(wanted) && task.isOnLostNode(draft.nodes)) {
+        TaskTransitions.disconnect(draft, task.id());
+      }
+    }
   }
 
   private static void checkModes(Services.ServiceSpec spec) {
@@ -108,6 +116,14 @@ final class FixedAddressCheck {
     NetworkRecord network = chosen.network();
     String id = network.id();
     Map<String, String> holders = ofNetwork(network);
+    Map<String, String> reserved = RollbackAddresses.on(draft, network);
+    reserved.values().removeIf(spec.name()::equals);
+    for (ServiceRecord stored : draft.groups.servicesNamed(draft, spec.name())) {
+      ChosenAddresses.on(network, stored.spec()).all().forEach(reserved::remove);
+    }
+    reserved.forEach(
+        (address, name) ->
+            holders.put(address, "reserved until the update of service " + name + " has ended"));
     for (ServiceRecord service : draft.groups.servicesReserving(draft, id)) {
       if (!service.name().equals(spec.name())) {
         List<String> slots = ChosenAddresses.on(network, service.spec()).slots();

@@ -72,17 +72,12 @@ public final class SlotAddresses {
   public @Nullable String obstacle(long slot) {
     for (Attachment wanted : of(slot).values()) {
       TaskRecord holder = holders.get(wanted);
-      if (holder != null && !isOnLostNode(holder)) {
+      if (holder != null && !holder.isOnLostNode(nodes)) {
         return "waiting for address %s until task %s has stopped"
             .formatted(wanted.address(), holder.name());
       }
     }
     return null;
-  }
-
-  private boolean isOnLostNode(TaskRecord task) {
-    NodeRecord node = nodes.get(task.nodeId());
-    return node != null && node.status() == NodeRecord.NodeState.DOWN;
   }
 
   /** Notes a placed task, and takes its addresses from tasks on lost nodes. */

@@ -28,6 +28,8 @@ final class StateGroups {
               SlotAddresses.isUsedBy(service.spec())
                   ? ServiceSpecs.networks(service.spec()).stream().map(one -> one.target()).toList()
                   : List.of());
+  private final RecordGroups<ServiceRecord> servicesThatReserved =
+      new RecordGroups<>(RollbackAddresses::networks);
   private final RecordGroups<EndpointRecord> endpointsByNetwork =
       new RecordGroups<>(endpoint -> List.of(endpoint.attachment().networkId()));
   private final RecordGroups<NodeAddress> nodesByNetwork =
@@ -63,6 +65,11 @@ final class StateGroups {
   /** Services on the network that have slot addresses, there or on another. */
   List<ServiceRecord> servicesReserving(Draft draft, String networkId) {
     return servicesReserving.of(draft.services, networkId);
+  }
+
+  /** Services whose previous spec is on the network and has fixed addresses. */
+  List<ServiceRecord> servicesThatReserved(Draft draft, String networkId) {
+    return servicesThatReserved.of(draft.services, networkId);
   }
 
   List<EndpointRecord> endpointsOn(Draft draft, String networkId) {

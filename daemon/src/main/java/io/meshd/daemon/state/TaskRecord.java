@@ -168,6 +168,11 @@ public record TaskRecord(
         && desiredState.compareTo(TaskState.RUNNING) <= 0;
   }
 
+  boolean isOnLostNode(Map<String, NodeRecord> nodes) {
+    NodeRecord node = nodes.get(nodeId);
+    return node != null && node.status() == NodeRecord.NodeState.DOWN;
+  }
+
   /** Whether the task runs and is to run. */
   public boolean running() {
     return status.started() && desiredState == TaskState.RUNNING;

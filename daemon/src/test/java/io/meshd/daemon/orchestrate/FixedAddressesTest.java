@@ -341,4 +341,46 @@ class FixedAddressesTest {
     assertRefused(
         "the virtual IP of service db", cluster.update("db", db(2, "", TWO + " 10.9.0.2")));
   }
+
+  @Test
+  void previousAddressesAreReservedUntilUpdateEnds() {
+    ServiceSpec before = db(1, "10.9.0.2", "10.9.0.3");
+    ServiceSpec after = db(1, "10.9.0.20", "10.9.0.21");
+    Command other = createService("o", fixed(spec("other", 0, "net"), "vip", "10.9.0.2", ""));
+    create(before);
+    sim.crashing =
+        task -> task.attachments().stream().anyMatch(at -> at.address().equals("10.9.0.21"));
+    cluster.done(cluster.update("db", after));
+    assertRefused("reserved until the update of service db has ended", other);
+    run();
+    assertRefused("reserved until the update of service db has ended", other);
+    create(spec("web", 2, "net"));
+    cluster.done(
+        new Command.UpdateService(
+            sim.at(),
+            "db",
+            cluster.service("db").version(),
+            before,
+            Command.UpdateService.BY_USER));
+    run();
+    assertEquals("{1=10.9.0.3}", addresses());
+
+    sim.crashing = _ -> false;
+    update(after);
+    cluster.done(other);
+  }
+
+  @Test
+  void virtualIpIsTakenFromTaskOnLostNode() {
+    create(spec("db", 1, "net"));
+    TaskRecord old = slot(1);
+    Command other = createService("o", fixed(spec("other", 0, "net"), "vip", "10.9.0.3", ""));
+    assertRefused("in use by task db.1.", other);
+    cluster.done(
+        new Command.SetNodeStatus(sim.at(), old.nodeId(), NodeRecord.NodeState.DOWN, null));
+    cluster.done(other);
+    run();
+    assertEquals(List.of(), cluster.task(old.id()).attachments());
+    assertEquals("{1=10.9.0.4}", addresses());
+  }
 }
