@@ -7,6 +7,7 @@ import io.meshd.api.Access.Kind;
 import io.meshd.api.Access.Way;
 import io.meshd.api.Services;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.PlaintextPorts;
 import io.meshd.daemon.state.ServiceAccess;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.ipam.AddressSet;
@@ -15,6 +16,7 @@ import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Finds the ways into a service that undo its policy, an allow-list or encryption. Pure. */
 final class Bypasses {
@@ -27,11 +29,13 @@ final class Bypasses {
   private final ClusterState state;
   private final ServiceRecord service;
   private final List<Way> ways;
+  private final @Nullable PlaintextPorts plaintext;
 
   Bypasses(ClusterState state, ServiceRecord service, List<Way> ways) {
     this.state = state;
     this.service = service;
     this.ways = ways;
+    plaintext = PlaintextPorts.of(state, service);
   }
 
   List<Flag> of(Way way) {
@@ -39,9 +43,9 @@ final class Bypasses {
     if (port != null) {
       String address = port.address();
       if (address != null && InetAddress.ofLiteral(address).isLoopbackAddress()) {
-        return List.of(); // only the node's own programs connect, which no rule covers
+        return ofEncryption(way).stream().toList(); // only the node's own programs connect
       }
-      return Stream.of(ofPolicy(way, port), ofAllowList(way, port))
+      return Stream.of(ofPolicy(way, port), ofAllowList(way, port), ofEncryption(way))
           .flatMap(Optional::stream)
           .toList();
     }
@@ -52,6 +56,12 @@ final class Bypasses {
                 "allow-from does not apply to " + way.describe() + ", which is not an overlay",
                 "detach the service from that network, or remove allow-from and use a firewall"))
         : List.of();
+  }
+
+  private Optional<Flag> ofEncryption(Way way) {
+    return plaintext == null || way.kind() == Kind.HOST
+        ? Optional.empty()
+        : Optional.of(new Flag("encryption", plaintext.text(), plaintext.fix()));
   }
 
   private boolean hasAllowFrom() {

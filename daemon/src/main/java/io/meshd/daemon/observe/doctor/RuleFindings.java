@@ -10,7 +10,6 @@ import io.meshd.daemon.forwarding.ForeignClients;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
-import io.meshd.daemon.state.PlaintextPorts;
 import io.meshd.daemon.state.RuleSupport;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
@@ -55,10 +54,6 @@ final class RuleFindings {
                       "attach the stack's own service to that network or remove the rule; if this is intended, write service/"
                           + item));
       String owner = "service " + service.name();
-      PlaintextPorts plaintext = PlaintextPorts.of(state, service);
-      if (plaintext != null) {
-        notes.warning(owner + ": " + plaintext.text(), plaintext.fix());
-      }
       String fix = "correct the key, and set it as a service label (deploy.labels)";
       mistyped(owner, service.spec().labels(), fix, notes);
       mistyped(owner, service.spec().taskTemplate().containerSpec().labels(), fix, notes);

@@ -130,6 +130,7 @@ class AccessReportTest {
     assertEquals(
         List.of("network open false", "network secret true", "port *:8080->80/tcp false"),
         report().ways().stream().map(way -> way.describe() + " " + way.encrypted()).toList());
+    assertEquals("encryption", flags());
   }
 
   @Test
