@@ -46,6 +46,7 @@ final class DesiredTasks {
         throw new IOException("network " + attachment.networkId() + " not found");
       }
       OverlayNetwork.check(network);
+      boolean onlyForPorts = !task.ownAttachments(state).contains(attachment);
       networks.add(
           new TaskNetwork(
               network.id(),
@@ -53,9 +54,10 @@ final class DesiredTasks {
               network.subnetOf(attachment.address()).prefixLength(),
               attachment.mac(),
               OverlayNetwork.mtu(network, underlay),
-              network.internal() || !task.ownAttachments(state).contains(attachment),
+              network.internal() || onlyForPorts,
               network.ipv6WithPrefix(attachment.address()),
-              network.subnetsBeside(attachment.address())));
+              network.subnetsBeside(attachment.address()),
+              onlyForPorts ? true : null));
     }
     List<String> command = new ArrayList<>();
     if (spec.command() != null) {

@@ -70,6 +70,7 @@ public record DesiredTask(
    * @param internal whether the network has no way out
    * @param ipv6 with prefix length, fd00:9::3/64; null on a network without IPv6
    * @param moreSubnets the network's subnets beside that of the address; null for none
+   * @param onlyForPorts true for {@code ingress} beside the task's own networks; otherwise null
    */
   public record TaskNetwork(
       String networkId,
@@ -79,7 +80,22 @@ public record DesiredTask(
       int mtu,
       boolean internal,
       @Nullable String ipv6,
-      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<String> moreSubnets) {}
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<String> moreSubnets,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Boolean onlyForPorts) {
+
+    /** One of the task's own networks. */
+    public TaskNetwork(
+        String networkId,
+        String address,
+        int prefixLength,
+        String mac,
+        int mtu,
+        boolean internal,
+        @Nullable String ipv6,
+        @Nullable List<String> moreSubnets) {
+      this(networkId, address, prefixLength, mac, mtu, internal, ipv6, moreSubnets, null);
+    }
+  }
 
   /** Whether the task uses the node's own interfaces. */
   public boolean onHostNetwork() {

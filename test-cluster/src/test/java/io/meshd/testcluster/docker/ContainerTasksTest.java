@@ -193,6 +193,7 @@ class ContainerTasksTest {
     String other =
         sh(tasks.getLast(), "ip addr").replaceFirst("(?s).*inet (10\\.78[0-9.]+).*", "$1");
     assertTrue(sh(task, "ping -c 1 -W 1 " + other + "; true").contains("100% packet loss"));
+    assertDoctorReportsRuleOnContainerButNoNameServer();
     String ping = "ping -c 1 -W 1 " + own.split("\\s", -1)[0] + "; true";
     cluster.meshctl(List.of("network", "update", "--default-policy", "deny", "inner"));
     awaitTrue(
@@ -202,9 +203,7 @@ class ContainerTasksTest {
     removeServices("sealed");
   }
 
-  @Test
-  @Order(-2)
-  void ruleOnPlainContainerIsReported() {
+  private void assertDoctorReportsRuleOnContainerButNoNameServer() {
     String warning = "label io.meshd.allow-from has no effect";
     CommandResult run =
         stock.on(
@@ -215,6 +214,7 @@ class ContainerTasksTest {
       assertTrue(run.err().contains("WARNING: " + warning), run.toString());
       String doctor = cluster.meshctl("n1", "doctor").out();
       assertTrue(doctor.contains("container loose: " + warning), doctor);
+      assertFalse(doctor.contains("cannot query the name server"), doctor);
     } finally {
       docker("n1", "rm", "-f", "loose");
     }

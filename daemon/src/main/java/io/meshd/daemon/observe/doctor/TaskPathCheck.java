@@ -44,7 +44,7 @@ final class TaskPathCheck implements Check {
     for (TaskRecord task : context.state().tasks().values()) {
       if (task.nodeId().equals(context.nodeId()) && task.running() && !managesItsNetwork(task)) {
         List<TaskPaths.Overlay> overlays = new ArrayList<>();
-        for (Attachment attachment : task.attachments()) {
+        for (Attachment attachment : task.ownAttachments(context.state())) {
           NetworkRecord network = context.state().networks().get(attachment.networkId());
           if (network != null) {
             overlays.add(

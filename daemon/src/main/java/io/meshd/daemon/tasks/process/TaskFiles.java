@@ -96,7 +96,8 @@ final class TaskFiles {
     task.names()
         .hosts()
         .forEach(line -> text.append(HOST_GATEWAY.matcher(line).replaceFirst(node)).append('\n'));
-    task.networks()
+    task.networks().stream()
+        .filter(network -> network.onlyForPorts() == null)
         .forEach(network -> text.append(network.address()).append('\t').append(hostname + "\n"));
     return text.toString();
   }
