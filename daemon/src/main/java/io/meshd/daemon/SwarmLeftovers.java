@@ -2,8 +2,8 @@ package io.meshd.daemon;
 
 import io.meshd.api.Paths;
 import io.meshd.daemon.docker.engine.Engine;
+import io.meshd.daemon.host.firewall.SwarmEncryptionRules;
 import io.meshd.daemon.host.linux.PortHolder;
-import io.meshd.daemon.host.linux.SwarmEncryptionRules;
 import io.meshd.daemon.host.linux.VxlanDevice;
 import io.meshd.daemon.http.ApiException;
 import java.io.IOException;

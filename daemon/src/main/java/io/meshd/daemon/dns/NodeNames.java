@@ -1,7 +1,7 @@
 package io.meshd.daemon.dns;
 
+import io.meshd.daemon.host.firewall.HostTables;
 import io.meshd.daemon.host.linux.ErrorList;
-import io.meshd.daemon.host.linux.HostTables;
 import io.meshd.daemon.host.linux.LinuxException;
 import io.meshd.daemon.host.linux.NodeBridges;
 import io.meshd.daemon.host.linux.NodeNamespace;

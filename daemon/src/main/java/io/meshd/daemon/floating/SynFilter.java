@@ -1,6 +1,6 @@
 package io.meshd.daemon.floating;
 
-import io.meshd.daemon.host.linux.NftScript;
+import io.meshd.daemon.host.firewall.NftScript;
 import io.meshd.daemon.host.linux.SocketTable;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -2,9 +2,9 @@ package io.meshd.daemon.forwarding;
 
 import io.meshd.api.Services.PortConfig;
 import io.meshd.api.Services.TaskSpec;
-import io.meshd.daemon.host.linux.AllowListFilter;
-import io.meshd.daemon.host.linux.AllowListFilter.Lists;
-import io.meshd.daemon.host.linux.AllowListFilter.Port;
+import io.meshd.daemon.host.firewall.AllowListFilter;
+import io.meshd.daemon.host.firewall.AllowListFilter.Lists;
+import io.meshd.daemon.host.firewall.AllowListFilter.Port;
 import io.meshd.daemon.ingress.IngressPort;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.ServiceRecord;

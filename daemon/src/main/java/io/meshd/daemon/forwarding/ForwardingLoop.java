@@ -1,8 +1,8 @@
 package io.meshd.daemon.forwarding;
 
+import io.meshd.daemon.host.NodePlumbing;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.LinuxException;
-import io.meshd.daemon.host.linux.NodePlumbing;
 import io.meshd.daemon.ingress.Ingress;
 import io.meshd.daemon.ingress.IngressPort;
 import io.meshd.daemon.state.ClusterState;

@@ -3,9 +3,9 @@ package io.meshd.daemon.reconcile;
 import io.meshd.daemon.forwarding.ForwardingLoop;
 import io.meshd.daemon.forwarding.PassLoop;
 import io.meshd.daemon.forwarding.PreservedPorts;
+import io.meshd.daemon.host.NodePlumbing;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.LinuxException;
-import io.meshd.daemon.host.linux.NodePlumbing;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.tasks.TaskRuntime;
@@ -240,7 +240,7 @@ public final class Reconciler implements StateListener, AutoCloseable {
     ErrorList problems = new ErrorList();
     if (now - bridgesCheckedNanos >= BRIDGE_CHECK_NANOS) {
       bridgesCheckedNanos = now;
-      problems.attempt(() -> taskPass.restoreBridges(plumbing.bridges()));
+      problems.attempt(() -> taskPass.restoreBridges(plumbing.bridges().devices()));
     }
     if (now - hostCheckedNanos >= HOST_CHECK_NANOS) {
       hostCheckedNanos = now;

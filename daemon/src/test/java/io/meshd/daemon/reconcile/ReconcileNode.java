@@ -1,9 +1,9 @@
 package io.meshd.daemon.reconcile;
 
 import io.meshd.daemon.forwarding.ForwardingLoop;
+import io.meshd.daemon.host.NodePlumbing;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.NetworkNamespaces;
-import io.meshd.daemon.host.linux.NodePlumbing;
 import io.meshd.daemon.host.linux.ScratchNamespaces;
 import io.meshd.daemon.host.linux.SocketKeeper;
 import io.meshd.daemon.ingress.Ingress;

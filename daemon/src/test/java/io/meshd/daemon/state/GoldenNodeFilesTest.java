@@ -16,7 +16,7 @@ class GoldenNodeFilesTest {
 
   @ParameterizedTest
   @CsvSource({
-    "allow-lists.json, host.linux.AllowListFilter$Lists",
+    "allow-lists.json, host.firewall.AllowListFilter$Lists",
     "bridge-addresses.json, tasks.process.BridgeAddresses$Next",
     "bridges.json, host.linux.NodeBridges$Subnets",
     "docker-networks.json, docker.plugin.Bindings$Stored",

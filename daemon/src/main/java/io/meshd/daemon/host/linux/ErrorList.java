@@ -22,7 +22,7 @@ public final class ErrorList {
     }
   }
 
-  void add(IOException error) {
+  public void add(IOException error) {
     if (error instanceof LinuxException linux) {
       found.addAll(linux.problems());
     } else {

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
  * @param address a literal in canonical form; null for all addresses of both families
  */
 public record ListeningPort(String protocol, @Nullable String address, int port) {
-  boolean isIn(boolean ipv6) {
+  /** Whether the port has an address of this family. */
+  public boolean isIn(boolean ipv6) {
     return address == null || address.contains(":") == ipv6;
   }
 

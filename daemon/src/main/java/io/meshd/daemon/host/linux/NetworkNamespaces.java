@@ -39,7 +39,7 @@ public final class NetworkNamespaces {
    *
    * @param netns null for the daemon's own
    */
-  static <T> T call(@Nullable Path netns, Callable<T> task) throws IOException {
+  public static <T> T call(@Nullable Path netns, Callable<T> task) throws IOException {
     return Netns.callIo(netns, task);
   }
 

@@ -32,110 +32,41 @@ import org.slf4j.LoggerFactory;
  *       task to task.
  * </ul>
  *
- * Packets of both are masqueraded behind the node. From other interfaces, only replies and
- * connections to published ports are forwarded to them. The subnets are chosen once and kept on
- * disk: 172.17.0.0/16 and 172.18.0.0/16 if they are free, or the last free ones beside a Docker
- * Engine, which uses the first. Where routes cover all private subnets, those by way of a router do
- * not count: the bridge's own route is more specific.
+ * The subnets are chosen once and kept on disk: 172.17.0.0/16 and 172.18.0.0/16 if they are free,
+ * or the last free ones beside a Docker Engine, which uses the first. Where routes cover all
+ * private subnets, those by way of a router do not count: the bridge's own route is more specific.
  */
 public final class NodeBridges {
   public static final String LOCAL = "mesh_bridge";
   public static final String GATEWAY = "mesh_gwbridge";
-  static final String DOCKER_GATEWAY = "docker_gwbridge";
+  public static final String DOCKER_GATEWAY = "docker_gwbridge";
   public static final int MTU = 1500;
   private static final Logger LOG = LoggerFactory.getLogger(NodeBridges.class);
-  private static final String TABLE = "meshd";
   private static final String CHANGED = "a network manager or another program has changed it";
 
   private final @Nullable Path hostNetns;
   private final Path file;
-  private final HostTables tables;
-  private final HostFirewall firewall;
   private volatile @Nullable Subnets ensured;
-
-  /** Exists while containers are isolated, so that the next daemon's first rules keep them so. */
-  private final Path isolationFile;
-
-  private volatile boolean isolated;
-  private volatile boolean savedIsolation;
 
   /** The bridges' subnets, such as 172.17.0.0/16. */
   @JsonIgnoreProperties(ignoreUnknown = true)
   public record Subnets(
       @JsonProperty("local") String local, @JsonProperty("gateway") String gateway) {}
 
-  /** With the default forwarding policy, whose record is kept beside {@code file}. */
-  public NodeBridges(@Nullable Path hostNetns, Path file) {
-    this(
-        hostNetns,
-        file,
-        new IpForwarding(hostNetns, file.resolveSibling("ip-forward"), false),
-        Iptables.DEFAULT);
-  }
-
   /**
    * @param hostNetns the bridges' namespace, null for the daemon's own
    * @param file where the subnets are kept
-   * @param iptables the host's default program for IPv4
    */
-  NodeBridges(@Nullable Path hostNetns, Path file, IpForwarding forwarding, String iptables) {
+  public NodeBridges(@Nullable Path hostNetns, Path file) {
     this.hostNetns = hostNetns;
     this.file = file;
-    this.isolationFile = file.resolveSibling("isolate-containers");
-    this.tables = new HostTables(hostNetns);
-    this.firewall = new HostFirewall(hostNetns, tables, forwarding, iptables);
   }
 
-  public HostFirewall firewall() {
-    return firewall;
-  }
-
-  /** The host's tables, for other parts of the daemon that have some. */
-  public HostTables tables() {
-    return tables;
-  }
-
-  /** Makes bridges and rules, unless they exist; can be repeated. */
-  public Subnets ensure() throws IOException {
-    Subnets subnets = subnets();
+  /** Makes the bridges, unless they exist. Their firewall rules must exist already. */
+  public void ensure(Subnets subnets) throws IOException {
     ensured = subnets;
-    isolated = Files.exists(isolationFile);
-    savedIsolation = isolated;
-    tables.replace("inet", TABLE, rules(subnets, isolated));
-    firewall.expectBridgeFilter(isolated);
-    firewall.install();
     makeBridge(LOCAL, subnets.local());
     makeBridge(GATEWAY, subnets.gateway());
-    return subnets;
-  }
-
-  /**
-   * Sets whether containers' egress addresses on docker_gwbridge take only replies and connections
-   * to published ports, as those on {@value #GATEWAY} always do. A policy must not depend on the
-   * Engine's own rules, which an administrator can turn off and which may leave out IPv6.
-   */
-  public void isolateContainers(boolean wanted) throws IOException {
-    if (wanted == isolated) {
-      return;
-    }
-    Subnets subnets = Objects.requireNonNull(ensured, "the bridges were never made");
-    tables.replace("inet", TABLE, rules(subnets, wanted));
-    firewall.expectBridgeFilter(wanted);
-    isolated = wanted;
-  }
-
-  /** Stores the last {@link #isolateContainers} for the next daemon. */
-  void saveIsolation() throws IOException {
-    boolean wanted = isolated;
-    if (wanted == savedIsolation) {
-      return;
-    }
-    if (wanted) {
-      DurableFiles.write(isolationFile, new byte[0]);
-    } else {
-      Files.deleteIfExists(isolationFile);
-    }
-    savedIsolation = wanted;
   }
 
   /**
@@ -234,22 +165,11 @@ public final class NodeBridges {
     return links;
   }
 
-  /**
-   * Repairs the firewall rules. Call it from time to time: {@link HostFirewall#watch} misses
-   * changes in iptables-legacy that keep the table's size.
-   */
-  public void restoreRules() throws IOException {
-    firewall.refresh(true);
-  }
-
-  /** Removes bridges, rules and the file with the subnets. Forwarding on the host stays on. */
+  /** Removes the bridges and the file with the subnets. */
   public void remove() throws LinuxException {
     ErrorList errors = new ErrorList();
     errors.attempt(() -> new IpChanges().delete(LOCAL).delete(GATEWAY).apply(hostNetns));
-    errors.attempt(() -> tables.remove("inet", TABLE));
-    errors.attempt(firewall::remove);
     errors.attempt(() -> Files.deleteIfExists(file));
-    errors.attempt(() -> Files.deleteIfExists(isolationFile));
     errors.throwIfAny();
   }
 
@@ -263,7 +183,8 @@ public final class NodeBridges {
     return address + subnet.substring(subnet.indexOf('/'));
   }
 
-  private Subnets subnets() throws IOException {
+  /** Reads the stored subnets, or chooses and stores them. */
+  public Subnets subnets() throws IOException {
     Subnets known;
     try {
       known = DurableFiles.read(file, Subnets.class);
@@ -334,37 +255,5 @@ public final class NodeBridges {
       // Otherwise a task could announce itself as the host's IPv6 router.
       Sysctls.apply(hostNetns, Map.of("ipv6/conf/" + name + "/accept_ra", "0"));
     }
-  }
-
-  private static String rules(Subnets subnets, boolean isolated) {
-    return """
-      chain postrouting {
-        type nat hook postrouting priority srcnat; policy accept;
-        ip saddr %1$s oifname != "%3$s" masquerade
-        ip saddr %2$s oifname != "%4$s" masquerade
-      }
-      chain forward {
-        type filter hook forward priority filter; policy accept;
-        ct status dnat accept
-        iifname "%4$s" oifname { "%3$s", "%4$s" } drop
-        iifname "%3$s" oifname "%4$s" drop
-        iifname != { "%3$s", "%4$s" } oifname { "%3$s", "%4$s" } jump inbound%5$s
-      }
-      chain inbound {
-        ct state established,related accept
-        drop
-      }
-      chain loopback {
-        type filter hook prerouting priority raw; policy accept;
-        iifname { "%3$s", "%4$s" } ip daddr 127.0.0.0/8 drop
-        iifname { "%3$s", "%4$s" } ip saddr 127.0.0.0/8 drop
-      }
-    """
-        .formatted(
-            subnets.local(),
-            subnets.gateway(),
-            LOCAL,
-            GATEWAY,
-            isolated ? "; oifname \"" + DOCKER_GATEWAY + "\" jump inbound" : "");
   }
 }

@@ -22,12 +22,12 @@ public final class ServersByPort {
     this.netns = netns;
   }
 
-  @Nullable Path netns() {
+  public @Nullable Path netns() {
     return netns;
   }
 
   /** The addresses on which sockets listen on this port. */
-  List<InetAddress> on(String protocol, int port) throws IOException {
+  public List<InetAddress> on(String protocol, int port) throws IOException {
     Map<Integer, List<InetAddress>> ports = byProtocol.get(protocol);
     if (ports == null) {
       ports = new HashMap<>();

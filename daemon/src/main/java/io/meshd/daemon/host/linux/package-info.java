@@ -1,7 +1,7 @@
 /**
- * The node's kernel network: links, addresses, routes and namespaces by system calls, NAT by nft
- * or, for each task, by system calls too. Callers list their changes (IpChanges, NftScript), and
- * can apply a list again at any time. Knows no services and no cluster: it decides nothing.
+ * The node's kernel network: links, addresses, routes and namespaces by system calls. Callers list
+ * their changes (IpChanges), and can apply a list again at any time. Knows no services and no
+ * cluster: it decides nothing.
  */
 @NullMarked
 package io.meshd.daemon.host.linux;

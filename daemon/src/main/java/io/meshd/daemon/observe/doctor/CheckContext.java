@@ -3,7 +3,7 @@ package io.meshd.daemon.observe.doctor;
 import io.meshd.api.Checkups;
 import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.floating.FloatingStatus;
-import io.meshd.daemon.host.linux.HostFirewall;
+import io.meshd.daemon.host.firewall.HostFirewall;
 import io.meshd.daemon.ingress.BindError;
 import io.meshd.daemon.ingress.PortStatus;
 import io.meshd.daemon.state.ClusterState;

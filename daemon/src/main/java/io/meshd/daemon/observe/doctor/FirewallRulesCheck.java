@@ -1,8 +1,8 @@
 package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.Checkups.Checkup;
-import io.meshd.daemon.host.linux.DockerUserReview;
-import io.meshd.daemon.host.linux.FirewallFinding;
+import io.meshd.daemon.host.firewall.DockerUserReview;
+import io.meshd.daemon.host.firewall.FirewallFinding;
 import io.meshd.daemon.host.linux.ListeningPort;
 import io.meshd.daemon.http.ApiException;
 import java.io.IOException;

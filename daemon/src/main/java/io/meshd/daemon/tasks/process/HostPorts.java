@@ -1,8 +1,8 @@
 package io.meshd.daemon.tasks.process;
 
+import io.meshd.daemon.host.firewall.HostPortRules;
+import io.meshd.daemon.host.firewall.HostTables;
 import io.meshd.daemon.host.linux.ErrorList;
-import io.meshd.daemon.host.linux.HostPortRules;
-import io.meshd.daemon.host.linux.HostTables;
 import io.meshd.daemon.host.linux.NodeBridges;
 import io.meshd.daemon.host.linux.PortReservation;
 import io.meshd.daemon.host.linux.ServersByPort;

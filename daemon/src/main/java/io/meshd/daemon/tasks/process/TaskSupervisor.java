@@ -1,7 +1,7 @@
 package io.meshd.daemon.tasks.process;
 
 import io.meshd.daemon.host.disk.DurableFiles;
-import io.meshd.daemon.host.linux.HostTables;
+import io.meshd.daemon.host.firewall.HostTables;
 import io.meshd.daemon.host.linux.NetworkNamespaces;
 import io.meshd.daemon.host.linux.NodeBridges;
 import io.meshd.daemon.tasks.AbstractTaskRuntime;

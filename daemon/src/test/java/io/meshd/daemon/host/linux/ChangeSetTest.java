@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.daemon.host.firewall.NftScript;
 import io.meshd.dataplane.sys.NetlinkSocket;
 import java.io.IOException;
 import java.nio.file.Files;

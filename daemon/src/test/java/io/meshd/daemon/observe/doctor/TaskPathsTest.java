@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Checkups.Finding;
+import io.meshd.daemon.host.firewall.FilteredBridges;
 import io.meshd.daemon.host.linux.BridgePort;
 import io.meshd.daemon.host.linux.IpChanges;
 import io.meshd.daemon.host.linux.Link;
@@ -58,7 +59,7 @@ class TaskPathsTest {
         "address add 198.51.100.1/24 dev up0",
         "link set dev up0 up");
     ScratchNamespaces.ip(peer, "address add 198.51.100.2/24 dev eth0", "link set dev eth0 up");
-    subnets = new NodeBridges(host, scratch.folder().resolve("bridges.json")).ensure();
+    subnets = new FilteredBridges(host, scratch.folder().resolve("bridges.json")).ensure();
     task = scratch.make("task");
     connectTask("mvtask", NodeBridges.GATEWAY, subnets.gateway(), "172.18.255.254");
     servers.add(Netns.call(peer, () -> new ServerSocket(PEER.port(), 1000)));

@@ -107,9 +107,9 @@ class HostPortsTest {
   @Test
   void portsReachTaskOnBridgeThatWasDeleted() throws Exception {
     String id = started(new HostPort("tcp", null, 5300, 53));
-    assertFalse(node.bridges.restoreBridges());
+    assertFalse(node.bridges.devices().restoreBridges());
     ScratchNamespaces.ip(node.host, "link delete " + NodeBridges.LOCAL);
-    assertTrue(node.bridges.restoreBridges());
+    assertTrue(node.bridges.devices().restoreBridges());
     node.tasks.connect(id);
     try (Servers servers = new Servers(node, id, 53)) {
       assertEquals("tcp", askTcp(BRIDGE, 5300));

@@ -2,6 +2,7 @@ package io.meshd.daemon.tasks.process;
 
 import static org.awaitility.Awaitility.await;
 
+import io.meshd.daemon.host.firewall.FilteredBridges;
 import io.meshd.daemon.host.linux.NodeBridges;
 import io.meshd.daemon.host.linux.ScratchNamespaces;
 import io.meshd.daemon.tasks.DesiredTask;
@@ -29,7 +30,8 @@ public final class TaskNode implements AutoCloseable {
   public final ScratchNamespaces scratch = new ScratchNamespaces();
   final Path host = scratch.make("host");
   final List<String> told = new CopyOnWriteArrayList<>();
-  final NodeBridges bridges = new NodeBridges(host, scratch.folder().resolve("bridges.json"));
+  final FilteredBridges bridges =
+      new FilteredBridges(host, scratch.folder().resolve("bridges.json"));
   private final NodeBridges.Subnets subnets = bridges.ensure();
 
   /** Secrets and configs by task. */

@@ -1,0 +1,204 @@
+package io.meshd.daemon.host.firewall;
+
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import io.meshd.api.Json;
+import io.meshd.daemon.host.disk.DurableFiles;
+import io.meshd.daemon.host.linux.ErrorList;
+import io.meshd.dataplane.sys.NftTable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Enforces allow-lists where the kernel, not meshd's proxy, leads clients to tasks, and stores the
+ * node's lists for the next daemon. The table ({@link AllowListRules}) stays while meshd is down. A
+ * node without lists has neither table nor file.
+ */
+public final class AllowListFilter {
+  /** Name of the counter of dropped packets. */
+  public static final String DROPPED = "host_ports.dropped.not_allowed";
+
+  private static final Logger LOG = LoggerFactory.getLogger(AllowListFilter.class);
+  private static final String TABLE = "meshd_allow";
+
+  private final @Nullable Path hostNetns;
+  private final HostTables tables;
+  private final Path file;
+
+  /** The lists in the file; null if unknown. */
+  private volatile @Nullable Lists saved;
+
+  // Guarded by this.
+  private Lists stored;
+
+  /** The ports in the kernel's table; null if unknown. */
+  private @Nullable Set<Port> installed;
+
+  /** Counted by tables that have been replaced. */
+  private long droppedBefore;
+
+  /**
+   * A published port of one task.
+   *
+   * @param hostIp the node's only address with this port; null for all
+   * @param published the port of the node in host mode; 0 in ingress mode
+   * @param container whether the Docker Engine connects the task
+   */
+  @JsonIgnoreProperties(ignoreUnknown = true)
+  public record Port(
+      @JsonProperty("Protocol") String protocol,
+      @JsonProperty("HostIP") @Nullable String hostIp,
+      @JsonProperty("Published") int published,
+      @JsonProperty("Target") int target,
+      @JsonProperty("Container") boolean container,
+      @JsonProperty("Allow") List<String> allow) {}
+
+  /**
+   * The allow-lists of a node.
+   *
+   * @param version of the cluster's state that last changed them
+   * @param tasks ports of the node's tasks, by task ID
+   * @param ingress lists of ports in ingress mode, by port
+   */
+  @JsonIgnoreProperties(ignoreUnknown = true)
+  public record Lists(
+      @JsonProperty("Cluster") String cluster,
+      @JsonProperty("Version") long version,
+      @JsonProperty("Tasks") Map<String, List<Port>> tasks,
+      @JsonProperty("Ingress") Map<String, List<String>> ingress) {
+    static final Lists NONE = new Lists("", 0, Map.of(), Map.of());
+
+    private boolean hasListsOf(Lists other) {
+      return tasks.equals(other.tasks) && ingress.equals(other.ingress);
+    }
+  }
+
+  /** Installs the lists of the previous daemon, before any port is led to a task. */
+  public AllowListFilter(@Nullable Path hostNetns, HostTables tables, Path file) {
+    this.hostNetns = hostNetns;
+    this.tables = tables;
+    this.file = file;
+    stored = Lists.NONE;
+    try {
+      Lists found = DurableFiles.read(file, Lists.class);
+      saved = found == null ? Lists.NONE : found;
+      if (found == null) {
+        installed = hasTable() ? null : Set.of();
+      } else {
+        stored = found;
+        install(found);
+      }
+    } catch (IOException e) {
+      LOG.warn("cannot restore the allow-lists in {}, will retry: {}", file, e.getMessage());
+    }
+  }
+
+  /** The lists that were last applied, also by an earlier daemon. */
+  public synchronized Lists stored() {
+    return stored;
+  }
+
+  /**
+   * Puts these lists into the kernel, without touching the disk.
+   *
+   * @throws IOException if the kernel may lack a list
+   */
+  public synchronized void enforce(Lists lists) throws IOException {
+    if (installed != null && lists.hasListsOf(stored)) {
+      return;
+    }
+    stored = lists;
+    try {
+      install(lists);
+    } catch (IOException e) {
+      installed = null;
+      throw new IOException(
+          "cannot apply the allow-lists of published ports: " + e.getMessage(), e);
+    }
+  }
+
+  /** Writes the enforced lists for the next daemon, if they have changed. One thread at a time. */
+  public void save() throws IOException {
+    Lists lists = stored();
+    if (lists.equals(saved)) {
+      return;
+    }
+    try {
+      if (lists.hasListsOf(Lists.NONE)) {
+        DurableFiles.delete(file);
+      } else {
+        DurableFiles.write(file, Json.bytes(lists));
+      }
+    } catch (IOException e) {
+      throw new IOException(
+          "cannot store the allow-lists of published ports: " + e.getMessage(), e);
+    }
+    saved = lists;
+  }
+
+  /** Whether the task has no lists, or has them in the kernel and on disk. */
+  public synchronized boolean protects(String taskId) {
+    List<Port> ports = stored.tasks().get(taskId);
+    Lists onDisk = saved;
+    return ports == null
+        || (installed != null && onDisk != null && ports.equals(onDisk.tasks().get(taskId)));
+  }
+
+  /** Enforces and stores these lists. */
+  void apply(Lists lists) throws IOException {
+    ErrorList errors = new ErrorList();
+    errors.attempt(() -> enforce(lists));
+    errors.attempt(this::save);
+    errors.throwIfAny();
+  }
+
+  /** The previous daemon may have been killed before it wrote the file. */
+  private boolean hasTable() {
+    try {
+      var _ = NftTable.packets(hostNetns, TABLE, AllowListRules.COUNTER);
+      return true;
+    } catch (IOException _) {
+      return false;
+    }
+  }
+
+  private void install(Lists lists) throws IOException {
+    Set<Port> ports = new HashSet<>();
+    lists.tasks().values().stream().flatMap(Collection::stream).forEach(ports::add);
+    if (ports.equals(installed)) {
+      return;
+    }
+    long dropped = dropped();
+    if (ports.isEmpty()) {
+      tables.remove("inet", TABLE);
+    } else {
+      tables.replace("inet", TABLE, AllowListRules.of(hostNetns, ports));
+    }
+    droppedBefore = dropped;
+    installed = ports;
+  }
+
+  /** Packets of unlisted clients that the kernel has dropped. */
+  public synchronized long dropped() {
+    if (installed != null && installed.isEmpty()) {
+      return droppedBefore;
+    }
+    try {
+      return droppedBefore + NftTable.packets(hostNetns, TABLE, AllowListRules.COUNTER);
+    } catch (IOException _) {
+      return droppedBefore; // no table yet, or a firewall reload has just removed it
+    }
+  }
+
+  public void remove() throws IOException {
+    apply(Lists.NONE);
+  }
+}

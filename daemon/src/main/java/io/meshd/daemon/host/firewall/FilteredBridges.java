@@ -1,0 +1,173 @@
+package io.meshd.daemon.host.firewall;
+
+import io.meshd.daemon.host.disk.DurableFiles;
+import io.meshd.daemon.host.linux.ErrorList;
+import io.meshd.daemon.host.linux.LinuxException;
+import io.meshd.daemon.host.linux.NodeBridges;
+import io.meshd.daemon.host.linux.NodeBridges.Subnets;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The {@link NodeBridges} with their firewall rules, which are added before the bridges and removed
+ * after them. Packets of both bridges are masqueraded behind the node. From other interfaces, only
+ * replies and connections to published ports are forwarded to them.
+ */
+public final class FilteredBridges {
+  private static final String TABLE = "meshd";
+  private static final Path DOCKER_CONFIG = Path.of("/etc/docker/daemon.json");
+
+  private final NodeBridges devices;
+  private final HostTables tables;
+  private final HostFirewall firewall;
+  private volatile @Nullable Subnets ensured;
+
+  /** Exists while containers are isolated, so that the next daemon's first rules keep them so. */
+  private final Path isolationFile;
+
+  private volatile boolean isolated;
+  private volatile boolean savedIsolation;
+
+  /** With the default forwarding policy, whose record is kept beside {@code file}. */
+  public FilteredBridges(@Nullable Path hostNetns, Path file) {
+    this(
+        hostNetns,
+        file,
+        new IpForwarding(hostNetns, file.resolveSibling("ip-forward"), false),
+        Iptables.DEFAULT);
+  }
+
+  /**
+   * @param origin records who turned forwarding on, in a directory that a reboot empties
+   * @param noDrop the setting {@code ip-forward-no-drop}
+   */
+  public FilteredBridges(@Nullable Path hostNetns, Path file, Path origin, boolean noDrop) {
+    this(
+        hostNetns,
+        file,
+        new IpForwarding(
+            hostNetns, origin, noDrop || IpForwarding.dockerDoesNotDrop(DOCKER_CONFIG)),
+        Iptables.DEFAULT);
+  }
+
+  /**
+   * @param hostNetns the bridges' namespace, null for the daemon's own
+   * @param file where the subnets are kept
+   * @param iptables the host's default program for IPv4
+   */
+  FilteredBridges(@Nullable Path hostNetns, Path file, IpForwarding forwarding, String iptables) {
+    this.devices = new NodeBridges(hostNetns, file);
+    this.isolationFile = file.resolveSibling("isolate-containers");
+    this.tables = new HostTables(hostNetns);
+    this.firewall = new HostFirewall(hostNetns, tables, forwarding, iptables);
+  }
+
+  public HostFirewall firewall() {
+    return firewall;
+  }
+
+  /** The host's tables, for other parts of the daemon that have some. */
+  public HostTables tables() {
+    return tables;
+  }
+
+  public NodeBridges devices() {
+    return devices;
+  }
+
+  /** Makes bridges and rules, unless they exist; can be repeated. */
+  public Subnets ensure() throws IOException {
+    Subnets subnets = devices.subnets();
+    ensured = subnets;
+    isolated = Files.exists(isolationFile);
+    savedIsolation = isolated;
+    tables.replace("inet", TABLE, rules(subnets, isolated));
+    firewall.expectBridgeFilter(isolated);
+    firewall.install();
+    devices.ensure(subnets);
+    return subnets;
+  }
+
+  /**
+   * Sets whether containers' egress addresses on docker_gwbridge take only replies and connections
+   * to published ports, as those on {@value NodeBridges#GATEWAY} always do. A policy must not
+   * depend on the Engine's own rules, which an administrator can turn off and which may leave out
+   * IPv6.
+   */
+  public void isolateContainers(boolean wanted) throws IOException {
+    if (wanted == isolated) {
+      return;
+    }
+    Subnets subnets = Objects.requireNonNull(ensured, "the bridges were never made");
+    tables.replace("inet", TABLE, rules(subnets, wanted));
+    firewall.expectBridgeFilter(wanted);
+    isolated = wanted;
+  }
+
+  /** Stores the last {@link #isolateContainers} for the next daemon. */
+  public void saveIsolation() throws IOException {
+    boolean wanted = isolated;
+    if (wanted == savedIsolation) {
+      return;
+    }
+    if (wanted) {
+      DurableFiles.write(isolationFile, new byte[0]);
+    } else {
+      Files.deleteIfExists(isolationFile);
+    }
+    savedIsolation = wanted;
+  }
+
+  /**
+   * Repairs the firewall rules. Call it from time to time: {@link HostFirewall#watch} misses
+   * changes in iptables-legacy that keep the table's size.
+   */
+  public void restoreRules() throws IOException {
+    firewall.refresh(true);
+  }
+
+  /** Removes bridges, rules and their files. Forwarding on the host stays on. */
+  public void remove() throws LinuxException {
+    ErrorList errors = new ErrorList();
+    errors.attempt(devices::remove);
+    errors.attempt(() -> tables.remove("inet", TABLE));
+    errors.attempt(firewall::remove);
+    errors.attempt(() -> Files.deleteIfExists(isolationFile));
+    errors.throwIfAny();
+  }
+
+  private static String rules(Subnets subnets, boolean isolated) {
+    return """
+      chain postrouting {
+        type nat hook postrouting priority srcnat; policy accept;
+        ip saddr %1$s oifname != "%3$s" masquerade
+        ip saddr %2$s oifname != "%4$s" masquerade
+      }
+      chain forward {
+        type filter hook forward priority filter; policy accept;
+        ct status dnat accept
+        iifname "%4$s" oifname { "%3$s", "%4$s" } drop
+        iifname "%3$s" oifname "%4$s" drop
+        iifname != { "%3$s", "%4$s" } oifname { "%3$s", "%4$s" } jump inbound%5$s
+      }
+      chain inbound {
+        ct state established,related accept
+        drop
+      }
+      chain loopback {
+        type filter hook prerouting priority raw; policy accept;
+        iifname { "%3$s", "%4$s" } ip daddr 127.0.0.0/8 drop
+        iifname { "%3$s", "%4$s" } ip saddr 127.0.0.0/8 drop
+      }
+    """
+        .formatted(
+            subnets.local(),
+            subnets.gateway(),
+            NodeBridges.LOCAL,
+            NodeBridges.GATEWAY,
+            isolated ? "; oifname \"" + NodeBridges.DOCKER_GATEWAY + "\" jump inbound" : "");
+  }
+}

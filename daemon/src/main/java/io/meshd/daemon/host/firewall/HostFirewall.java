@@ -1,0 +1,361 @@
+package io.meshd.daemon.host.firewall;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.meshd.daemon.host.linux.ErrorList;
+import io.meshd.daemon.host.linux.Link;
+import io.meshd.daemon.host.linux.ListeningPort;
+import io.meshd.daemon.host.linux.NetworkNamespaces;
+import io.meshd.daemon.host.linux.NodeBridges;
+import io.meshd.daemon.host.linux.Sysctls;
+import io.meshd.dataplane.sys.LegacyFilterTable;
+import io.meshd.dataplane.sys.NftTable;
+import io.meshd.dataplane.sys.Supervisor;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps meshd's rules in the host's firewall: {@link ForwardPolicy}, {@link ForwardFilter}, {@link
+ * IngressFilter}, {@link VxlanGuard}, {@link Firewalld} and the tables of {@link HostTables}.
+ *
+ * <p>Administrators, Docker and firewall reloads change the same chains. So a thread asks the
+ * kernel every second whether any rule has changed, which starts no program. If one has, it lists
+ * the rules and repairs the difference, in one transaction for each iptables program. The rules
+ * stay when the daemon stops.
+ */
+public final class HostFirewall implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(HostFirewall.class);
+  private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** A huge ruleset that keeps changing takes at most about a tenth of the thread's time. */
+  private static final int PAUSE_FACTOR = 10;
+
+  private static final long LONGEST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  private static final Duration QUIET = Duration.ofMillis(100);
+  private static final int QUIET_ATTEMPTS = 20;
+
+  /** Differs after a change of any nftables rule, and after most of iptables-legacy. */
+  private record Revision(int nftables, int legacy, int legacyIpv6) {}
+
+  private final @Nullable Path netns;
+  private final HostTables tables;
+  private final IpForwarding forwarding;
+  private final ForwardPolicy policy;
+  private final String program;
+  private final Semaphore wakeUps = new Semaphore(0);
+  private @Nullable Thread watcher;
+  private volatile boolean closed;
+
+  /** Null until the first {@link #filter}: the last daemon's sockets may still be listening. */
+  private volatile @Nullable Set<ListeningPort> ports;
+
+  /** Whether DOCKER-USER denied anything at the last update, or may have. */
+  private volatile boolean denying = true;
+
+  private volatile @Nullable String failure;
+  private volatile boolean needsBridgeFilter;
+
+  /** Read before the last update that succeeded; null after one that failed. */
+  private volatile @Nullable Revision checked;
+
+  // Guarded by this.
+  private boolean active;
+  private @Nullable Set<ListeningPort> filtered;
+  private @Nullable VxlanGuard vxlanGuard;
+  private Set<String> dockerBridges = Set.of();
+
+  /** {@code program}: the host's default iptables for IPv4. */
+  HostFirewall(@Nullable Path netns, HostTables tables, IpForwarding forwarding, String program) {
+    this.netns = netns;
+    this.tables = tables;
+    this.forwarding = forwarding;
+    this.policy = new ForwardPolicy(netns, tables, forwarding);
+    this.program = program;
+  }
+
+  /** Adds the rules, and only then turns forwarding on. Call it before the bridges are created. */
+  synchronized void install() throws IOException {
+    forwarding.examine();
+    active = true;
+    ErrorList iptables = new ErrorList();
+    update(iptables);
+    attempt(iptables::throwIfAny); // the node works without; the watcher retries
+    forwarding.enable();
+  }
+
+  /** Adds the guard's rules, and keeps them. Call it before any task starts. */
+  public synchronized void guard(VxlanGuard guard) throws IOException {
+    vxlanGuard = guard;
+    tables.ensure("inet", VxlanGuard.TABLE, guard.rules(dockerBridges));
+  }
+
+  /** Starts the thread that follows changes, until {@link #close}. */
+  public HostFirewall watch() {
+    watcher = Thread.ofVirtual().name("firewall").start(Supervisor.restarting(this::run));
+    return this;
+  }
+
+  private void run() {
+    long pause = POLL_NANOS;
+    while (!closed) {
+      boolean woken =
+          Uninterruptibles.tryAcquireUninterruptibly(wakeUps, pause, TimeUnit.NANOSECONDS);
+      woken |= wakeUps.drainPermits() > 0;
+      long began = System.nanoTime();
+      if (woken || awaitChangeAndQuiet()) {
+        began = System.nanoTime();
+        attempt(() -> refresh(false));
+      }
+      long took = System.nanoTime() - began;
+      pause = Math.clamp(PAUSE_FACTOR * took - POLL_NANOS, POLL_NANOS, LONGEST_PAUSE_NANOS);
+    }
+  }
+
+  /**
+   * If a rule has changed, waits until the changes pause: a script that deletes and creates chains
+   * could fail if they reappeared in between.
+   *
+   * @return false if nothing has changed
+   */
+  private boolean awaitChangeAndQuiet() {
+    try {
+      Revision last = checked;
+      for (int i = 0; i < QUIET_ATTEMPTS && !closed; i++) {
+        Revision now = revision();
+        if (now.equals(last)) {
+          return i > 0;
+        }
+        last = now;
+        Uninterruptibles.sleepUninterruptibly(QUIET);
+      }
+      return true;
+    } catch (IOException _) {
+      return true; // the refresh reports it
+    }
+  }
+
+  private Revision revision() throws IOException {
+    return new Revision(
+        NftTable.generation(netns),
+        LegacyFilterTable.size(netns, false),
+        LegacyFilterTable.size(netns, true));
+  }
+
+  /**
+   * Sets the ingress ports that DOCKER-USER applies to. If that chain denies anything, they are
+   * filtered when this returns; otherwise a moment later.
+   */
+  public void filter(Set<ListeningPort> listening) {
+    if (listening.equals(ports)) {
+      return;
+    }
+    ports = Set.copyOf(listening);
+    if (denying) {
+      attempt(() -> refresh(false));
+    } else {
+      wakeUps.release();
+    }
+  }
+
+  /** Logs a repeated failure once, and keeps it for {@link #review}. */
+  private void attempt(ErrorList.Step step) {
+    try {
+      step.run();
+    } catch (IOException | RuntimeException e) {
+      String text = e instanceof IOException ? String.valueOf(e.getMessage()) : e.toString();
+      if (!text.equals(failure)) {
+        LOG.warn("cannot update the firewall rules, will retry: {}", text);
+      }
+      failure = text;
+    }
+  }
+
+  /**
+   * Repairs the rules if something has changed.
+   *
+   * @param thorough also lists the rules of iptables-legacy if their size is the same
+   */
+  synchronized void refresh(boolean thorough) throws IOException {
+    if (!active) {
+      return;
+    }
+    Revision now = revision();
+    Set<ListeningPort> wanted = ports;
+    if (now.equals(checked)
+        && (wanted == null || wanted.equals(filtered))
+        && !(thorough && now.legacy + now.legacyIpv6 > 0)) {
+      return;
+    }
+    checked = null;
+    ErrorList errors = new ErrorList();
+    errors.attempt(() -> update(errors));
+    errors.attempt(tables::restore);
+    errors.throwIfAny();
+    checked = now;
+    failure = null;
+  }
+
+  /**
+   * Collects the errors of iptables in {@code errors}.
+   *
+   * @throws IOException if forwarded packets may be unfiltered
+   */
+  private void update(ErrorList errors) throws IOException {
+    List<FilterTable> all = read(program, netns);
+    boolean byIptables = false;
+    for (FilterTable table : all) {
+      boolean hasPolicy = table.iptables().standard() && !table.iptables().ipv6();
+      byIptables |= hasPolicy && table.dropsByPolicy(FilterTable.FORWARD);
+      try {
+        table.create(DockerUserChain.NAME);
+        if (!table.iptables().ipv6()) {
+          ForwardFilter.apply(table, hasPolicy && policy.apply(table));
+        }
+        table.commit(); // by itself: it must not fail with a copy of the administrator's rules
+        byIptables |= hasPolicy;
+      } catch (IOException e) {
+        errors.add(e);
+      }
+    }
+    policy.finish(byIptables);
+    errors.attempt(() -> filterIngress(all, errors));
+    errors.attempt(() -> guardDockerBridges(all));
+    errors.attempt(() -> Firewalld.admitBridges(netns, all));
+  }
+
+  private void guardDockerBridges(List<FilterTable> all) throws IOException {
+    // A reload of the firewall removes the Engine's rules, but not its bridges.
+    Set<String> bridges = new TreeSet<>(dockerBridges);
+    if (!bridges.isEmpty()) {
+      bridges.retainAll(Link.list(netns).stream().map(Link::name).toList());
+    }
+    for (FilterTable table : all) {
+      bridges.addAll(ForwardFilter.dockerBridges(table));
+    }
+    dockerBridges = bridges;
+    if (vxlanGuard != null) {
+      guard(vxlanGuard);
+    }
+  }
+
+  private void filterIngress(List<FilterTable> all, ErrorList errors) throws IOException {
+    Set<ListeningPort> wanted = ports;
+    Set<Boolean> denyingFamilies = new HashSet<>();
+    for (FilterTable table : all) {
+      DockerUserChain user;
+      try {
+        user = new DockerUserChain(table);
+      } catch (IllegalArgumentException e) {
+        throw new IOException(
+            "cannot parse DOCKER-USER of " + table.iptables().program() + ": " + e, e);
+      }
+      if (user.denies()) {
+        denyingFamilies.add(table.iptables().ipv6());
+      }
+      if (wanted != null) {
+        IngressFilter.apply(table, user, wanted);
+        errors.attempt(table::commit);
+      }
+    }
+    denying = !denyingFamilies.isEmpty();
+    if (wanted != null) {
+      tables.ensure("inet", IngressFilter.TABLE, IngressFilter.guard(wanted, denyingFamilies));
+    }
+    filtered = wanted;
+  }
+
+  /** The filter tables of the default backend, and those of the other that have DOCKER-USER. */
+  static List<FilterTable> read(String program, @Nullable Path netns) throws IOException {
+    List<FilterTable> all = new ArrayList<>();
+    for (Iptables iptables : Iptables.installed(program, netns)) {
+      FilterTable table = FilterTable.read(iptables);
+      if (table != null && (iptables.standard() || table.has(DockerUserChain.NAME))) {
+        all.add(table);
+      }
+    }
+    return all;
+  }
+
+  /** Sets whether meshd's rules must see the frames between containers on docker_gwbridge. */
+  void expectBridgeFilter(boolean needed) {
+    needsBridgeFilter = needed;
+  }
+
+  private boolean lacksBridgeFilter() throws IOException {
+    Path settings = Sysctls.NET.resolve("bridge");
+    return Link.list(netns).stream().anyMatch(one -> one.name().equals(NodeBridges.DOCKER_GATEWAY))
+        && NetworkNamespaces.call(
+            netns,
+            () ->
+                Sysctls.number(settings.resolve("bridge-nf-call-iptables"), 0) == 0
+                    || Sysctls.number(settings.resolve("bridge-nf-call-ip6tables"), 0) == 0);
+  }
+
+  /** Examines the host's rules as they are now. */
+  public synchronized List<FirewallFinding> review() throws IOException {
+    List<FilterTable> all = read(program, netns);
+    List<FirewallFinding> findings = new ArrayList<>(policy.review(all));
+    Set<ListeningPort> listening = ports;
+    if (listening != null) {
+      findings.addAll(DockerUserReview.examine(all, netns, listening));
+    }
+    if (needsBridgeFilter && lacksBridgeFilter()) {
+      findings.add(
+          new FirewallFinding(
+              true,
+              "containers on this node can bypass allow-from over docker_gwbridge, because the"
+                  + " kernel does not filter bridged packets",
+              "run `modprobe br_netfilter`, and set net.bridge.bridge-nf-call-iptables and"
+                  + " bridge-nf-call-ip6tables to 1"));
+    }
+    if (failure != null) {
+      findings.add(
+          new FirewallFinding(
+              true,
+              "meshd cannot update its firewall rules: " + failure,
+              "correct the rule or install the kernel module that the error names; ingress ports"
+                  + " may be unreachable until then"));
+    }
+    return findings;
+  }
+
+  /** Removes meshd's rules. Forwarding stays on, and so does what drops forwarded packets. */
+  synchronized void remove() throws IOException {
+    active = false;
+    checked = null;
+    ErrorList errors = new ErrorList();
+    errors.attempt(() -> tables.remove("inet", IngressFilter.TABLE));
+    errors.attempt(() -> tables.remove("inet", VxlanGuard.TABLE));
+    for (FilterTable table : read(program, netns)) {
+      errors.attempt(
+          () -> {
+            IngressFilter.remove(table);
+            ForwardFilter.remove(table);
+            table.commit();
+          });
+    }
+    errors.throwIfAny();
+  }
+
+  /** Stops the thread, after a last update for ports that have just closed. */
+  @Override
+  public void close() {
+    closed = true;
+    wakeUps.release();
+    if (watcher != null) {
+      Uninterruptibles.joinUninterruptibly(watcher);
+      attempt(() -> refresh(false));
+    }
+  }
+}

@@ -1,0 +1,118 @@
+package io.meshd.daemon.host.firewall;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Follows the first packet of a connection through iptables' filter table, to find the rule that
+ * denies it. It knows only the commonest matches; a rule with another one is a suspect.
+ */
+final class IptablesWalk {
+  private final FilterTable table;
+  private final PacketFilterReview.Packet packet;
+  private final List<String> suspects = new ArrayList<>();
+  private @Nullable String culprit;
+
+  /** In ascending order. */
+  private enum Match {
+    NO,
+    MAYBE,
+    YES;
+
+    static Match of(boolean matches) {
+      return matches ? YES : NO;
+    }
+
+    Match and(Match other) {
+      return compareTo(other) < 0 ? this : other;
+    }
+  }
+
+  IptablesWalk(FilterTable table, PacketFilterReview.Packet packet) throws IOException {
+    this.table = table;
+    this.packet = packet;
+    if (!walk(packet.chain(), Match.YES) && table.dropsByPolicy(packet.chain())) {
+      culprit = "-P " + packet.chain() + " DROP";
+    }
+  }
+
+  /** The rule or policy that denies the packet, as {@code iptables -S} prints it; null if none. */
+  @Nullable String culprit() {
+    return culprit;
+  }
+
+  /** Earlier rules that may deny it. */
+  List<String> suspects() {
+    return suspects;
+  }
+
+  /** Returns whether the packet has its verdict. The kernel allows no loops of chains. */
+  private boolean walk(String chain, Match entered) throws IOException {
+    for (String text : table.rules(chain)) {
+      IptablesRule rule = IptablesRule.parse(text);
+      Match own = match(rule);
+      Match match = own.and(entered);
+      if (match == Match.NO) {
+        continue;
+      }
+      if (rule.denies() && match == Match.YES) {
+        culprit = "-A " + chain + " " + text;
+        return true;
+      } else if (rule.denies()) {
+        suspects.add("-A " + chain + " " + text);
+      } else if (table.has(rule.target()) && walk(rule.target(), match)) {
+        return true;
+      }
+      boolean accepts = rule.target().equals("ACCEPT");
+      if (own == Match.YES
+          && (accepts || rule.target().equals("RETURN") || rule.option("-g") != null)) {
+        return accepts && match == Match.YES;
+      }
+    }
+    return false;
+  }
+
+  private Match match(IptablesRule rule) {
+    Match all = Match.YES;
+    for (IptablesRule.Option option : rule.options()) {
+      if (option.isJump()) {
+        break;
+      }
+      Match one = match(option.name(), option.value());
+      all = all.and(option.negated() && one != Match.MAYBE ? Match.of(one == Match.NO) : one);
+    }
+    return all;
+  }
+
+  private Match match(String option, String value) {
+    List<String> values = Arrays.asList(value.split(",", -1));
+    return switch (option) {
+      case "-m", "--comment" -> Match.YES;
+      case "-i" ->
+          Match.of(
+              value.endsWith("+")
+                  ? packet.device().startsWith(value.substring(0, value.length() - 1))
+                  : packet.device().equals(value));
+      case "-o" -> value.matches("lo|mesh_.*bridge|docker.*|br-.*") ? Match.NO : Match.MAYBE;
+      case "-p" -> Match.of(value.equals(packet.protocol()));
+      case "--ctstate", "--state" ->
+          Match.of(values.contains("NEW") || (packet.redirected() && values.contains("DNAT")));
+      case "--ctorigdstport" -> Match.of(hasPort(values));
+      case "--dport", "--dports" -> Match.of(!packet.redirected() && hasPort(values));
+      default -> Match.MAYBE;
+    };
+  }
+
+  /** {@code ranges}: such as 80 and 8000:8080. */
+  private boolean hasPort(List<String> ranges) {
+    return ranges.stream()
+        .map(range -> range.split(":", -1))
+        .anyMatch(
+            ends ->
+                Integer.parseInt(ends[0]) <= packet.port()
+                    && packet.port() <= Integer.parseInt(ends[ends.length - 1]));
+  }
+}

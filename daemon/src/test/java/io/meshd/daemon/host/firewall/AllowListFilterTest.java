@@ -1,0 +1,132 @@
+package io.meshd.daemon.host.firewall;
+
+import static io.meshd.daemon.host.firewall.FirewallHost.IPV4;
+import static io.meshd.daemon.host.firewall.FirewallHost.IPV6;
+import static io.meshd.daemon.host.firewall.FirewallHost.assertClosed;
+import static io.meshd.daemon.host.firewall.FirewallHost.assertOpen;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.meshd.daemon.host.firewall.AllowListFilter.Lists;
+import io.meshd.daemon.host.firewall.AllowListFilter.Port;
+import io.meshd.daemon.host.linux.Sysctls;
+import io.meshd.dataplane.sys.Netns;
+import io.meshd.ipam.Ipv4;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Allow-lists of ports that the kernel or the Engine's proxy leads to tasks. */
+@Timeout(300)
+@Tag("root")
+class AllowListFilterTest {
+  private static Lists lists(boolean container, int published, List<String> allow) {
+    List<Port> ports =
+        List.of(
+            new Port("tcp", null, published, 80, container, allow),
+            new Port("udp", null, published, 80, container, allow),
+            new Port("tcp", IPV4, 8081, 81, container, allow));
+    return new Lists("cluster", 1, Map.of("task", ports), Map.of());
+  }
+
+  private static AllowListFilter start(FirewallHost node) {
+    return new AllowListFilter(node.host, new HostTables(node.host), file(node));
+  }
+
+  private static Path file(FirewallHost node) {
+    return node.scratch.folder().resolve("allow-lists.json");
+  }
+
+  /** A task behind destination NAT, with these ports: 8080 to 80, 8081 to 81, 8082 to 80. */
+  private static Path task(FirewallHost node) throws Exception {
+    Path task = node.behind("docker0", "10.88.0");
+    node.serve(task, 80);
+    String nat = "fib daddr type local meta l4proto { tcp, udp } th dport";
+    String rules =
+        "%1$s { 8080, 8082 } dnat to 10.88.0.2:80; %1$s 8081 dnat to 10.88.0.2:81;".formatted(nat);
+    NftScript.replaceTable(
+            "ip",
+            "engine",
+            """
+            chain prerouting { type nat hook prerouting priority -100; %1$s }
+            chain output { type nat hook output priority -100; ip daddr != 127.0.0.0/8 jump own; }
+            chain own { %1$s }
+            """
+                .formatted(rules))
+        .apply(node.host);
+    Sysctls.apply(node.host, Map.of("ipv4/ip_forward", "1"));
+    return task;
+  }
+
+  @Test
+  void containerIsClosedToUnlistedClientsOnEveryPath() throws Exception {
+    try (FirewallHost node = new FirewallHost(Iptables.DEFAULT)) {
+      task(node);
+      node.serve(node.host, 8080); // as the userland proxy does, for IPv6 and loopback
+      String[] paths = {IPV4 + ":8080", IPV6 + ":8080", "10.88.0.2:80"};
+      String[] own = {IPV4 + ":8080", "127.0.0.1:8080", "[::1]:8080"};
+      AllowListFilter filter = start(node);
+
+      List<String> many = new ArrayList<>(List.of("198.51.100.2", "2001:db8::2"));
+      for (int i = 0; i < 2000; i++) {
+        many.add(Ipv4.format(0x0a000000 + 2 * i));
+      }
+      filter.apply(lists(true, 8080, many));
+      assertOpen(node.neighbour, paths);
+      assertEquals(0, filter.dropped());
+      assertClosed(node.host, own);
+      long dropped = filter.dropped();
+      assertTrue(dropped >= own.length, "dropped " + dropped);
+
+      filter.apply(lists(true, 8080, List.of("127.0.0.1", "::1", IPV4)));
+      assertTrue(filter.dropped() >= dropped, "the counter survives a change");
+      assertOpen(node.host, own);
+      assertClosed(node.neighbour, paths);
+      assertOpen(node.neighbour, IPV4 + ":8082");
+
+      node.sh("nft delete table inet meshd_allow");
+      AllowListFilter next = start(node);
+      assertClosed(node.neighbour, paths);
+
+      next.remove();
+      assertOpen(node.neighbour, paths);
+      assertFalse(node.sh("nft list tables").contains("meshd_allow"));
+      assertFalse(Files.exists(file(node)));
+    }
+  }
+
+  @Test
+  void changedListAppliesToOpenConnectionAndSparesOtherPrograms() throws Exception {
+    try (FirewallHost node = new FirewallHost(Iptables.DEFAULT)) {
+      Path task = task(node);
+      InetAddress resolver = InetAddress.ofLiteral("127.0.0.53");
+      try (ServerSocket server = Netns.call(task, () -> new ServerSocket(81));
+          ServerSocket _ = Netns.call(node.host, () -> new ServerSocket(8080, 1, resolver))) {
+        AllowListFilter filter = start(node);
+        filter.apply(lists(true, 8080, List.of("198.51.100.0/24")));
+        try (Socket client = Netns.call(node.neighbour, () -> new Socket(IPV4, 8081));
+            Socket accepted = server.accept()) {
+          client.getOutputStream().write(1);
+          assertEquals(1, accepted.getInputStream().read());
+
+          filter.apply(lists(true, 8080, List.of()));
+          client.getOutputStream().write(2);
+          accepted.setSoTimeout(150);
+          assertThrows(SocketTimeoutException.class, () -> accepted.getInputStream().read());
+          Netns.call(node.host, () -> new Socket(resolver, 8080)).close();
+        }
+      }
+    }
+  }
+}
