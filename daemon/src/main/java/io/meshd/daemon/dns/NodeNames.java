@@ -1,6 +1,7 @@
 package io.meshd.daemon.dns;
 
 import io.meshd.daemon.host.firewall.HostTables;
+import io.meshd.daemon.host.firewall.OwnedRules.Table;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.LinuxException;
 import io.meshd.daemon.host.linux.NodeBridges;
@@ -39,8 +40,6 @@ public final class NodeNames implements StateListener, AutoCloseable {
   private static final int PORT = 53;
   private static final long RETRY_MILLIS = 1000;
   private static final Duration APPLY_LIMIT = Duration.ofSeconds(10);
-  private static final String FAMILY = "ip";
-  private static final String TABLE = "meshd_names";
 
   private final String nodeId;
   private final HostTables tables;
@@ -139,7 +138,7 @@ public final class NodeNames implements StateListener, AutoCloseable {
                 resolverRules("iifname \"docker_gwbridge\"", gateway, anyones),
                 resolverRules("iifname \"br-*\"", gateway, anyones),
                 resolverRules("", gateway, anyones));
-    tables.replace(FAMILY, TABLE, rules);
+    tables.replace(Table.NAMES, rules);
   }
 
   private String rules(String bridge, String subnet) throws IOException {
@@ -319,7 +318,7 @@ public final class NodeNames implements StateListener, AutoCloseable {
   public void remove() throws LinuxException {
     containers.remove();
     ErrorList problems = new ErrorList();
-    problems.attempt(() -> tables.remove(FAMILY, TABLE));
+    problems.attempt(() -> tables.remove(Table.NAMES));
     problems.throwIfAny();
   }
 

@@ -1,6 +1,7 @@
 package io.meshd.daemon.floating;
 
 import io.meshd.daemon.host.firewall.NftScript;
+import io.meshd.daemon.host.firewall.OwnedRules.Table;
 import io.meshd.daemon.host.linux.SocketTable;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -14,7 +15,6 @@ import org.slf4j.LoggerFactory;
  */
 final class SynFilter {
   private static final Logger LOG = LoggerFactory.getLogger(SynFilter.class);
-  private static final String TABLE = "meshd_floating";
 
   /** ESTABLISHED, SYN_RECV, FIN_WAIT1 and CLOSE_WAIT of net/tcp_states.h. */
   private static final Set<Integer> UNFINISHED = Set.of(1, 3, 4, 8);
@@ -34,14 +34,15 @@ final class SynFilter {
     }
     try {
       (addresses.isEmpty()
-              ? NftScript.removeTable("inet", TABLE)
-              : NftScript.replaceTable("inet", TABLE, body.toString()))
+              ? NftScript.removeTable(Table.FLOATING.family(), Table.FLOATING.label())
+              : NftScript.replaceTable(
+                  Table.FLOATING.family(), Table.FLOATING.label(), body.toString()))
           .apply(null);
     } catch (IOException e) {
       LOG.warn(
           "cannot change nftables table {}, so new connections may fail while a floating address"
               + " moves: {}",
-          TABLE,
+          Table.FLOATING.label(),
           e.getMessage());
     }
   }

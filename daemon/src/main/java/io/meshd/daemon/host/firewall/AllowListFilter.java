@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.meshd.api.Json;
 import io.meshd.daemon.host.disk.DurableFiles;
+import io.meshd.daemon.host.firewall.OwnedRules.Table;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.dataplane.sys.NftTable;
 import java.io.IOException;
@@ -27,7 +28,6 @@ public final class AllowListFilter {
   public static final String DROPPED = "host_ports.dropped.not_allowed";
 
   private static final Logger LOG = LoggerFactory.getLogger(AllowListFilter.class);
-  private static final String TABLE = "meshd_allow";
 
   private final @Nullable Path hostNetns;
   private final HostTables tables;
@@ -163,7 +163,7 @@ public final class AllowListFilter {
   /** The previous daemon may have been killed before it wrote the file. */
   private boolean hasTable() {
     try {
-      var _ = NftTable.packets(hostNetns, TABLE, AllowListRules.COUNTER);
+      var _ = NftTable.packets(hostNetns, Table.ALLOW.label(), AllowListRules.COUNTER);
       return true;
     } catch (IOException _) {
       return false;
@@ -178,9 +178,9 @@ public final class AllowListFilter {
     }
     long dropped = dropped();
     if (ports.isEmpty()) {
-      tables.remove("inet", TABLE);
+      tables.remove(Table.ALLOW);
     } else {
-      tables.replace("inet", TABLE, AllowListRules.of(hostNetns, ports));
+      tables.replace(Table.ALLOW, AllowListRules.of(hostNetns, ports));
     }
     droppedBefore = dropped;
     installed = ports;
@@ -192,7 +192,8 @@ public final class AllowListFilter {
       return droppedBefore;
     }
     try {
-      return droppedBefore + NftTable.packets(hostNetns, TABLE, AllowListRules.COUNTER);
+      return droppedBefore
+          + NftTable.packets(hostNetns, Table.ALLOW.label(), AllowListRules.COUNTER);
     } catch (IOException _) {
       return droppedBefore; // no table yet, or a firewall reload has just removed it
     }

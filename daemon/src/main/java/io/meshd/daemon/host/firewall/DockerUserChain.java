@@ -1,6 +1,7 @@
 package io.meshd.daemon.host.firewall;
 
 import io.meshd.daemon.host.firewall.IptablesRule.Option;
+import io.meshd.daemon.host.firewall.OwnedRules.Chain;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -26,10 +27,10 @@ final class DockerUserChain {
   static final String NAME = "DOCKER-USER";
 
   /** Prefix of the copies' names, which end in 0, 1, 2 and so on. */
-  static final String COPY = "MESHD-USER-";
+  static final String COPY = Chain.USER_COPY.label();
 
   /** A chain that clears the mark. */
-  static final String ALLOW = "MESHD-ALLOW";
+  static final String ALLOW = Chain.ALLOW.label();
 
   /** Targets that would take the verdict away from INPUT. */
   private static final Set<String> QUEUES = Set.of("NFQUEUE", "QUEUE");

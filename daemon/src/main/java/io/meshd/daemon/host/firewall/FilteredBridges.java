@@ -1,6 +1,7 @@
 package io.meshd.daemon.host.firewall;
 
 import io.meshd.daemon.host.disk.DurableFiles;
+import io.meshd.daemon.host.firewall.OwnedRules.Table;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.LinuxException;
 import io.meshd.daemon.host.linux.NodeBridges;
@@ -17,7 +18,6 @@ import org.jspecify.annotations.Nullable;
  * replies and connections to published ports are forwarded to them.
  */
 public final class FilteredBridges {
-  private static final String TABLE = "meshd";
   private static final Path DOCKER_CONFIG = Path.of("/etc/docker/daemon.json");
 
   private final NodeBridges devices;
@@ -84,7 +84,7 @@ public final class FilteredBridges {
     ensured = subnets;
     isolated = Files.exists(isolationFile);
     savedIsolation = isolated;
-    tables.replace("inet", TABLE, rules(subnets, isolated));
+    tables.replace(Table.BRIDGES, rules(subnets, isolated));
     firewall.expectBridgeFilter(isolated);
     firewall.install();
     devices.ensure(subnets);
@@ -102,7 +102,7 @@ public final class FilteredBridges {
       return;
     }
     Subnets subnets = Objects.requireNonNull(ensured, "the bridges were never made");
-    tables.replace("inet", TABLE, rules(subnets, wanted));
+    tables.replace(Table.BRIDGES, rules(subnets, wanted));
     firewall.expectBridgeFilter(wanted);
     isolated = wanted;
   }
@@ -133,7 +133,7 @@ public final class FilteredBridges {
   public void remove() throws LinuxException {
     ErrorList errors = new ErrorList();
     errors.attempt(devices::remove);
-    errors.attempt(() -> tables.remove("inet", TABLE));
+    errors.attempt(() -> tables.remove(Table.BRIDGES));
     errors.attempt(firewall::remove);
     errors.attempt(() -> Files.deleteIfExists(isolationFile));
     errors.throwIfAny();

@@ -3,6 +3,7 @@ package io.meshd.daemon.host.firewall;
 import static io.meshd.daemon.host.firewall.FilterTable.FORWARD;
 import static io.meshd.daemon.host.firewall.FilterTable.INPUT;
 
+import io.meshd.daemon.host.firewall.OwnedRules.Chain;
 import io.meshd.daemon.host.linux.NodeBridges;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -16,7 +17,7 @@ import java.util.stream.Stream;
  * default. Forwarded packets pass DOCKER-USER first, as those of containers do.
  */
 final class ForwardFilter {
-  private static final String CHAIN = "MESHD-FORWARD";
+  private static final String CHAIN = Chain.FORWARD.label();
   private static final String JUMP = "-j " + CHAIN;
   private static final String USER_JUMP = "-j " + DockerUserChain.NAME;
   private static final String KNOWN = "--ctstate RELATED,ESTABLISHED,DNAT";

@@ -3,6 +3,7 @@ package io.meshd.daemon.host.firewall;
 import static io.meshd.daemon.host.firewall.FilterTable.FORWARD;
 
 import io.meshd.daemon.host.firewall.IpForwarding.Origin;
+import io.meshd.daemon.host.firewall.OwnedRules.Table;
 import io.meshd.daemon.host.linux.NodeBridges;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -16,7 +17,6 @@ import org.jspecify.annotations.Nullable;
  * such a table. A host whose own nftables chain drops by default needs neither.
  */
 final class ForwardPolicy {
-  private static final String TABLE = "meshd_forward";
   private static final String RULES =
       """
         chain forward {
@@ -64,10 +64,10 @@ final class ForwardPolicy {
   /** {@code byIptables}: whether the edits of {@link #apply} were committed. */
   void finish(boolean byIptables) throws IOException {
     if (!byIptables && forwarding.mustDrop() && !nftablesDrops()) {
-      tables.ensure("ip", TABLE, RULES);
-    } else if (tables.has("ip", TABLE)
-        || (!started && NftScript.tables(netns).contains("table ip " + TABLE))) {
-      tables.remove("ip", TABLE);
+      tables.ensure(Table.FORWARD, RULES);
+    } else if (tables.has(Table.FORWARD)
+        || (!started && NftScript.tables(netns).contains(Table.FORWARD.toString()))) {
+      tables.remove(Table.FORWARD);
     }
     started = true;
   }
@@ -77,7 +77,7 @@ final class ForwardPolicy {
     boolean foreign = false;
     for (String line : NftScript.chains(netns)) {
       if (line.startsWith("table ")) {
-        foreign = line.matches("table (ip|inet) .*") && !line.contains(TABLE);
+        foreign = line.matches("table (ip|inet) .*") && !line.contains(Table.FORWARD.label());
       } else if (foreign && line.contains("hook forward") && line.contains("policy drop")) {
         return true;
       }
@@ -87,7 +87,7 @@ final class ForwardPolicy {
 
   /** Warns of a host that forwards everything, unless that is known to be intended. */
   List<FirewallFinding> review(List<FilterTable> all) throws IOException {
-    if (forwarding.noDrop() || forwarding.origin() == Origin.OTHER || tables.has("ip", TABLE)) {
+    if (forwarding.noDrop() || forwarding.origin() == Origin.OTHER || tables.has(Table.FORWARD)) {
       return List.of();
     }
     for (FilterTable table : all) {

@@ -1,6 +1,7 @@
 package io.meshd.daemon.host.firewall;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.meshd.daemon.host.firewall.OwnedRules.Table;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.Link;
 import io.meshd.daemon.host.linux.ListeningPort;
@@ -97,7 +98,7 @@ public final class HostFirewall implements AutoCloseable {
   /** Adds the guard's rules, and keeps them. Call it before any task starts. */
   public synchronized void guard(VxlanGuard guard) throws IOException {
     vxlanGuard = guard;
-    tables.ensure("inet", VxlanGuard.TABLE, guard.rules(dockerBridges));
+    tables.ensure(Table.UNDERLAY, guard.rules(dockerBridges));
   }
 
   /** Starts the thread that follows changes, until {@link #close}. */
@@ -270,7 +271,7 @@ public final class HostFirewall implements AutoCloseable {
     }
     denying = !denyingFamilies.isEmpty();
     if (wanted != null) {
-      tables.ensure("inet", IngressFilter.TABLE, IngressFilter.guard(wanted, denyingFamilies));
+      tables.ensure(Table.INGRESS, IngressFilter.guard(wanted, denyingFamilies));
     }
     filtered = wanted;
   }
@@ -335,8 +336,8 @@ public final class HostFirewall implements AutoCloseable {
     active = false;
     checked = null;
     ErrorList errors = new ErrorList();
-    errors.attempt(() -> tables.remove("inet", IngressFilter.TABLE));
-    errors.attempt(() -> tables.remove("inet", VxlanGuard.TABLE));
+    errors.attempt(() -> tables.remove(Table.INGRESS));
+    errors.attempt(() -> tables.remove(Table.UNDERLAY));
     for (FilterTable table : read(program, netns)) {
       errors.attempt(
           () -> {

@@ -1,5 +1,6 @@
 package io.meshd.daemon.host.firewall;
 
+import io.meshd.daemon.host.firewall.OwnedRules.Table;
 import io.meshd.daemon.host.linux.NodeBridges;
 import io.meshd.daemon.host.linux.Sysctls;
 import java.io.IOException;
@@ -22,7 +23,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class HostPortRules {
   private static final Logger LOG = LoggerFactory.getLogger(HostPortRules.class);
-  private static final String TABLE = "meshd_ports";
 
   private final @Nullable Path hostNetns;
   private final HostTables tables;
@@ -75,10 +75,10 @@ public final class HostPortRules {
   public void apply(Collection<Rule> rules) throws IOException {
     Set<Rule> wanted = new TreeSet<>(rules);
     if (wanted.isEmpty()) {
-      tables.remove("ip", TABLE);
+      tables.remove(Table.PORTS);
     } else {
       admitLoopback();
-      tables.replace("ip", TABLE, body(wanted), () -> forgetUdpFlows(Set.of(), wanted));
+      tables.replace(Table.PORTS, body(wanted), () -> forgetUdpFlows(Set.of(), wanted));
     }
     forgetUdpFlows(applied, wanted);
     applied = wanted;

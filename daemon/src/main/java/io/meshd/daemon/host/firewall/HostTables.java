@@ -1,5 +1,6 @@
 package io.meshd.daemon.host.firewall;
 
+import io.meshd.daemon.host.firewall.OwnedRules.Table;
 import io.meshd.dataplane.sys.NftTable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,26 +20,24 @@ public final class HostTables {
   private static final Logger LOG = LoggerFactory.getLogger(HostTables.class);
 
   private final @Nullable Path hostNetns;
-  private final Map<String, Table> all = new TreeMap<>();
+  private final Map<String, Installed> all = new TreeMap<>();
 
-  private final class Table {
-    final String family;
-    final String name;
+  private final class Installed {
+    final Table id;
     final NftScript script;
     final Runnable onRestored;
 
     /** As the script has made them. */
     List<Long> rules = List.of();
 
-    Table(String family, String name, NftScript script, Runnable onRestored) {
-      this.family = family;
-      this.name = name;
+    Installed(Table id, NftScript script, Runnable onRestored) {
+      this.id = id;
       this.script = script;
       this.onRestored = onRestored;
     }
 
     List<Long> readRules() throws IOException {
-      return NftTable.ruleHandles(hostNetns, family, name);
+      return NftTable.ruleHandles(hostNetns, id.family(), id.label());
     }
   }
 
@@ -52,36 +51,36 @@ public final class HostTables {
    *
    * @param body chains and rules between the braces
    */
-  public void replace(String family, String name, String body) throws IOException {
-    replace(family, name, body, () -> {});
+  public void replace(Table id, String body) throws IOException {
+    replace(id, body, () -> {});
   }
 
   /** {@code onRestored}: called when {@link #restore} has made the table again. */
-  synchronized void replace(String family, String name, String body, Runnable onRestored)
-      throws IOException {
-    NftScript script = NftScript.replaceTable(family, name, body);
+  synchronized void replace(Table id, String body, Runnable onRestored) throws IOException {
+    NftScript script = NftScript.replaceTable(id.family(), id.label(), body);
     script.apply(hostNetns);
-    Table table = new Table(family, name, script, onRestored);
-    all.put(line(family, name), table);
+    Installed table = new Installed(id, script, onRestored);
+    all.put(id.toString(), table);
     table.rules = table.readRules();
   }
 
   /** Like {@link #replace}, but starts no program if the table was last made with this body. */
-  synchronized void ensure(String family, String name, String body) throws IOException {
-    Table known = all.get(line(family, name));
-    if (known == null || !known.script.equals(NftScript.replaceTable(family, name, body))) {
-      replace(family, name, body);
+  synchronized void ensure(Table id, String body) throws IOException {
+    Installed known = all.get(id.toString());
+    if (known == null
+        || !known.script.equals(NftScript.replaceTable(id.family(), id.label(), body))) {
+      replace(id, body);
     }
   }
 
-  synchronized boolean has(String family, String name) {
-    return all.containsKey(line(family, name));
+  synchronized boolean has(Table id) {
+    return all.containsKey(id.toString());
   }
 
   /** Removes a table, if it exists. */
-  public synchronized void remove(String family, String name) throws IOException {
-    all.remove(line(family, name));
-    NftScript.removeTable(family, name).apply(hostNetns);
+  public synchronized void remove(Table id) throws IOException {
+    all.remove(id.toString());
+    NftScript.removeTable(id.family(), id.label()).apply(hostNetns);
   }
 
   /**
@@ -92,9 +91,9 @@ public final class HostTables {
     if (all.isEmpty()) {
       return;
     }
-    Map<String, Table> missing = new TreeMap<>(all);
+    Map<String, Installed> missing = new TreeMap<>(all);
     for (String line : NftScript.tables(hostNetns)) {
-      Table table = all.get(line);
+      Installed table = all.get(line);
       if (table != null && table.rules.equals(table.readRules())) {
         missing.remove(line);
       }
@@ -110,13 +109,8 @@ public final class HostTables {
           LOG.warn("restoring nftables {}, which another program removed or changed", name);
           table.onRestored.run();
         });
-    for (Table table : missing.values()) {
+    for (Installed table : missing.values()) {
       table.rules = table.readRules();
     }
-  }
-
-  /** A table as {@code nft list tables} shows it. */
-  private static String line(String family, String name) {
-    return "table " + family + " " + name;
   }
 }

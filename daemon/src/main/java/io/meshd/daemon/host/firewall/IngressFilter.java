@@ -3,6 +3,8 @@ package io.meshd.daemon.host.firewall;
 import static io.meshd.daemon.host.firewall.FilterTable.INPUT;
 
 import com.google.common.collect.Lists;
+import io.meshd.daemon.host.firewall.OwnedRules.Chain;
+import io.meshd.daemon.host.firewall.OwnedRules.Table;
 import io.meshd.daemon.host.linux.ListeningPort;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -26,8 +28,8 @@ import java.util.stream.Collectors;
  * </pre>
  *
  * The administrator can change rules at any time, and {@link HostFirewall} follows a moment later.
- * The nftables table {@value #TABLE} keeps ports closed meanwhile: it drops packets to them that
- * leave INPUT with PENDING set, as after a new ACCEPT in DOCKER-USER. While DOCKER-USER denies
+ * The nftables table {@link Table#INGRESS} keeps ports closed meanwhile: it drops packets to them
+ * that leave INPUT with PENDING set, as after a new ACCEPT in DOCKER-USER. While DOCKER-USER denies
  * anything, the table also sets the mark before INPUT, so that an ACCEPT above the jump bypasses
  * nothing either.
  */
@@ -35,10 +37,8 @@ final class IngressFilter {
   /** The bit of the packet mark that says: DOCKER-USER has not finished with this packet. */
   static final String PENDING = "0x20000000";
 
-  static final String TABLE = "meshd_ingress";
-
-  private static final String PORTS = "MESHD-INGRESS";
-  private static final String USER = "MESHD-USER";
+  private static final String PORTS = Chain.INGRESS.label();
+  private static final String USER = Chain.USER.label();
   private static final String JUMP = "! -i lo -j " + PORTS;
   private static final String CLEAR = "-j MARK --set-xmark 0x0/" + PENDING;
   private static final int MULTIPORT_LIMIT = 15;
@@ -97,7 +97,7 @@ final class IngressFilter {
   }
 
   /**
-   * The body of {@value #TABLE}, of the family inet.
+   * The body of {@link Table#INGRESS}.
    *
    * @param denying the families whose DOCKER-USER denies anything; true stands for IPv6
    */

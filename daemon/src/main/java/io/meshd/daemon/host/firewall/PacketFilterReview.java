@@ -117,7 +117,8 @@ public final class PacketFilterReview {
       causes.add(new Cause(true, text, iptablesFix(table, culprit, packet)));
     }
     for (String rule : walk.suspects()) {
-      if (!rule.startsWith("-A MESHD-")) { // copies of DOCKER-USER, which has its own review
+      // Skips the copies of DOCKER-USER, which has its own review.
+      if (!rule.startsWith("-A " + OwnedRules.CHAIN_PREFIX)) {
         String text = "`%s` in %s may deny it".formatted(rule, program);
         causes.add(new Cause(false, text, iptablesFix(table, rule, packet)));
       }

@@ -24,7 +24,6 @@ import java.util.stream.Stream;
  * @param port the cluster's data path port
  */
 public record VxlanGuard(String address, int port) {
-  static final String TABLE = "meshd_underlay";
 
   private static final List<String> BRIDGES =
       List.of(NodeBridges.LOCAL, NodeBridges.GATEWAY, NodeBridges.DOCKER_GATEWAY, "docker0");

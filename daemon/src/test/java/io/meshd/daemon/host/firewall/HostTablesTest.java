@@ -2,6 +2,7 @@ package io.meshd.daemon.host.firewall;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.meshd.daemon.host.firewall.OwnedRules.Table;
 import io.meshd.daemon.host.linux.ScratchNamespaces;
 import io.meshd.dataplane.sys.NftTable;
 import java.nio.file.Path;
@@ -16,13 +17,17 @@ class HostTablesTest {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {"delete table inet own", "flush table inet own", "insert rule inet own in accept"})
+      strings = {
+        "delete table inet meshd",
+        "flush table inet meshd",
+        "insert rule inet meshd in accept"
+      })
   void restoresTableThatAnotherProgramChanged(String change) throws Exception {
     try (ScratchNamespaces scratch = new ScratchNamespaces()) {
       Path host = scratch.make("host");
       HostTables tables = new HostTables(host);
-      tables.replace("inet", "own", BODY);
-      tables.replace("ip", "other", BODY);
+      tables.replace(Table.BRIDGES, BODY);
+      tables.replace(Table.PORTS, BODY);
       String before = listing(host);
 
       new NftScript(change + "\n").apply(host);
@@ -36,6 +41,6 @@ class HostTablesTest {
   }
 
   private static String listing(Path host) throws Exception {
-    return ScratchNamespaces.in(host, "/usr/sbin/nft", "list table inet own").out();
+    return ScratchNamespaces.in(host, "/usr/sbin/nft", "list table inet meshd").out();
   }
 }

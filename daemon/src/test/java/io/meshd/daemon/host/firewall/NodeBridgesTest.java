@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.daemon.host.firewall.OwnedRules.Table;
 import io.meshd.daemon.host.linux.BridgePort;
 import io.meshd.daemon.host.linux.HostSubnets;
 import io.meshd.daemon.host.linux.IpChanges;
@@ -206,7 +207,7 @@ class NodeBridgesTest {
           }
         """
             .formatted(names.getLocalPort());
-    bridges.tables().replace("ip", "test", rules);
+    bridges.tables().replace(Table.NAMES, rules);
   }
 
   private static boolean connect(Path task, int port, int millis) throws Exception {

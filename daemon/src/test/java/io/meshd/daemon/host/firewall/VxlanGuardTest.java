@@ -104,7 +104,7 @@ class VxlanGuardTest {
       FilteredBridges bridges = node.start(false);
       bridges.firewall().guard(new VxlanGuard(IPV4, PORT));
       bridges.remove();
-      assertFalse(node.sh("nft list tables").contains(VxlanGuard.TABLE));
+      assertFalse(node.sh("nft list tables").contains("meshd_underlay"));
     }
   }
 
