@@ -19,8 +19,8 @@ import java.util.stream.Stream;
 final class ForwardFilter {
   private static final String CHAIN = Chain.FORWARD.label();
   private static final String JUMP = "-j " + CHAIN;
-  private static final String USER_JUMP = "-j " + DockerUserChain.NAME;
-  private static final String KNOWN = "--ctstate RELATED,ESTABLISHED,DNAT";
+  static final String USER_JUMP = "-j " + DockerUserChain.NAME;
+  static final String KNOWN = "--ctstate RELATED,ESTABLISHED,DNAT";
   private static final List<String> BRIDGES = List.of(NodeBridges.LOCAL, NodeBridges.GATEWAY);
 
   /** Egress, its replies, and host-mode ports. Earlier versions put them above all other rules. */

@@ -8,6 +8,8 @@ import io.meshd.daemon.host.linux.NodeBridges;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,16 +19,6 @@ import org.jspecify.annotations.Nullable;
  * such a table. A host whose own nftables chain drops by default needs neither.
  */
 final class ForwardPolicy {
-  private static final String RULES =
-      """
-        chain forward {
-          type filter hook forward priority filter; policy drop;
-          iifname { "%1$s", "%2$s" } accept
-          oifname { "%1$s", "%2$s" } accept
-        }
-      """
-          .formatted(NodeBridges.LOCAL, NodeBridges.GATEWAY);
-
   private final @Nullable Path netns;
   private final HostTables tables;
   private final IpForwarding forwarding;
@@ -62,14 +54,28 @@ final class ForwardPolicy {
   }
 
   /** {@code byIptables}: whether the edits of {@link #apply} were committed. */
-  void finish(boolean byIptables) throws IOException {
+  void finish(boolean byIptables, EngineBridges engine) throws IOException {
     if (!byIptables && forwarding.mustDrop() && !nftablesDrops()) {
-      tables.ensure(Table.FORWARD, RULES);
+      tables.ensure(Table.FORWARD, rules(engine));
     } else if (tables.has(Table.FORWARD)
         || (!started && NftScript.tables(netns).contains(Table.FORWARD.toString()))) {
       tables.remove(Table.FORWARD);
     }
     started = true;
+  }
+
+  private static String rules(EngineBridges engine) {
+    String bridges =
+        Stream.concat(Stream.of(NodeBridges.LOCAL, NodeBridges.GATEWAY), engine.nftables().stream())
+            .collect(Collectors.joining("\", \"", "{ \"", "\" }"));
+    return """
+      chain forward {
+        type filter hook forward priority filter; policy drop;
+        iifname %1$s accept
+        oifname %1$s accept
+      }
+    """
+        .formatted(bridges);
   }
 
   /** Whether an IPv4 forward chain of nftables that is not meshd's has the policy drop. */

@@ -214,6 +214,7 @@ public final class HostFirewall implements AutoCloseable {
    */
   private void update(ErrorList errors) throws IOException {
     List<FilterTable> all = read(program, netns);
+    EngineBridges engine = EngineBridges.read(netns, all);
     boolean byIptables = false;
     for (FilterTable table : all) {
       boolean hasPolicy = table.iptables().standard() && !table.iptables().ipv6();
@@ -221,7 +222,9 @@ public final class HostFirewall implements AutoCloseable {
       try {
         table.create(DockerUserChain.NAME);
         if (!table.iptables().ipv6()) {
-          ForwardFilter.apply(table, hasPolicy && policy.apply(table));
+          boolean ownPolicy = hasPolicy && policy.apply(table);
+          ForwardFilter.apply(table, ownPolicy);
+          engine.exempt(table, ownPolicy);
         }
         table.commit(); // by itself: it must not fail with a copy of the administrator's rules
         byIptables |= hasPolicy;
@@ -229,13 +232,13 @@ public final class HostFirewall implements AutoCloseable {
         errors.add(e);
       }
     }
-    policy.finish(byIptables);
+    policy.finish(byIptables, engine);
     errors.attempt(() -> filterIngress(all, errors));
-    errors.attempt(() -> guardDockerBridges(all));
+    errors.attempt(() -> guardDockerBridges(all, engine));
     errors.attempt(() -> Firewalld.admitBridges(netns, all));
   }
 
-  private void guardDockerBridges(List<FilterTable> all) throws IOException {
+  private void guardDockerBridges(List<FilterTable> all, EngineBridges engine) throws IOException {
     // A reload of the firewall removes the Engine's rules, but not its bridges.
     Set<String> bridges = new TreeSet<>(dockerBridges);
     if (!bridges.isEmpty()) {
@@ -244,6 +247,7 @@ public final class HostFirewall implements AutoCloseable {
     for (FilterTable table : all) {
       bridges.addAll(ForwardFilter.dockerBridges(table));
     }
+    bridges.addAll(engine.nftables());
     dockerBridges = bridges;
     if (vxlanGuard != null) {
       guard(vxlanGuard);
@@ -307,6 +311,7 @@ public final class HostFirewall implements AutoCloseable {
   public synchronized List<FirewallFinding> review() throws IOException {
     List<FilterTable> all = read(program, netns);
     List<FirewallFinding> findings = new ArrayList<>(policy.review(all));
+    findings.addAll(EngineBridges.read(netns, all).review(all));
     Set<ListeningPort> listening = ports;
     if (listening != null) {
       findings.addAll(DockerUserReview.examine(all, netns, listening));

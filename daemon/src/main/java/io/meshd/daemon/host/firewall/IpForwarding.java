@@ -55,14 +55,14 @@ final class IpForwarding {
 
   /**
    * Whether a Docker Engine with this daemon.json leaves FORWARD's policy alone. Its host may
-   * depend on that, and its own containers may have no ACCEPT rules in iptables.
+   * depend on that, and its own containers may have no ACCEPT rules. The nftables backend does not
+   * count: it refuses to turn forwarding on, so nobody has asked for a router.
    */
   static boolean dockerDoesNotDrop(Path daemonJson) {
     try {
       JsonNode settings = Json.MAPPER.readTree(Files.readAllBytes(daemonJson));
       return settings.path("ip-forward-no-drop").asBoolean(false)
-          || !settings.path("iptables").asBoolean(true)
-          || settings.path("firewall-backend").asText().equals("nftables");
+          || !settings.path("iptables").asBoolean(true);
     } catch (IOException _) {
       return false; // no Engine, or one that does not start with this file
     }

@@ -59,6 +59,8 @@ public final class OwnedRules {
   enum Chain {
     /** Takes the place of ACCEPT in the copies of DOCKER-USER. */
     ALLOW("ALLOW"),
+    /** Accepts the packets of an Engine on another backend; see {@link EngineBridges}. */
+    ENGINE("ENGINE"),
     /** Accepts the packets of the node's bridges; see {@link ForwardFilter}. */
     FORWARD("FORWARD"),
     /** Selects the packets to ingress ports; see {@link IngressFilter}. */

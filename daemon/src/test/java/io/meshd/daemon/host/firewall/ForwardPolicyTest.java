@@ -188,9 +188,82 @@ class ForwardPolicyTest {
     assertFalse(IpForwarding.dockerDoesNotDrop(file));
     assertFalse(IpForwarding.dockerDoesNotDrop(Files.writeString(file, "")));
     assertFalse(IpForwarding.dockerDoesNotDrop(Files.writeString(file, "{\"iptables\":true}")));
+    assertFalse(
+        IpForwarding.dockerDoesNotDrop(
+            Files.writeString(file, "{\"firewall-backend\":\"nftables\"}")));
     assertTrue(IpForwarding.dockerDoesNotDrop(Files.writeString(file, "{\"iptables\":false}")));
     assertTrue(
         IpForwarding.dockerDoesNotDrop(Files.writeString(file, "{\"ip-forward-no-drop\":true}")));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {NFT, NONE})
+  void containersOfNftablesEngineWorkOnHostThatIsNoRouter(String iptables) throws Exception {
+    try (FirewallHost node = withLan(iptables)) {
+      FilteredBridges bridges = node.start(false);
+      bridges.firewall().guard(new VxlanGuard(FirewallHost.IPV4, 4789));
+      Path container = node.behind("shop0", "10.88.0");
+      node.serve(container, 80, 81);
+      addNftablesEngine(node);
+      bridges.restoreRules();
+      assertOpen(container, NEIGHBOUR);
+      assertOpen(node.neighbour, "10.88.0.2:80");
+      assertClosed(node.neighbour, LAN, "10.88.0.2:81");
+      assertEquals(List.of(), bridges.firewall().review());
+      assertTrue(node.sh("nft list table inet meshd_underlay").contains("shop0"));
+
+      bridges.remove();
+      assertOpen(container, NEIGHBOUR);
+
+      node.sh("nft delete table ip docker-bridges");
+      node.start(false);
+      assertClosed(node.neighbour, LAN, "10.88.0.2:81");
+    }
+  }
+
+  @Test
+  void warnsOfDockerUserThatNftablesEngineIgnores() throws Exception {
+    try (FirewallHost node = withLan(NFT)) {
+      node.sh("sysctl -qw net.ipv4.ip_forward=1");
+      node.serve(node.behind("shop0", "10.88.0"), 80);
+      addNftablesEngine(node);
+      HostFirewall firewall = node.start(false).firewall();
+      node.sh("iptables -A DOCKER-USER -i up0 -j DROP");
+      assertOpen(node.neighbour, "10.88.0.2:80");
+
+      node.sh(firewall.review().getFirst().fix().split("`", -1)[1]);
+      assertClosed(node.neighbour, "10.88.0.2:80");
+      assertEquals(List.of(), firewall.review());
+    }
+  }
+
+  @Test
+  void containersOfEngineOnOtherIptablesBackendHaveEgress() throws Exception {
+    try (FirewallHost node = withLan(NFT)) {
+      FilteredBridges bridges = node.start(false);
+      Path container = node.behind("docker0", "10.88.0");
+      node.serve(container, 80);
+      node.sh(
+          """
+          iptables-legacy -N DOCKER-USER; iptables-legacy -N DOCKER-ISOLATION-STAGE-2
+          iptables-legacy -A DOCKER-ISOLATION-STAGE-2 -o docker0 -j DROP
+          """);
+      bridges.restoreRules();
+      assertOpen(container, NEIGHBOUR);
+      assertClosed(node.neighbour, LAN, "10.88.0.2:80");
+    }
+  }
+
+  /** The structure of Engine 29's rules for the bridge shop0, with port 80 published. */
+  private static void addNftablesEngine(FirewallHost node) throws Exception {
+    String rules =
+        """
+        chain filter-forward-in__shop0 { ct state established accept; th dport 80 accept; drop; }
+        chain filter-FORWARD {
+          type filter hook forward priority filter; oifname shop0 jump filter-forward-in__shop0
+        }
+        """;
+    NftScript.replaceTable("ip", "docker-bridges", rules).apply(node.host);
   }
 
   private static void routeLoopback(Path netns, String gateway) throws Exception {
