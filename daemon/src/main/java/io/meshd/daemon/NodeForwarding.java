@@ -124,6 +124,7 @@ final class NodeForwarding implements AutoCloseable {
       plumbing =
           NodePlumbing.ensure(
               config.runDir().resolve("netns"), null, config.dataDir(), config.ipForwardNoDrop());
+      var _ = opened.add(plumbing.allowLists());
       HostFirewall firewall = opened.add(plumbing.bridges().firewall().watch());
       firewall.guard(new VxlanGuard(local, identity.dataPathPort()));
       // Names and ingress have threads in the node namespace that wake virtual threads, whose

@@ -48,7 +48,12 @@ public record NodePlumbing(
         new FilteredBridges(hostNetns, dataDir.resolve("bridges.json"), origin, noDrop);
     AllowListFilter allowLists =
         new AllowListFilter(hostNetns, bridges.tables(), dataDir.resolve("allow-lists.json"));
-    return new NodePlumbing(namespaces, node, bridges, hostNetns, bridges.ensure(), allowLists);
+    try {
+      return new NodePlumbing(namespaces, node, bridges, hostNetns, bridges.ensure(), allowLists);
+    } catch (IOException | RuntimeException e) {
+      allowLists.close();
+      throw e;
+    }
   }
 
   /** Stores the firewall rules that the next daemon installs before it has a state. */
@@ -57,6 +62,12 @@ public record NodePlumbing(
     errors.attempt(allowLists::save);
     errors.attempt(bridges::saveIsolation);
     errors.throwIfAny();
+  }
+
+  /** Repairs the firewall rules whose loss the kernel does not report. */
+  public void restoreRules() throws IOException {
+    allowLists.restore();
+    bridges.restoreRules();
   }
 
   /** Removes all parts; the tasks must have ended. */

@@ -244,7 +244,7 @@ public final class Reconciler implements StateListener, AutoCloseable {
     }
     if (now - hostCheckedNanos >= HOST_CHECK_NANOS) {
       hostCheckedNanos = now;
-      problems.attempt(plumbing.bridges()::restoreRules);
+      problems.attempt(plumbing::restoreRules);
     }
     problems.throwIfAny();
   }

@@ -22,12 +22,19 @@ import org.slf4j.LoggerFactory;
  * Enforces allow-lists where the kernel, not meshd's proxy, leads clients to tasks, and stores the
  * node's lists for the next daemon. The table ({@link AllowListRules}) stays while meshd is down. A
  * node without lists has neither table nor file.
+ *
+ * <p>A flush of the firewall closes the ports of processes, because it removes their NAT rules too.
+ * The Engine's proxy and iptables-legacy go on leading clients to containers, so the lists of these
+ * ports are also in a {@link LockedTable}.
  */
-public final class AllowListFilter {
+public final class AllowListFilter implements AutoCloseable {
   /** Name of the counter of dropped packets. */
   public static final String DROPPED = "host_ports.dropped.not_allowed";
 
   private static final Logger LOG = LoggerFactory.getLogger(AllowListFilter.class);
+
+  /** Before the host's filters. The locked copy comes next, and so has nothing to count. */
+  private static final int PRIORITY = -2;
 
   private final @Nullable Path hostNetns;
   private final HostTables tables;
@@ -37,6 +44,7 @@ public final class AllowListFilter {
   private volatile @Nullable Lists saved;
 
   // Guarded by this.
+  private final LockedTable locked;
   private Lists stored;
 
   /** The ports in the kernel's table; null if unknown. */
@@ -86,6 +94,7 @@ public final class AllowListFilter {
     this.hostNetns = hostNetns;
     this.tables = tables;
     this.file = file;
+    locked = new LockedTable(hostNetns, Table.ALLOW_LOCKED);
     stored = Lists.NONE;
     try {
       Lists found = DurableFiles.read(file, Lists.class);
@@ -180,10 +189,23 @@ public final class AllowListFilter {
     if (ports.isEmpty()) {
       tables.remove(Table.ALLOW);
     } else {
-      tables.replace(Table.ALLOW, AllowListRules.of(hostNetns, ports));
+      tables.replace(Table.ALLOW, AllowListRules.of(hostNetns, ports, PRIORITY));
     }
     droppedBefore = dropped;
+    List<Port> exposed = ports.stream().filter(p -> p.container() && p.published() != 0).toList();
+    locked.replace(exposed.isEmpty() ? "" : AllowListRules.of(hostNetns, exposed, PRIORITY + 1));
     installed = ports;
+  }
+
+  /** Makes the locked table again if its process was killed. Call it from time to time. */
+  public synchronized void restore() {
+    locked.restore();
+  }
+
+  /** Removes the locked table, as the end of the daemon would. The other one stays. */
+  @Override
+  public synchronized void close() {
+    locked.replace("");
   }
 
   /** Packets of unlisted clients that the kernel has dropped. */

@@ -34,26 +34,6 @@ import org.jspecify.annotations.Nullable;
 final class AllowListRules {
   static final String COUNTER = "dropped";
 
-  private static final String HOOKS =
-      """
-        chain input {
-          type filter hook input priority filter - 2; policy accept;
-          ct direction reply accept
-          goto local
-        }
-        chain output {
-          type filter hook output priority filter - 2; policy accept;
-          ct direction original ct status dnat goto translated
-        }
-        chain forward {
-          type filter hook forward priority filter - 2; policy accept;
-          ct direction reply accept
-          ct status dnat goto translated
-          iifname != %1$s oifname %1$s goto routed
-        }
-      """
-          .formatted("{ \"docker0\", \"docker_gwbridge\" }");
-
   private final StringBuilder body = new StringBuilder("  counter " + COUNTER + " { }\n");
   private final Map<List<String>, String> lists = new HashMap<>();
 
@@ -64,8 +44,8 @@ final class AllowListRules {
 
   private AllowListRules() {}
 
-  /** The body of a table of the family inet. */
-  static String of(@Nullable Path netns, Collection<Port> ports) throws IOException {
+  /** The body of a table of the family inet. {@code priority}: of its hooks. */
+  static String of(@Nullable Path netns, Collection<Port> ports, int priority) throws IOException {
     AllowListRules rules = new AllowListRules();
     ServersByPort servers = new ServersByPort(netns);
     for (Port port : ports) {
@@ -74,7 +54,28 @@ final class AllowListRules {
     rules.dispatch("translated", "ct original proto-dst", rules.translated);
     rules.dispatch("local", "th dport", rules.local);
     rules.dispatch("routed", "th dport", rules.routed);
-    return rules.body + HOOKS;
+    return rules.body + hooks(priority);
+  }
+
+  private static String hooks(int priority) {
+    return """
+      chain input {
+        type filter hook input priority %2$d; policy accept;
+        ct direction reply accept
+        goto local
+      }
+      chain output {
+        type filter hook output priority %2$d; policy accept;
+        ct direction original ct status dnat goto translated
+      }
+      chain forward {
+        type filter hook forward priority %2$d; policy accept;
+        ct direction reply accept
+        ct status dnat goto translated
+        iifname != %1$s oifname %1$s goto routed
+      }
+    """
+        .formatted("{ \"docker0\", \"docker_gwbridge\" }", priority);
   }
 
   private void add(ServersByPort servers, Port port) throws IOException {

@@ -16,6 +16,8 @@ public final class OwnedRules {
     BRIDGES("inet", "meshd"),
     /** Allow-lists of host-mode ports; see {@link AllowListFilter}. */
     ALLOW("inet", "meshd_allow"),
+    /** The same for containers, as a {@link LockedTable}. It ends with the daemon. */
+    ALLOW_LOCKED("inet", "meshd_allow_locked"),
     /** Holds new connections back while a floating address moves. */
     FLOATING("inet", "meshd_floating"),
     /** Replaces FORWARD's policy on a host without iptables; see {@link ForwardPolicy}. */

@@ -4,6 +4,7 @@ import static io.meshd.daemon.host.firewall.FirewallHost.IPV4;
 import static io.meshd.daemon.host.firewall.FirewallHost.IPV6;
 import static io.meshd.daemon.host.firewall.FirewallHost.assertClosed;
 import static io.meshd.daemon.host.firewall.FirewallHost.assertOpen;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -23,6 +24,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -84,6 +86,7 @@ class AllowListFilterTest {
       }
       filter.apply(lists(true, 8080, many));
       assertOpen(node.neighbour, paths);
+      assertTrue(node.sh("nft list tables").contains("meshd_allow_locked"));
       assertEquals(0, filter.dropped());
       assertClosed(node.host, own);
       long dropped = filter.dropped();
@@ -95,6 +98,8 @@ class AllowListFilterTest {
       assertClosed(node.neighbour, paths);
       assertOpen(node.neighbour, IPV4 + ":8082");
 
+      filter.close();
+      assertClosed(node.neighbour, paths);
       node.sh("nft delete table inet meshd_allow");
       AllowListFilter next = start(node);
       assertClosed(node.neighbour, paths);
@@ -112,8 +117,8 @@ class AllowListFilterTest {
       Path task = task(node);
       InetAddress resolver = InetAddress.ofLiteral("127.0.0.53");
       try (ServerSocket server = Netns.call(task, () -> new ServerSocket(81));
-          ServerSocket _ = Netns.call(node.host, () -> new ServerSocket(8080, 1, resolver))) {
-        AllowListFilter filter = start(node);
+          ServerSocket _ = Netns.call(node.host, () -> new ServerSocket(8080, 1, resolver));
+          AllowListFilter filter = start(node)) {
         filter.apply(lists(true, 8080, List.of("198.51.100.0/24")));
         try (Socket client = Netns.call(node.neighbour, () -> new Socket(IPV4, 8081));
             Socket accepted = server.accept()) {
@@ -127,6 +132,34 @@ class AllowListFilterTest {
           Netns.call(node.host, () -> new Socket(resolver, 8080)).close();
         }
       }
+    }
+  }
+
+  @Test
+  void flushOfFirewallDoesNotOpenPortOfEnginesProxy() throws Exception {
+    try (FirewallHost node = new FirewallHost(Iptables.DEFAULT);
+        AllowListFilter filter = start(node)) {
+      node.serve(node.host, 8080);
+      Set<ProcessHandle> earlier = Set.copyOf(ProcessHandle.current().children().toList());
+      filter.apply(lists(true, 8080, List.of("198.51.100.2")));
+      filter.apply(lists(true, 8080, List.of("2001:db8::2")));
+      node.sh("nft flush ruleset");
+      assertOpen(node.neighbour, IPV6 + ":8080");
+      assertClosed(node.neighbour, IPV4 + ":8080");
+
+      for (ProcessHandle child : ProcessHandle.current().children().toList()) {
+        if (!earlier.contains(child)
+            && child.info().commandLine().orElse("").endsWith("nft --interactive")) {
+          child.destroyForcibly();
+        }
+      }
+      assertOpen(node.neighbour, IPV4 + ":8080");
+      await()
+          .untilAsserted(
+              () -> {
+                filter.restore();
+                assertClosed(node.neighbour, IPV4 + ":8080");
+              });
     }
   }
 }

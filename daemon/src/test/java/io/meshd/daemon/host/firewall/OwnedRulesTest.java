@@ -21,7 +21,7 @@ class OwnedRulesTest {
   @Test
   void purgeRemovesEverythingThatOutlivesDaemon() throws IOException {
     String script = Files.readString(Path.of("package/debian/postrm"));
-    for (Table table : EnumSet.complementOf(EnumSet.of(Table.VXLAN))) {
+    for (Table table : EnumSet.complementOf(EnumSet.of(Table.ALLOW_LOCKED, Table.VXLAN))) {
       assertTrue(
           script.contains('"' + name(table) + '"') || script.contains("nft delete " + table + ";"),
           table.toString());
