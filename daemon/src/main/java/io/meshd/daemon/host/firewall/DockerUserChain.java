@@ -32,6 +32,10 @@ final class DockerUserChain {
   /** A chain that clears the mark. */
   static final String ALLOW = Chain.ALLOW.label();
 
+  /** Follows each call of a chain that may accept. */
+  static final String RETURN_IF_ACCEPTED =
+      "-m mark --mark 0x0/" + IngressFilter.PENDING + " -j RETURN";
+
   /** Targets that would take the verdict away from INPUT. */
   private static final Set<String> QUEUES = Set.of("NFQUEUE", "QUEUE");
 
@@ -70,6 +74,15 @@ final class DockerUserChain {
   /** The chains that {@link #entry} needs, by name; empty if it is DOCKER-USER itself. */
   Map<String, List<String>> copies() {
     return differs ? copies : Map.of();
+  }
+
+  /** The copies, also if they are not needed. That of DOCKER-USER has the number 0. */
+  Map<String, List<String>> translated() {
+    return copies;
+  }
+
+  boolean ipv6() {
+    return table.iptables().ipv6();
   }
 
   /** Whether a rule may close an ingress port. */
@@ -136,7 +149,7 @@ final class DockerUserChain {
         denies |= called.denies;
         rules.add(retarget(here, here.option("-g") == null ? "-j" : "-g", called.name));
         if (called.accepts) {
-          rules.add("-m mark --mark 0x0/" + IngressFilter.PENDING + " -j RETURN");
+          rules.add(RETURN_IF_ACCEPTED);
         }
       } else {
         denies |= rule.denies();

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -37,14 +38,17 @@ public final class DockerUserReview {
     List<FirewallFinding> findings = new ArrayList<>();
     List<ListeningPort> deniedForIpv4 = new ArrayList<>();
     List<ListeningPort> coveredForIpv6 = new ArrayList<>();
+    List<DockerUserChain> chains = new ArrayList<>();
     for (FilterTable table : tables) {
       Iptables iptables = table.iptables();
       DockerUserChain user = new DockerUserChain(table);
+      chains.add(user);
       List<ListeningPort> own = ports.stream().filter(p -> p.isIn(iptables.ipv6())).toList();
       List<ListeningPort> undecided = own.stream().filter(p -> !isNamed(p, user)).toList();
       for (DockerUserChain.Unsupported found : user.unsupported()) {
         report(
             findings,
+            true,
             iptables.program(),
             undecided.stream().filter(port -> mayMatch(found.rule(), port)).toList(),
             "the rule `-A %s %s` of %s cannot be applied"
@@ -52,12 +56,22 @@ public final class DockerUserReview {
             found.reason());
       }
       own.stream()
-          .filter(port -> isDenied(port, user) || (iptables.ipv6() && !undecided.contains(port)))
+          .filter(port -> iptables.ipv6() ? covers(user, port) : isDenied(port, user))
           .forEach((iptables.ipv6() ? coveredForIpv6 : deniedForIpv4)::add);
     }
     if (!deniedForIpv4.isEmpty() && hasIpv6(netns)) {
+      Set<ListeningPort> closed = Ipv4OnlyPorts.of(chains, ports).all();
+      coveredForIpv6.addAll(closed);
       report(
           findings,
+          false,
+          "ip6tables",
+          List.copyOf(closed),
+          "meshd drops IPv6 clients",
+          "DOCKER-USER restricts IPv4 clients, and has no rule for IPv6");
+      report(
+          findings,
+          true,
           "ip6tables",
           deniedForIpv4.stream().filter(p -> p.isIn(true) && !coveredForIpv6.contains(p)).toList(),
           "DOCKER-USER restricts only IPv4 clients",
@@ -68,6 +82,7 @@ public final class DockerUserReview {
 
   private static void report(
       List<FirewallFinding> findings,
+      boolean error,
       String program,
       List<ListeningPort> ports,
       String what,
@@ -82,7 +97,7 @@ public final class DockerUserReview {
     List<String> names = sorted.stream().map(String::valueOf).distinct().toList();
     findings.add(
         new FirewallFinding(
-            true,
+            error,
             "%s for ingress port %s%s: %s"
                 .formatted(
                     what,
@@ -97,6 +112,11 @@ public final class DockerUserReview {
 
   private static Stream<IptablesRule> working(ListeningPort port, DockerUserChain user) {
     return user.working().stream().filter(rule -> mayMatch(rule, port));
+  }
+
+  /** Whether the administrator has decided about the port in this chain. */
+  static boolean covers(DockerUserChain user, ListeningPort port) {
+    return isNamed(port, user) || isDenied(port, user);
   }
 
   private static boolean isNamed(ListeningPort port, DockerUserChain user) {
@@ -115,7 +135,7 @@ public final class DockerUserReview {
   }
 
   /** Judges by protocol and destination port only. */
-  private static boolean mayMatch(IptablesRule rule, ListeningPort port) {
+  static boolean mayMatch(IptablesRule rule, ListeningPort port) {
     return rule.options().stream()
         .allMatch(
             option ->

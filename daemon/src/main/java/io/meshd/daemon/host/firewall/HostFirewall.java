@@ -257,6 +257,7 @@ public final class HostFirewall implements AutoCloseable {
   private void filterIngress(List<FilterTable> all, ErrorList errors) throws IOException {
     Set<ListeningPort> wanted = ports;
     Set<Boolean> denyingFamilies = new HashSet<>();
+    List<DockerUserChain> chains = new ArrayList<>();
     for (FilterTable table : all) {
       DockerUserChain user;
       try {
@@ -265,6 +266,7 @@ public final class HostFirewall implements AutoCloseable {
         throw new IOException(
             "cannot parse DOCKER-USER of " + table.iptables().program() + ": " + e, e);
       }
+      chains.add(user);
       if (user.denies()) {
         denyingFamilies.add(table.iptables().ipv6());
       }
@@ -275,7 +277,9 @@ public final class HostFirewall implements AutoCloseable {
     }
     denying = !denyingFamilies.isEmpty();
     if (wanted != null) {
-      tables.ensure(Table.INGRESS, IngressFilter.guard(wanted, denyingFamilies));
+      tables.ensure(
+          Table.INGRESS,
+          IngressFilter.guard(wanted, denyingFamilies, Ipv4OnlyPorts.of(chains, wanted)));
     }
     filtered = wanted;
   }

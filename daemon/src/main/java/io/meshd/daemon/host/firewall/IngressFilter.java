@@ -31,7 +31,7 @@ import java.util.stream.Collectors;
  * The nftables table {@link Table#INGRESS} keeps ports closed meanwhile: it drops packets to them
  * that leave INPUT with PENDING set, as after a new ACCEPT in DOCKER-USER. While DOCKER-USER denies
  * anything, the table also sets the mark before INPUT, so that an ACCEPT above the jump bypasses
- * nothing either.
+ * nothing either. It also drops the IPv6 clients of {@link Ipv4OnlyPorts}.
  */
 final class IngressFilter {
   /** The bit of the packet mark that says: DOCKER-USER has not finished with this packet. */
@@ -101,21 +101,21 @@ final class IngressFilter {
    *
    * @param denying the families whose DOCKER-USER denies anything; true stands for IPv6
    */
-  static String guard(Collection<ListeningPort> ports, Set<Boolean> denying) {
+  static String guard(
+      Collection<ListeningPort> ports, Set<Boolean> denying, Ipv4OnlyPorts ipv4Only) {
     StringBuilder before = new StringBuilder();
     StringBuilder after = new StringBuilder();
     for (boolean ipv6 : new boolean[] {false, true}) {
       for (Group group : groups(ports, ipv6)) {
-        String to =
-            group.address.isEmpty()
-                ? "meta nfproto " + (ipv6 ? "ipv6" : "ipv4")
-                : (ipv6 ? "ip6" : "ip") + " daddr " + group.address;
-        String match = "    %s %s dport { %s }".formatted(to, group.protocol, join(group.ports));
+        String match = "    " + match(group, ipv6);
         after.append(match).append(" counter drop\n");
         if (denying.contains(ipv6)) {
           before.append(match).append(" meta mark set meta mark | " + PENDING + "\n");
         }
       }
+    }
+    if (!ipv4Only.all().isEmpty()) {
+      ipv4Only.byDevice().forEach((device, closed) -> before.append(dropIpv6(device, closed)));
     }
     return """
       chain before_input {
@@ -128,6 +128,23 @@ final class IngressFilter {
     %s  }
     """
         .formatted(before, PENDING, after);
+  }
+
+  private static String dropIpv6(String device, List<ListeningPort> ports) {
+    String from = device.equals("+") ? "" : "iifname \"" + device.replaceFirst("\\+$", "*") + "\" ";
+    StringBuilder rules = new StringBuilder();
+    for (Group group : groups(ports, true)) {
+      rules.append("    ").append(from).append(match(group, true)).append(" counter drop\n");
+    }
+    return rules + "    " + from + "accept\n";
+  }
+
+  private static String match(Group group, boolean ipv6) {
+    String to =
+        group.address.isEmpty()
+            ? "meta nfproto " + (ipv6 ? "ipv6" : "ipv4")
+            : (ipv6 ? "ip6" : "ip") + " daddr " + group.address;
+    return "%s %s dport { %s }".formatted(to, group.protocol, join(group.ports));
   }
 
   /** {@code address}: empty for all. */

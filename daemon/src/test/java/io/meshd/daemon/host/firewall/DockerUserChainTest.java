@@ -147,12 +147,12 @@ class DockerUserChainTest {
         """);
     Path lan = node.behind("lan0", "10.77.0");
     bridges.restoreRules();
-    assertOpen(client, WEB[0], SSH[0]);
-    assertClosed(client, DATABASE[0]);
+    assertOpen(client, WEB[0], WEB[1], SSH[0]);
+    assertClosed(client, DATABASE);
     assertOpen(lan, "10.77.0.1:5432");
     assertSettled();
 
-    FirewallFinding error = onlyFinding();
+    FirewallFinding error = bridges.firewall().review().getLast();
     assertTrue(error.text().startsWith("DOCKER-USER restricts only IPv4 clients"), error.text());
     node.sh("ip6tables -A DOCKER-USER -d fd00::/8 -m conntrack --ctstate NEW -j DROP");
     bridges.restoreRules();
@@ -203,6 +203,42 @@ class DockerUserChainTest {
     assertTrue(text.contains("-o up0 -j DROP`") && text.contains("it drops replies"), text);
     node.sh("iptables -I DOCKER-USER -m conntrack --ctstate ESTABLISHED -j RETURN");
     assertEquals(List.of(), bridges.firewall().review());
+  }
+
+  @Test
+  void portThatIsRestrictedForIpv4IsClosedForIpv6UntilRuleNamesIt() throws Exception {
+    node.sh(
+        """
+        iptables -A DOCKER-USER -i lan0 -j RETURN
+        for p in tcp udp; do
+          iptables -A DOCKER-USER -i up+ -p $p -m conntrack --ctorigdstport 5432 ! -s 198.51.100.2 -j DROP
+        done
+        """);
+    bridges.restoreRules();
+    assertOpen(client, DATABASE[0], WEB[1], SSH[1]);
+    assertOpen(node.host, DATABASE);
+    assertClosed(client, DATABASE[1]);
+    FirewallFinding warning = onlyFinding();
+    assertFalse(warning.error());
+    assertTrue(warning.text().contains("drops IPv6 clients for ingress port 5432"), warning.text());
+
+    node.sh("ip6tables -A DOCKER-USER -m conntrack --ctorigdstport 5432 -j RETURN");
+    bridges.restoreRules();
+    assertOpen(client, DATABASE);
+    assertEquals(List.of(), bridges.firewall().review());
+  }
+
+  @Test
+  void portThatIsPublicForIpv4StaysOpenForIpv6() throws Exception {
+    for (String rules :
+        List.of(
+            "user -s 203.0.113.0/24 -j DROP; user -i lan0 -j DROP; user -m limit -j DROP",
+            "user -m limit --limit 100/s -j ACCEPT; user -j DROP",
+            "user -i up0 -j RETURN; user -i up+ -j DROP; user -j DROP")) {
+      node.sh("iptables -F DOCKER-USER; user() { iptables -A DOCKER-USER $*; }; " + rules);
+      bridges.restoreRules();
+      assertOpen(client, WEB[1]);
+    }
   }
 
   private FirewallFinding onlyFinding() throws Exception {
