@@ -1,5 +1,6 @@
 package io.meshd.dataplane.sys;
 
+import static java.lang.foreign.ValueLayout.JAVA_CHAR;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
 import java.io.IOException;
@@ -8,11 +9,12 @@ import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The filter table of iptables-legacy. It has no change counter like that of nftables, but its size
- * shows most changes without starting a program.
+ * The filter table of iptables-legacy. It has no change counter like that of nftables, but a
+ * checksum of its rules shows changes without starting a program.
  */
 public final class LegacyFilterTable {
   private static final String NAME = "filter";
@@ -24,18 +26,30 @@ public final class LegacyFilterTable {
   private static final int INFO_BYTES = 84;
   private static final int SIZE_OFFSET = 80;
 
+  // IPT_SO_GET_ENTRIES and struct ipt_get_entries.
+  private static final int GET_ENTRIES = 65;
+  private static final int ENTRIES_SIZE_OFFSET = 32;
+  private static final int ENTRIES_OFFSET = 40;
+
+  // next_offset and counters of struct ipt_entry and struct ip6t_entry.
+  private static final int NEXT_OFFSET = 90;
+  private static final int NEXT_OFFSET_IPV6 = 142;
+  private static final int COUNTERS_OFFSET = 96;
+  private static final int COUNTERS_OFFSET_IPV6 = 152;
+  private static final int COUNTERS_BYTES = 16;
+
   private LegacyFilterTable() {}
 
   /**
-   * The size of the table's rules in bytes; 0 if the namespace has no such table.
+   * A positive checksum of the table's rules and policies; 0 if the namespace has no such table.
    *
    * @param netns null for the daemon's own
    */
-  public static int size(@Nullable Path netns, boolean ipv6) throws IOException {
-    return netns == null ? size(ipv6) : Netns.callIo(netns, () -> size(ipv6));
+  public static long checksum(@Nullable Path netns, boolean ipv6) throws IOException {
+    return netns == null ? checksum(ipv6) : Netns.callIo(netns, () -> checksum(ipv6));
   }
 
-  private static int size(boolean ipv6) throws IOException {
+  private static long checksum(boolean ipv6) throws IOException {
     if (!exists(ipv6)) {
       return 0; // the query would create it
     }
@@ -52,10 +66,36 @@ public final class LegacyFilterTable {
       Errno.check(
           Libc.getsockopt(fd, ipv6 ? SOL_IPV6 : SOL_IP, GET_INFO, info.address(), length.address()),
           "cannot read the filter table of iptables-legacy");
-      return info.get(JAVA_INT, SIZE_OFFSET);
+      return checksumOfEntries(fd, ipv6, info.get(JAVA_INT, SIZE_OFFSET), arena);
     } finally {
       Libc.close(fd);
     }
+  }
+
+  private static long checksumOfEntries(int fd, boolean ipv6, int size, Arena arena)
+      throws IOException {
+    int end = ENTRIES_OFFSET + size;
+    MemorySegment table = arena.allocate(end, Long.BYTES);
+    table.setString(0, NAME);
+    table.set(JAVA_INT, ENTRIES_SIZE_OFFSET, size);
+    MemorySegment length = arena.allocateFrom(JAVA_INT, end);
+    int result =
+        Libc.getsockopt(
+            fd, ipv6 ? SOL_IPV6 : SOL_IP, GET_ENTRIES, table.address(), length.address());
+    if (result == -Errno.EAGAIN) {
+      return size; // the table has just been replaced, so any other value will do
+    }
+    Errno.check(result, "cannot read the rules of iptables-legacy");
+    long at = ENTRIES_OFFSET;
+    while (at < end) {
+      table
+          .asSlice(at + (ipv6 ? COUNTERS_OFFSET_IPV6 : COUNTERS_OFFSET), COUNTERS_BYTES)
+          .fill((byte) 0);
+      at += table.get(JAVA_CHAR, at + (ipv6 ? NEXT_OFFSET_IPV6 : NEXT_OFFSET));
+    }
+    CRC32 crc = new CRC32();
+    crc.update(table.asByteBuffer());
+    return crc.getValue() + 1;
   }
 
   private static boolean exists(boolean ipv6) throws IOException {

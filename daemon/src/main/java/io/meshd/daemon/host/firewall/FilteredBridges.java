@@ -122,8 +122,8 @@ public final class FilteredBridges {
   }
 
   /**
-   * Repairs the firewall rules. Call it from time to time: {@link HostFirewall#watch} misses
-   * changes in iptables-legacy that keep the table's size.
+   * Repairs the firewall rules. Call it from time to time: {@link HostFirewall#watch} misses a
+   * change in iptables-legacy that undoes its last repair immediately.
    */
   public void restoreRules() throws IOException {
     firewall.refresh(true);

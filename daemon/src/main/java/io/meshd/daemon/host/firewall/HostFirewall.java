@@ -46,8 +46,8 @@ public final class HostFirewall implements AutoCloseable {
   private static final Duration QUIET = Duration.ofMillis(100);
   private static final int QUIET_ATTEMPTS = 20;
 
-  /** Differs after a change of any nftables rule, and after most of iptables-legacy. */
-  private record Revision(int nftables, int legacy, int legacyIpv6) {}
+  /** Differs after a change of any rule. */
+  private record Revision(int nftables, long legacy, long legacyIpv6) {}
 
   private final @Nullable Path netns;
   private final HostTables tables;
@@ -149,8 +149,8 @@ public final class HostFirewall implements AutoCloseable {
   private Revision revision() throws IOException {
     return new Revision(
         NftTable.generation(netns),
-        LegacyFilterTable.size(netns, false),
-        LegacyFilterTable.size(netns, true));
+        LegacyFilterTable.checksum(netns, false),
+        LegacyFilterTable.checksum(netns, true));
   }
 
   /**
@@ -185,7 +185,7 @@ public final class HostFirewall implements AutoCloseable {
   /**
    * Repairs the rules if something has changed.
    *
-   * @param thorough also lists the rules of iptables-legacy if their size is the same
+   * @param thorough also lists the rules of iptables-legacy if their checksum is the same
    */
   synchronized void refresh(boolean thorough) throws IOException {
     if (!active) {

@@ -37,7 +37,7 @@ record Iptables(String program, @Nullable Path netns, boolean standard) {
       all.add(new Iptables(family + standard.substring("ip".length()), netns, true));
       if (legacy) {
         all.add(new Iptables(family + "tables-nft", netns, false));
-      } else if (LegacyFilterTable.size(netns, family.equals("ip6")) > 0) {
+      } else if (LegacyFilterTable.checksum(netns, family.equals("ip6")) > 0) {
         all.add(new Iptables(family + "tables-legacy", netns, false));
       }
     }

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.daemon.host.linux.ListeningPort;
+import io.meshd.dataplane.sys.LegacyFilterTable;
 import io.meshd.dataplane.sys.NftTable;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -239,6 +240,21 @@ class DockerUserChainTest {
       bridges.restoreRules();
       assertOpen(client, WEB[1]);
     }
+  }
+
+  @Test
+  void noticesReplacedRuleOfSameSizeButNotTraffic() throws Exception {
+    both("-A DOCKER-USER -i up0 -j ACCEPT");
+    bridges.restoreRules();
+    bridges.restoreRules(); // sees its own changes
+    for (boolean ipv6 : new boolean[] {false, true}) {
+      long before = LegacyFilterTable.checksum(node.host, ipv6);
+      assertOpen(client, WEB);
+      assertEquals(before, LegacyFilterTable.checksum(node.host, ipv6));
+    }
+    both("-R DOCKER-USER 1 -i up0 -j DROP");
+    bridges.firewall().refresh(false);
+    assertClosed(client, WEB);
   }
 
   private FirewallFinding onlyFinding() throws Exception {
