@@ -70,6 +70,7 @@ public final class Ingress implements AutoCloseable {
   private boolean handedOver;
 
   private Consumer<Set<ListeningPort>> firewall = _ -> {};
+  private Set<ListeningPort> reported = Set.of();
 
   /** Host thread only, after the constructor. */
   private Future<?> next;
@@ -136,6 +137,15 @@ public final class Ingress implements AutoCloseable {
         all.add(new ListeningPort(port.protocol().label(), port.hostIp(), port.publishedPort()));
       }
     }
+    reported = all;
+    firewall.accept(all);
+  }
+
+  /** Adds a port that another program has released, or one on a new address of the node. */
+  private void reportLateBind(ListeningPort port) {
+    Set<ListeningPort> all = new HashSet<>(reported);
+    all.add(port);
+    reported = all;
     firewall.accept(all);
   }
 
@@ -195,6 +205,7 @@ public final class Ingress implements AutoCloseable {
     try (HandoverReader handover = new HandoverReader(keeper)) { // empty after the first time
       byKey.forEach(
           (key, port) -> ports.computeIfAbsent(key, _ -> open(port, handover)).apply(port));
+      ports.values().forEach(port -> port.addresses().reportLateBindsTo(this::reportLateBind));
       applied = true;
       keeper.settle();
       handover.resumeConnections(ports.values(), loops, limiter);

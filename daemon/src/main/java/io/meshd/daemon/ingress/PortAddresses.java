@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -76,6 +77,9 @@ final class PortAddresses<S extends PortAddresses.Sockets> {
   /** Since when the port is free on addresses of {@link #taken}. */
   private final Map<String, Long> freeSince = new HashMap<>();
 
+  /** Null until the first attempt, for which the ingress has told the firewall, is over. */
+  private @Nullable Consumer<ListeningPort> beforeLateBind;
+
   /** {@code binder}: binds as {@code opener} does, to test whether an address is free. */
   PortAddresses(Opener<S> opener, Binder binder) {
     this.opener = opener;
@@ -95,7 +99,7 @@ final class PortAddresses<S extends PortAddresses.Sockets> {
     if (open.isEmpty()
         && (port.hostIp() != null || StubResolver.addresses(port.publishedPort()).isEmpty())) {
       try {
-        open.put(ALL, opener.open(port.hostIp(), ALL));
+        open.put(ALL, openOn(port, port.hostIp(), ALL));
         taken.clear();
         return;
       } catch (IOException e) {
@@ -107,7 +111,22 @@ final class PortAddresses<S extends PortAddresses.Sockets> {
         servers.stream().filter(InetAddress::isLoopbackAddress).forEach(a -> others.add(text(a)));
       }
     }
-    holdEach(port.publishedPort(), text(main));
+    holdEach(port, text(main));
+  }
+
+  /** From now on, tells the listener of each address on which the port is about to be bound. */
+  void reportLateBindsTo(Consumer<ListeningPort> listener) {
+    beforeLateBind = listener;
+  }
+
+  private S openOn(IngressPort port, @Nullable String address, String suffix) throws IOException {
+    if (beforeLateBind != null) {
+      // Throws while another program has the port, whose clients must not be filtered.
+      Libc.close(binder.bind(address, port.publishedPort()));
+      beforeLateBind.accept(
+          new ListeningPort(port.protocol().label(), address, port.publishedPort()));
+    }
+    return opener.open(address, suffix);
   }
 
   private static List<InetAddress> servers(IngressPort port) throws IOException {
@@ -118,7 +137,7 @@ final class PortAddresses<S extends PortAddresses.Sockets> {
         .toList();
   }
 
-  private void holdEach(int port, String main) throws IOException {
+  private void holdEach(IngressPort port, String main) throws IOException {
     Set<String> wanted = new TreeSet<>(others);
     NetworkInterface.networkInterfaces()
         .flatMap(NetworkInterface::inetAddresses)
@@ -142,10 +161,10 @@ final class PortAddresses<S extends PortAddresses.Sockets> {
           boolean spare =
               InetAddress.ofLiteral(address).isLoopbackAddress()
                   || (wanted.contains(main) && !address.equals(main));
-          if (spare && before.contains(address) && mayRestart(address, port)) {
+          if (spare && before.contains(address) && mayRestart(address, port.publishedPort())) {
             taken.add(address);
           } else {
-            open.put(address, opener.open(address, " on " + address));
+            open.put(address, openOn(port, address, " on " + address));
           }
         } catch (IOException e) {
           failure = e;

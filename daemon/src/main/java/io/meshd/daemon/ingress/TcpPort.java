@@ -17,7 +17,8 @@ final class TcpPort extends PublishedPort {
 
   private final PortContext context;
   private final PortAddresses<Held> addresses =
-      new PortAddresses<>(Held::new, (address, port) -> HostSockets.reserve(address, port, false));
+      new PortAddresses<>(
+          Held::new, (address, port) -> HostSockets.reserve(address, port, desired.floating()));
 
   TcpPort(
       IngressPort desired,

@@ -343,6 +343,25 @@ class IngressTest {
     }
   }
 
+  @Test
+  void firewallLearnsReleasedPortBeforeItListens() throws Exception {
+    List<Long> listenersAtReport = new CopyOnWriteArrayList<>();
+    try (ServerSocketChannel _ = listenAsAnother(false)) {
+      publish();
+      ingress.reportPortsTo(
+          ports -> {
+            if (!ports.isEmpty()) {
+              listenersAtReport.add(
+                  ingress.counters().getOrDefault(IngressCounter.LISTEN_OPENED.label(), 0L));
+            }
+          });
+      publish(named("a").backend());
+      assertEquals(List.of(), listenersAtReport, "the other program is not filtered");
+    }
+    await().atMost(Duration.ofSeconds(60)).until(() -> listenersAtReport.contains(1L));
+    assertEquals(0, listenersAtReport.getFirst());
+  }
+
   /** Such as a database for the node's own programs. */
   @Test
   void programOnOneAddressLeavesPortOnTheOthers() throws Exception {
