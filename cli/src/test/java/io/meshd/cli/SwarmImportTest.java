@@ -38,6 +38,7 @@ final class SwarmImportTest {
     for (String list : List.of("configs", "secrets", "services", "nodes")) {
       daemon.answer("GET /" + list, 200, "[]");
     }
+    daemon.answer("GET /mesh/v1/doctor", 200, "{\"Nodes\":[\"n1\",\"n2\"],\"Findings\":[]}");
     daemon.answer("POST /networks/create", 201, "{\"Id\":\"net\"}");
     daemon.answer("POST /configs/create", 201, "{\"ID\":\"config\"}");
     daemon.answer("POST /secrets/create", 201, "{\"ID\":\"secret\"}");
@@ -159,6 +160,16 @@ final class SwarmImportTest {
       Run run = Run.of("unix:///none", "swarm", "import", "--from", engine.host(), "--save", "x");
       assertEquals("the Docker Engine at %s %s\n".formatted(engine.host(), reason), run.err());
       assertEquals(1, run.code());
+    }
+  }
+
+  @Test
+  void namesNodesWhoseFirewallWasNotChecked() throws IOException {
+    try (RecordedDaemon daemon = emptyCluster()) {
+      daemon.answer("GET /mesh/v1/doctor", 503, "{\"message\":\"no leader\"}");
+      daemon.answer("GET /mesh/v1/local/doctor", 200, "{\"Nodes\":[\"n1\"],\"Findings\":[]}");
+      String err = Run.of(daemon.host(), "swarm", "import", file).err();
+      assertTrue(err.contains("warning: the firewall of n2 was not checked"), err);
     }
   }
 }

@@ -56,8 +56,12 @@ public final class Checkups {
    * @param findings at least one for each check on each node
    */
   public record Checkup(
-      @JsonProperty("Nodes") List<String> nodes,
-      @JsonProperty("Findings") List<Finding> findings) {}
+      @JsonProperty("Nodes") List<String> nodes, @JsonProperty("Findings") List<Finding> findings) {
+    /** Whether no other check was run. Version 0.3 runs all when it is asked for one. */
+    public boolean hasOnly(String check) {
+      return findings.stream().allMatch(finding -> finding.check().equals(check));
+    }
+  }
 
   /**
    * Answer of {@code /mesh/v1/local/time}, by which nodes compare clocks and test large answers.

@@ -101,6 +101,11 @@ class HostFirewallTest {
     assertTrue(refused.err().contains(fix.formatted(5432)), refused.err());
     cluster.sh("n1", fix.formatted(5432));
     cluster.meshctl("n1", dryRun).orFail();
+
+    cluster.sh("n2", "iptables -I " + TO_CONTAINERS);
+    CommandResult other = cluster.meshctl("n1", dryRun);
+    assertEquals(1, other.exitCode(), other.out());
+    assertTrue(other.err().contains("error: firewall of n2: "), other.err());
   }
 
   @Test

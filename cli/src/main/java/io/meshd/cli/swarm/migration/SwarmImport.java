@@ -71,8 +71,10 @@ public final class SwarmImport extends CliCommand {
     ImportPlan plan = new ImportPlan(copy, here);
     if (dryRun) {
       int code = new ImportDryRun(session(), plan, contents).run(copy.swarm());
-      return PlannedPorts.check(session(), copy.services()) ? code : 1;
+      return PlannedPorts.check(session(), copy.services(), copy.nodes()) ? code : 1;
     }
+    // Only a warning: the services are down until they are imported.
+    var _ = PlannedPorts.check(session(), copy.services(), copy.nodes());
     RegistryLogins logins =
         withRegistryAuth ? RegistryLogins.read(System.getenv(), session().err()::println) : null;
     return new ImportRun(session(), plan, contents, logins).run();

@@ -70,16 +70,16 @@ public final class DoctorRoutes {
 
   public void addTo(Routes routes) {
     cluster.add(routes, "GET", Paths.DOCTOR, this::all, TO_WORKERS);
-    routes.add(Access.LOCAL, "GET", Paths.LOCAL_DOCTOR, this::local);
-    routes.add(Access.MANAGERS, "GET", Paths.LOCAL_DOCTOR, e -> e.respond(200, asOneOfMany()));
+    routes.add(Access.LOCAL, "GET", Paths.LOCAL_DOCTOR, e -> local(e, true));
+    routes.add(Access.MANAGERS, "GET", Paths.LOCAL_DOCTOR, e -> local(e, false));
     routes.add(Access.NODES, "GET", LOCAL_TIME, this::time);
   }
 
   /** With {@code ingress-ports}, examines only the firewall for these, also outside a cluster. */
-  private void local(Exchange exchange) throws InterruptedException {
+  private void local(Exchange exchange, boolean alone) throws InterruptedException {
     String ports = exchange.query("ingress-ports");
     exchange.respond(
-        200, ports == null ? own(true) : FirewallRulesCheck.ofPlannedPorts(hostname, ports));
+        200, ports == null ? own(alone) : FirewallRulesCheck.ofPlannedPorts(hostname, ports));
   }
 
   private void time(Exchange exchange) {
@@ -118,6 +118,16 @@ public final class DoctorRoutes {
 
   private void all(Exchange exchange, Proposer proposer) throws InterruptedException {
     ClusterState state = proposer.state();
+    String ports = exchange.query("ingress-ports");
+    if (ports != null) {
+      List<NodeRecord> members =
+          state.nodes().values().stream()
+              .sorted(Comparator.comparing(NodeRecord::hostname))
+              .toList();
+      exchange.respond(
+          200, FirewallRulesCheck.ofNodes(members, ports, node -> firewallOf(node, ports)));
+      return;
+    }
     String self = cluster.control().membership().nodeId();
     Checkup nodes =
         new ClusterCheckup(
@@ -140,5 +150,15 @@ public final class DoctorRoutes {
   private Checkup checkupOf(NodeRecord node) throws IOException, InterruptedException {
     return new NodeRequests(cluster.control(), (to, path, _) -> nodes.get(to, path, EXAMINATION))
         .get(node, Paths.LOCAL_DOCTOR, new TypeReference<>() {}, _ -> asOneOfMany());
+  }
+
+  private Checkup firewallOf(NodeRecord node, String ports)
+      throws IOException, InterruptedException {
+    return new NodeRequests(cluster.control(), nodes)
+        .get(
+            node,
+            Paths.LOCAL_DOCTOR + "?ingress-ports=" + ports,
+            new TypeReference<>() {},
+            _ -> FirewallRulesCheck.ofPlannedPorts(hostname, ports));
   }
 }

@@ -1,17 +1,23 @@
 package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.Checkups.Checkup;
+import io.meshd.api.Checkups.Finding;
+import io.meshd.daemon.control.NodeRequests;
+import io.meshd.daemon.control.NodeRequests.Question;
 import io.meshd.daemon.host.firewall.DockerUserReview;
 import io.meshd.daemon.host.firewall.FirewallFinding;
 import io.meshd.daemon.host.linux.ListeningPort;
 import io.meshd.daemon.http.ApiException;
+import io.meshd.daemon.state.NodeRecord;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
 /** Reports where the host's firewall rules leave it more open than it was with Docker. */
 final class FirewallRulesCheck {
   private static final int LAST_PORT = 65_535;
+  private static final Duration NODES_LIMIT = Duration.ofSeconds(20);
 
   private FirewallRulesCheck() {}
 
@@ -32,6 +38,38 @@ final class FirewallRulesCheck {
    * @param ports such as 8080/tcp,53/udp
    */
   static Checkup ofPlannedPorts(String hostname, String ports) {
+    Notes notes = new Notes(hostname, "firewall");
+    try {
+      report(DockerUserReview.examine(null, parse(ports)), notes);
+    } catch (IOException e) {
+      notes.error(
+          "cannot read the firewall rules: " + e.getMessage(), "check that `iptables -S` works");
+    }
+    return new Checkup(List.of(hostname), notes.findings());
+  }
+
+  /**
+   * The same for all nodes. The result names only those that have checked the ports.
+   *
+   * @param question has a node run {@link #ofPlannedPorts}
+   */
+  static Checkup ofNodes(
+      List<NodeRecord> nodes, String ports, Question<NodeRecord, Checkup> question)
+      throws InterruptedException {
+    var _ = parse(ports); // refuses a bad list before it is sent on
+    List<String> checked = new ArrayList<>();
+    List<Finding> findings = new ArrayList<>();
+    for (var answer : NodeRequests.ask(nodes, NODES_LIMIT, question)) {
+      Checkup checkup = answer.answer();
+      if (checkup != null && checkup.hasOnly("firewall")) {
+        checked.addAll(checkup.nodes());
+        findings.addAll(checkup.findings());
+      }
+    }
+    return new Checkup(checked, findings);
+  }
+
+  private static List<ListeningPort> parse(String ports) {
     List<ListeningPort> planned = new ArrayList<>();
     for (String port : ports.split(",", -1)) {
       String[] parts = port.split("/", 2);
@@ -41,13 +79,6 @@ final class FirewallRulesCheck {
       }
       planned.add(new ListeningPort(parts[1], null, Integer.parseInt(parts[0])));
     }
-    Notes notes = new Notes(hostname, "firewall");
-    try {
-      report(DockerUserReview.examine(null, planned), notes);
-    } catch (IOException e) {
-      notes.error(
-          "cannot read the firewall rules: " + e.getMessage(), "check that `iptables -S` works");
-    }
-    return new Checkup(List.of(hostname), notes.findings());
+    return planned;
   }
 }
