@@ -102,6 +102,37 @@ class PolicyOverlayTest {
     }
   }
 
+  /** All ports are ephemeral, so their numbers do not tell who is the server. */
+  @InBothSettings
+  void firstRuleAfterRestartCutsOnlyInboundFlows() throws Exception {
+    protectDb(Mode.OPEN);
+    try (TcpPair inbound = TcpPair.connect(app, db, DB, DB);
+        TcpPair outbound = TcpPair.connect(db, app, APP, APP);
+        DatagramSocket atDb = FlowCacheTest.socket(db, DB);
+        DatagramSocket client = FlowCacheTest.socket(app, APP);
+        DatagramSocket server = FlowCacheTest.socket(app, APP)) {
+      assertTrue(FlowCacheTest.arrives(client, atDb));
+      assertTrue(FlowCacheTest.arrives(atDb, server));
+
+      b.restart();
+      b.dataplane().attachEndpoint(new TapAttachment("db", TestNamespaces.path(db), "eth0"));
+      b.apply();
+      assertTrue(FlowCacheTest.arrives(atDb, client));
+      protectDb(Mode.ENFORCE);
+
+      assertTrue(FlowCacheTest.arrives(server, atDb));
+      assertTrue(FlowCacheTest.arrives(atDb, client));
+      outbound.exchange();
+      assertEquals(0, b.counter("dropped.policy_denied"));
+
+      client.send(new DatagramPacket(new byte[1], 1, atDb.getLocalSocketAddress()));
+      await().until(() -> b.counter("dropped.policy_denied") == 1);
+      inbound.client().getOutputStream().write(1);
+      await().until(() -> b.counter("dropped.policy_denied") > 1);
+      assertEquals(0, inbound.server().getInputStream().available());
+    }
+  }
+
   @InBothSettings
   void tracesAndDropRecordsNameTheRule() throws Exception {
     protectDb(Mode.ENFORCE, APP_TO_DB);

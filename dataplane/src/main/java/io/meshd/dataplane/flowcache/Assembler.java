@@ -196,6 +196,10 @@ final class Assembler {
     return add(ARITHMETIC | XOR, to.number, 0, 0, value);
   }
 
+  Assembler xor(Register to, Register from) {
+    return add(ARITHMETIC | XOR | FROM_REGISTER, to.number, from.number, 0, 0);
+  }
+
   Assembler shiftLeft(Register to, int bits) {
     return add(ARITHMETIC | LEFT, to.number, 0, 0, bits);
   }

@@ -10,6 +10,7 @@ import io.meshd.dataplane.TapAttachment;
 import io.meshd.dataplane.flowcache.Hooks.Hook;
 import io.meshd.dataplane.flowcache.SharedState.Counter;
 import io.meshd.dataplane.lb.LoadBalancer;
+import io.meshd.dataplane.switching.PolicyState;
 import io.meshd.dataplane.switching.TrafficCounter;
 import io.meshd.dataplane.sys.DeviceSocket;
 import io.meshd.dataplane.sys.Errno;
@@ -566,11 +567,11 @@ public final class FlowCache implements AutoCloseable {
     }
   }
 
-  /** Tells the programs that a protected endpoint accepts connections on this TCP port. */
-  public void serverPort(int port) {
+  /** Shares the state of policies with the programs, once there are {@link #flows}. */
+  public void share(PolicyState policies) {
     Programs loaded = programs;
     if (loaded != null) {
-      loaded.shared.serverPort(port);
+      policies.shareWith(loaded.shared.directions(), loaded.shared::serverPort);
     }
   }
 

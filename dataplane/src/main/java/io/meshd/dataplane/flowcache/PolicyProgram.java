@@ -6,8 +6,6 @@ import static io.meshd.dataplane.flowcache.Assembler.Register.ARG3;
 import static io.meshd.dataplane.flowcache.Assembler.Register.RESULT;
 import static io.meshd.dataplane.flowcache.Assembler.Register.STACK;
 import static io.meshd.dataplane.flowcache.Assembler.Size.HALF;
-import static io.meshd.dataplane.flowcache.FrameProgram.FRAME;
-import static io.meshd.dataplane.flowcache.FrameProgram.IP;
 import static io.meshd.dataplane.flowcache.FrameProgram.RECEIVER;
 import static io.meshd.dataplane.flowcache.FrameProgram.SENDER;
 import static io.meshd.dataplane.flowcache.FrameProgram.SWITCH;
@@ -18,11 +16,8 @@ import io.meshd.dataplane.flowcache.Assembler.Helper;
 import io.meshd.dataplane.flowcache.Assembler.Is;
 import io.meshd.dataplane.flowcache.Assembler.Register;
 import io.meshd.dataplane.flowcache.Fields.Endpoint;
-import io.meshd.dataplane.flowcache.Fields.Ethernet;
 import io.meshd.dataplane.flowcache.Fields.Grant;
-import io.meshd.dataplane.flowcache.Fields.Ipv4;
-import io.meshd.dataplane.flowcache.Fields.Ipv6;
-import io.meshd.dataplane.flowcache.Fields.Udp;
+import io.meshd.dataplane.switching.FlowDirections;
 
 /**
  * Writes the checks of the network's policy into a {@link FrameProgram}, after its {@code
@@ -37,9 +32,6 @@ final class PolicyProgram {
   private static final Field SOURCE_SERVICE = Field.longAt(-272);
 
   private static final Field DESTINATION_SERVICE = Field.longAt(-280);
-
-  /** The first of Linux's default ephemeral ports, as in the switch. */
-  private static final int EPHEMERAL = 32_768;
 
   private final Assembler a;
   private final int grants;
@@ -91,7 +83,7 @@ final class PolicyProgram {
         .plus(ARG2, ARG1)
         .load(ARG2, ARG2, Field.byteAt(0))
         .jumpIf(ARG2, Is.DIFFERENT, 0, SWITCH)
-        .jumpIf(ARG1, Is.NOT_LESS, EPHEMERAL, "to a client")
+        .jumpIf(ARG1, Is.NOT_LESS, FlowDirections.EPHEMERAL, "to a client")
         .load(ARG2, STACK, SOURCE_SERVICE)
         .and(ARG2, 0xffff)
         .jumpIf(ARG1, Is.NOT_GREATER, ARG2, SWITCH)
@@ -108,15 +100,8 @@ final class PolicyProgram {
   /** An echo gets arbitrary ports, which is harmless: a rule for ICMP covers them all. */
   private void readServices() {
     String read = "has protocol and ports " + labels++;
-    a.load(ARG1, STACK, Udp.SOURCE.in(IP + Ipv4.LENGTH))
-        .load(ARG2, STACK, Udp.DESTINATION.in(IP + Ipv4.LENGTH))
-        .load(ARG3, STACK, Ipv4.PROTOCOL.in(IP))
-        .load(RESULT, STACK, Ethernet.TYPE.in(FRAME))
-        .jumpIf(RESULT, Is.DIFFERENT, Ethernet.IPV6, read)
-        .load(ARG1, STACK, Udp.SOURCE.in(IP + Ipv6.LENGTH))
-        .load(ARG2, STACK, Udp.DESTINATION.in(IP + Ipv6.LENGTH))
-        .load(ARG3, STACK, Ipv6.NEXT_HEADER.in(IP))
-        .jumpIf(ARG3, Is.DIFFERENT, FrameProgram.PROTOCOL_ICMPV6, read)
+    DirectionProgram.loadTransport(a, read);
+    a.jumpIf(ARG3, Is.DIFFERENT, FrameProgram.PROTOCOL_ICMPV6, read)
         .set(ARG3, FrameProgram.PROTOCOL_ICMP)
         .label(read)
         .shiftLeft(ARG3, Short.SIZE)

@@ -77,7 +77,10 @@ final class PortProgram extends FlowProgram {
     policy.checkSent();
     policy.checkReceived();
     program.checkNewConnection();
-    program.findBackend();
+    DirectionProgram directions = new DirectionProgram(program);
+    directions.syn();
+    directions.datagram();
+    program.findBackend(directions);
     program.deliver();
     program.encapsulate();
     program.leaveToSwitch();
@@ -111,13 +114,14 @@ final class PortProgram extends FlowProgram {
   }
 
   /** Makes the backend that the switch has chosen the receiver of a frame to a virtual IP. */
-  private void findBackend() {
+  private void findBackend(DirectionProgram directions) {
     a.load(ARG1, RECEIVER, Endpoint.VTEP)
         .jumpIf(ARG1, Is.DIFFERENT, 0, "to another node")
         .load(ARG1, RECEIVER, Endpoint.DEVICE)
         .jumpIf(ARG1, Is.DIFFERENT, 0, "to this node");
     findFlow();
     find(NEW_MAC, RECEIVER);
+    directions.datagram();
     a.load(ARG1, RECEIVER, Endpoint.VTEP)
         .jumpIf(ARG1, Is.DIFFERENT, 0, "to another node")
         .load(ARG1, RECEIVER, Endpoint.DEVICE)

@@ -6,6 +6,7 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 
 import io.meshd.dataplane.flowcache.Assembler.Field;
+import io.meshd.dataplane.switching.FlowDirections;
 import io.meshd.dataplane.sys.Bpf;
 import io.meshd.dataplane.sys.Libc;
 import java.io.IOException;
@@ -24,6 +25,7 @@ import java.util.List;
  * | 32 attended (8)
  * 64 counters: 8 for each processor | then the number of flows with each hash (4)
  * | then a mark for each TCP port (1) | then a socket's port for each lane (2)
+ * | then the directions of flows
  * </pre>
  */
 final class SharedState implements AutoCloseable {
@@ -97,7 +99,10 @@ final class SharedState implements AutoCloseable {
   /** Offset of the loopback ports of the sockets that get the lanes; 0 for the first socket. */
   static final int LANE_PORTS = SERVER_PORTS + (1 << Short.SIZE);
 
-  private static final int BYTES = LANE_PORTS + LANES * Short.BYTES;
+  /** Offset of the {@link FlowDirections}. */
+  static final int DIRECTIONS = LANE_PORTS + LANES * Short.BYTES;
+
+  private static final int BYTES = DIRECTIONS + FlowDirections.BYTES;
   private static final VarHandle INTS = JAVA_INT.varHandle();
 
   private final int map;
@@ -180,6 +185,10 @@ final class SharedState implements AutoCloseable {
 
   void serverPort(int port) {
     memory.set(JAVA_BYTE, (long) SERVER_PORTS + port, (byte) 1);
+  }
+
+  MemorySegment directions() {
+    return memory.asSlice(DIRECTIONS, FlowDirections.BYTES);
   }
 
   int generation() {

@@ -74,6 +74,7 @@ final class UnderlayProgram extends FlowProgram {
     program.checkFrame(INNER);
     program.checkSender();
     new PolicyProgram(program, grants).checkReceived();
+    new DirectionProgram(program).datagram();
     program.checkMark();
     program.findVirtualSource();
     program.chooseDelivery();

@@ -35,8 +35,8 @@
  * </ul>
  *
  * <p>The maps of the programs are compiled from the {@link io.meshd.dataplane.ForwardingSpec};
- * nothing is learned from frames. When the spec changes, entries that are no longer allowed are
- * removed before the switch has its new tables, and new ones are added after that.
+ * frames only record who opened their flow. When the spec changes, entries that are no longer
+ * allowed are removed before the switch has its new tables, and new ones are added after that.
  *
  * <p>Flows through virtual IPs are copied from the switch's flow table as soon as a backend has
  * answered ({@link io.meshd.dataplane.flowcache.BalancedFlows}).

@@ -410,6 +410,7 @@ public final class LoopDataplane implements Dataplane {
       orphansRemoved = true;
       flowCache.removeOrphans();
     }
+    policies.tick();
     forgetDeletedNamespaces();
     // Before the first tables the kernel goes on with those of the process before.
     if (applied && flowCache.isUsed() && flowCache.renew(vteps, prober.corruptPaths())) {
@@ -540,7 +541,7 @@ public final class LoopDataplane implements Dataplane {
     if (flows != null) {
       if (!reportsFlows) {
         reportsFlows = true;
-        policies.reportServerPorts(flowCache::serverPort);
+        flowCache.share(policies);
         balancer.report(flows);
         onAllLoops(DataLoop::finishFrame);
         balancer.reportRemovals();
@@ -707,6 +708,7 @@ public final class LoopDataplane implements Dataplane {
       Libc.close(steering);
     }
     taps.clear();
+    policies.tick();
     flowCache.close();
     balancer.close();
     replayWindows.close();

@@ -69,12 +69,7 @@ public final class ForwardingTables {
         old.services().forEach(balancer::keep);
         networks.add(old);
       } else {
-        PolicyTable before = old == null ? null : old.policy;
-        PolicyTable policy =
-            network.policy().restricts()
-                ? new PolicyTable(network, policies, before, balancer.nowSeconds())
-                : null;
-        networks.add(new NetworkTable(network, slotOfPort, balancer, policy));
+        networks.add(new NetworkTable(network, slotOfPort, balancer, policies));
       }
     }
     return new ForwardingTables(networks);

@@ -55,6 +55,8 @@ final class NetworkTable {
   /** Null if no endpoint is protected. */
   final @Nullable PolicyTable policy;
 
+  final FlowDirections directions;
+
   /** Null if no endpoint routes. */
   private final @Nullable SubnetTable routes;
 
@@ -62,8 +64,9 @@ final class NetworkTable {
       ForwardingSpec.Network network,
       ToIntFunction<String> slotOfPort,
       LoadBalancer balancer,
-      @Nullable PolicyTable policy) {
-    this.policy = policy;
+      PolicyState policies) {
+    policy = network.policy().restricts() ? new PolicyTable(network, policies) : null;
+    directions = policies.directions;
     routes = network.routed().routes().isEmpty() ? null : new SubnetTable(network);
     spec = network;
     slots = slots(network, slotOfPort);

@@ -21,9 +21,6 @@ import java.util.function.IntConsumer;
  * is no reply. Thread-safe.
  */
 final class OutboundFlows {
-  /** The first of Linux's default ephemeral ports. The BPF programs have the same. */
-  private static final int EPHEMERAL = 32_768;
-
   private static final int PORTS = 1 << Short.SIZE;
   private static final long CONNECTED = 0;
   private static final long ACCEPTED = PORTS / Byte.SIZE;
@@ -52,17 +49,12 @@ final class OutboundFlows {
     set(ACCEPTED, port);
   }
 
-  /**
-   * Whether the endpoint may be the client of a TCP connection. For a connection that is older than
-   * the policy, the port numbers decide.
-   */
-  boolean isClient(int port, int peerPort) {
-    return has(CONNECTED, port) || (!has(ACCEPTED, port) && (port >= EPHEMERAL || port > peerPort));
+  boolean hasConnected(int port) {
+    return has(CONNECTED, port);
   }
 
-  /** Whether the port numbers are those of a server and its client. */
-  static boolean looksLikeServer(int port, int peerPort) {
-    return port < EPHEMERAL && peerPort >= EPHEMERAL;
+  boolean hasAccepted(int port) {
+    return has(ACCEPTED, port);
   }
 
   void forEachAccepted(IntConsumer visitor) {

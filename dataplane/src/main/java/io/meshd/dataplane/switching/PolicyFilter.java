@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li>A rule allows its sender to reach its protocol and destination port.
- *   <li>It is a reply: the receiver may open the opposite flow, and its {@link OutboundFlows} show
- *       that it did.
+ *   <li>It is a reply: the receiver may open the opposite flow, and its {@link OutboundFlows} or
+ *       the node's {@link FlowDirections} show that it did.
  *   <li>It is an ICMP error about a packet to the sender, whose answer would pass.
  *   <li>It is a later fragment, and the first one has passed.
  * </ol>
@@ -31,13 +31,12 @@ import org.jspecify.annotations.Nullable;
  * refuses a frame has counted the drop. One per loop.
  */
 final class PolicyFilter {
-  /** Idle time after which a flow other than TCP gets no more replies, as in Linux's conntrack. */
-  private static final int FLOW_SECONDS = 120;
+  private static final int FLOW_SECONDS = FlowDirections.IDLE_SECONDS;
 
-  /** Time in which a datagram answers a multicast or an {@link #INBOUND} flow. */
+  /** Time in which a datagram answers a multicast. */
   private static final int ANSWER_SECONDS = 10;
 
-  /** Added to the protocol of a flow that the peer opened, in audit mode or by a removed rule. */
+  /** Added to the protocol of a flow that the peer opened and that no rule allows. */
   private static final int INBOUND = 0x100;
 
   /** The peer of a flow to a broadcast or multicast address. */
@@ -77,7 +76,12 @@ final class PolicyFilter {
    *
    * @param target null for broadcast and multicast
    */
-  void sent(PolicyTable policy, SwitchEntry sender, @Nullable SwitchEntry target, FrameView frame) {
+  void sent(
+      NetworkTable network,
+      PolicyTable policy,
+      SwitchEntry sender,
+      @Nullable SwitchEntry target,
+      FrameView frame) {
     if (!frame.isFirstFragment() || (frame.hasTcpHeader() && !frame.isSyn()) || dryRun) {
       return;
     }
@@ -105,16 +109,36 @@ final class PolicyFilter {
     } else if (!target.isNodePort()
         && !policy.allows(policy.member(target).group(), from.group(), service(protocol, ports))) {
       // A server that goes on sending to a client that no rule allows must not let it in again.
+      long outbound = OutboundFlows.flow(target.ip(), protocol, ports);
       long inbound = OutboundFlows.flow(target.ip(), protocol | INBOUND, ports);
-      boolean answer = flows.has(inbound, now, ANSWER_SECONDS);
-      if (OutboundFlows.looksLikeServer(ports & 0xffff, ports >>> Short.SIZE)
-          && (answer
-              || policy.allowedSince(
-                  now - ANSWER_SECONDS, target, sender, service(protocol, ports)))) {
-        flows.remember(inbound, now);
-      } else if (!answer) {
-        flows.remember(OutboundFlows.flow(target.ip(), protocol, ports), now);
-      }
+      boolean serves =
+          !flows.has(outbound, now, FLOW_SECONDS)
+              && !flows.has(OutboundFlows.flow(ANY_PEER, protocol, ports), now, FLOW_SECONDS)
+              && (flows.has(inbound, now, FLOW_SECONDS)
+                  || network.directions.opened(
+                      network.vni, protocol, source(target, ports), destination(sender, ports)));
+      flows.remember(serves ? inbound : outbound, now);
+    }
+  }
+
+  /** Records the direction of a frame's flow, whether its network has a policy or not. */
+  void passed(NetworkTable network, SwitchEntry sender, SwitchEntry target, FrameView frame) {
+    boolean tcp = frame.hasTcpHeader();
+    if ((tcp && !(frame.isSyn() && sender.isLocal()))
+        || sender.isNodePort()
+        || target.isNodePort()
+        || !frame.isFirstFragment()
+        || FrameAddresses.isIcmp(frame)
+        || dryRun) {
+      return;
+    }
+    int ports = ports(frame);
+    long from = source(sender, ports);
+    long to = destination(target, ports);
+    if (tcp) {
+      network.directions.syn(network.vni, from, to, !frame.opensFlow());
+    } else {
+      network.directions.datagram(network.vni, frame.protocol(), from, to);
     }
   }
 
@@ -141,13 +165,9 @@ final class PolicyFilter {
     int protocol = protocol(frame);
     int ports = ports(frame);
     if (!allows(policy, from, to.group(), service(protocol, ports))
-        && !isReply(network, policy, sender, to, frame)) {
-      if (!tolerates(to.group())) {
-        return false;
-      }
-      if (!frame.hasTcpHeader() && !dryRun) {
-        flows.remember(OutboundFlows.flow(sender.ip(), protocol | INBOUND, ports), now);
-      }
+        && !isReply(network, policy, sender, target, to, frame)
+        && !tolerates(to.group())) {
+      return false;
     }
     if (frame.isFragment()) {
       fragments.remember(
@@ -186,12 +206,17 @@ final class PolicyFilter {
   }
 
   private boolean isReply(
-      NetworkTable network, PolicyTable policy, SwitchEntry sender, Member to, FrameView frame) {
+      NetworkTable network,
+      PolicyTable policy,
+      SwitchEntry sender,
+      SwitchEntry target,
+      Member to,
+      FrameView frame) {
     if (frame.opensFlow()) {
       return false;
     }
     if (!FrameAddresses.isIcmp(frame) || FrameAddresses.isEchoReply(frame)) {
-      return answers(policy, sender, to, protocol(frame), ports(frame));
+      return answers(network, policy, sender, target, to, protocol(frame), ports(frame));
     }
     if (!FrameAddresses.isError(frame)
         || frame.isFragment()
@@ -202,12 +227,18 @@ final class PolicyFilter {
     int ports = Integer.rotateLeft(quoted.ports(), Short.SIZE);
     return policy.allows(
             policy.member(sender).group(), to.group(), service(quoted.protocol(), ports))
-        || answers(policy, sender, to, quoted.protocol(), ports);
+        || answers(network, policy, sender, target, to, quoted.protocol(), ports);
   }
 
   /** Whether a packet with these ports belongs to a flow that its receiver has opened. */
   private boolean answers(
-      PolicyTable policy, SwitchEntry sender, Member to, int protocol, int ports) {
+      NetworkTable network,
+      PolicyTable policy,
+      SwitchEntry sender,
+      SwitchEntry target,
+      Member to,
+      int protocol,
+      int ports) {
     Group server = policy.member(sender).group();
     int serverPort = ports >>> Short.SIZE;
     OutboundFlows flows = to.flows();
@@ -219,12 +250,18 @@ final class PolicyFilter {
     if (assumeReply) {
       return true;
     }
+    long own = destination(target, ports);
+    long peer = source(sender, ports);
     if (protocol == Ipv4Header.PROTOCOL_TCP) {
-      return flows.isClient(ports & 0xffff, serverPort);
+      int port = ports & 0xffff;
+      return flows.hasConnected(port)
+          || (!flows.hasAccepted(port) && network.directions.isClient(network.vni, own, peer));
     }
     int now = clock.getAsInt();
     long flow = OutboundFlows.flow(sender.ip(), protocol, ports);
-    if (!flows.has(flow, now, FLOW_SECONDS)) {
+    if (!flows.has(flow, now, FLOW_SECONDS)
+        && (flows.has(OutboundFlows.flow(sender.ip(), protocol | INBOUND, ports), now, FLOW_SECONDS)
+            || !network.directions.opened(network.vni, protocol, own, peer))) {
       return flows.has(OutboundFlows.flow(ANY_PEER, protocol, ports), now, ANSWER_SECONDS);
     }
     if (!dryRun) {
@@ -253,6 +290,14 @@ final class PolicyFilter {
       counters.drop(DropReason.POLICY_DENIED);
     }
     return audit;
+  }
+
+  private static long source(SwitchEntry entry, int ports) {
+    return FlowDirections.end(entry.ip(), ports >>> Short.SIZE);
+  }
+
+  private static long destination(SwitchEntry entry, int ports) {
+    return FlowDirections.end(entry.ip(), ports);
   }
 
   private static int service(int protocol, int ports) {

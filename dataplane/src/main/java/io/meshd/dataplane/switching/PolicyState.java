@@ -22,9 +22,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The part of policy enforcement that outlives a change of the tables: the counters of groups, and
- * the {@link OutboundFlows} of protected endpoints. Each of those is a mapped file, so that replies
- * still pass after a restart of the daemon. Changed by one thread at a time.
+ * The part of policy enforcement that outlives a change of the tables: the counters of groups, the
+ * {@link FlowDirections}, and the {@link OutboundFlows} of protected endpoints. The last two are
+ * mapped files, so that replies still pass after a restart of the daemon. Changed by one thread at
+ * a time.
  */
 public final class PolicyState {
   private static final Logger LOG = LoggerFactory.getLogger(PolicyState.class);
@@ -32,10 +33,15 @@ public final class PolicyState {
   /** Changes with every change of the files' layout. */
   private static final String SUFFIX = ".1";
 
+  /** No port's file has this name, because theirs are URL-encoded. */
+  private static final String DIRECTIONS = "@directions" + SUFFIX;
+
   /**
    * @param id names the group in drop records; never used again
    */
   record Counters(int id, AtomicLong denied, AtomicLong audited) {}
+
+  final FlowDirections directions;
 
   private final @Nullable Path directory;
   private final Map<String, Counters> counters = new HashMap<>();
@@ -43,14 +49,16 @@ public final class PolicyState {
   private volatile Map<Integer, PolicyTable.Group> protectedGroups = Map.of();
   private volatile IntConsumer serverPorts = _ -> {};
   private int lastId;
+  private boolean newlyProtected;
   private boolean swept;
   private boolean warned;
 
   /**
-   * @param directory created with the first protected endpoint; null to keep all in memory
+   * @param directory null to keep all in memory
    */
   public PolicyState(@Nullable Path directory) {
     this.directory = directory;
+    directions = new FlowDirections(map(DIRECTIONS, FlowDirections.BYTES));
   }
 
   Counters counters(int vni, String group) {
@@ -62,24 +70,25 @@ public final class PolicyState {
     return flowsByFile.computeIfAbsent(
         URLEncoder.encode(port, StandardCharsets.UTF_8) + SUFFIX,
         file -> {
-          OutboundFlows flows = new OutboundFlows(map(file));
+          OutboundFlows flows = new OutboundFlows(map(file, OutboundFlows.BYTES));
+          newlyProtected = true;
           flows.forEachAccepted(serverPorts);
           return flows;
         });
   }
 
-  private MemorySegment map(String name) {
+  private MemorySegment map(String name, long bytes) {
     if (directory != null) {
       try (PreallocatedFile file = PreallocatedFile.open(directory.resolve(name))) {
-        if (file.allocate(0, OutboundFlows.BYTES)) {
-          return file.map(OutboundFlows.BYTES, Arena.ofAuto());
+        if (file.allocate(0, bytes)) {
+          return file.map(bytes, Arena.ofAuto());
         }
         warn("no space left");
       } catch (IOException e) {
         warn(e.toString());
       }
     }
-    return Arena.ofAuto().allocate(OutboundFlows.BYTES, Long.BYTES);
+    return Arena.ofAuto().allocate(bytes, Long.BYTES);
   }
 
   private void warn(String reason) {
@@ -92,10 +101,22 @@ public final class PolicyState {
     }
   }
 
-  /** Reports each TCP port on which a protected endpoint has accepted or accepts a connection. */
-  public void reportServerPorts(IntConsumer to) {
-    serverPorts = to;
-    flowsByFile.values().forEach(flows -> flows.forEachAccepted(to));
+  /**
+   * Connects the BPF programs, before they get frames.
+   *
+   * @param memory their place for the {@link FlowDirections}
+   * @param ports gets each TCP port on which a protected endpoint may have accepted a connection
+   */
+  public void shareWith(MemorySegment memory, IntConsumer ports) {
+    directions.moveTo(memory);
+    serverPorts = ports;
+    directions.forEachAccepted(ports);
+    flowsByFile.values().forEach(flows -> flows.forEachAccepted(ports));
+  }
+
+  /** Ages and stores the directions of flows; to be called every second, and at the end. */
+  public void tick() {
+    directions.tick();
   }
 
   /** Called by the loops. */
@@ -119,6 +140,10 @@ public final class PolicyState {
       }
     }
     protectedGroups = groups;
+    if (newlyProtected) { // only now, so that no connection is accepted unnoticed
+      newlyProtected = false;
+      directions.forEachAccepted(serverPorts);
+    }
     counters.values().retainAll(usedCounters);
     if (flowsByFile.values().retainAll(usedFlows) || !swept) {
       swept = true;
@@ -132,7 +157,8 @@ public final class PolicyState {
     }
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
       for (Path file : files) {
-        if (!flowsByFile.containsKey(file.getFileName().toString())) {
+        String name = file.getFileName().toString();
+        if (!flowsByFile.containsKey(name) && !name.equals(DIRECTIONS)) {
           Files.write(file, new byte[0]); // frees the pages now; the mapping waits for the GC
           Files.delete(file);
         }

@@ -34,10 +34,6 @@ final class PolicyTable {
    */
   record Member(Group group, @Nullable OutboundFlows flows) {}
 
-  /** The lookups of an earlier table, and when its rules were replaced. */
-  private record Former(
-      Member unlisted, LongTable<Member> members, LongTable<int[]> grants, int endSeconds) {}
-
   final PolicyState state;
   final List<Group> groups = new ArrayList<>();
   final List<OutboundFlows> flows = new ArrayList<>();
@@ -49,16 +45,7 @@ final class PolicyTable {
   /** By pair of groups: the first service of each range, and the one after its last. */
   private final LongTable<int[]> grants;
 
-  private final @Nullable Former former;
-
-  /**
-   * @param before the table that this one replaces
-   */
-  PolicyTable(
-      ForwardingSpec.Network network,
-      PolicyState state,
-      @Nullable PolicyTable before,
-      int nowSeconds) {
+  PolicyTable(ForwardingSpec.Network network, PolicyState state) {
     this.state = state;
     NetworkPolicy policy = network.policy();
     rules = policy.rules();
@@ -78,13 +65,6 @@ final class PolicyTable {
     }
     members = new LongTable<>(byIp);
     grants = compileGrants(policy);
-    if (before == null) {
-      former = null;
-    } else if (before.rules.equals(rules)) {
-      former = before.former;
-    } else {
-      former = new Former(before.unlisted, before.members, before.grants, nowSeconds);
-    }
   }
 
   private Member add(ForwardingSpec.Network network, NetworkPolicy.Group group) {
@@ -117,21 +97,6 @@ final class PolicyTable {
 
   /** Whether a rule allows flows to this {@link Grants#service}. */
   boolean allows(Group source, Group target, int service) {
-    return allows(grants, source, target, service);
-  }
-
-  /** Whether the rules were replaced since that time, and the earlier ones allowed the flow. */
-  boolean allowedSince(int seconds, SwitchEntry source, SwitchEntry target, int service) {
-    return former != null
-        && former.endSeconds >= seconds
-        && allows(
-            former.grants,
-            Objects.requireNonNullElse(former.members.get(source.ip()), former.unlisted).group,
-            Objects.requireNonNullElse(former.members.get(target.ip()), former.unlisted).group,
-            service);
-  }
-
-  private static boolean allows(LongTable<int[]> grants, Group source, Group target, int service) {
     return covers(grants.get(pair(source.index, target.index)), service)
         || covers(grants.get(pair(EVERYBODY, target.index)), service);
   }

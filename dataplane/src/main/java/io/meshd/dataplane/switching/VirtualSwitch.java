@@ -204,7 +204,7 @@ public final class VirtualSwitch {
       return drop(DropReason.NODE_FLOWS_ONLY);
     }
     if (network.policy != null) {
-      policyFilter.sent(network.policy, sender, null, frame);
+      policyFilter.sent(network, network.policy, sender, null, frame);
     }
     for (int slot : network.endpointSlots) {
       if (slot != source.slot() && admits(network, sender, slot)) {
@@ -287,13 +287,16 @@ public final class VirtualSwitch {
   /** Applies the policy to those ends of a frame that are on this node, and counts a drop. */
   private boolean passesPolicy(NetworkTable network, SwitchEntry sender, SwitchEntry target) {
     PolicyTable policy = network.policy;
-    if (policy == null) {
-      return true;
+    if (policy != null) {
+      if (sender.isLocal()) {
+        policyFilter.sent(network, policy, sender, target, frame);
+      }
+      if (target.isLocal() && !policyFilter.admits(network, policy, sender, target, frame)) {
+        return false;
+      }
     }
-    if (sender.isLocal()) {
-      policyFilter.sent(policy, sender, target, frame);
-    }
-    return !target.isLocal() || policyFilter.admits(network, policy, sender, target, frame);
+    policyFilter.passed(network, sender, target, frame);
+    return true;
   }
 
   /** Whether the policy lets a local endpoint have a broadcast or multicast; counts a drop. */
@@ -303,7 +306,11 @@ public final class VirtualSwitch {
       return true;
     }
     NetworkTable.Source port = tables.source(slot);
-    return port != null && policyFilter.admits(network, policy, sender, port.entry(), frame);
+    if (port == null || !policyFilter.admits(network, policy, sender, port.entry(), frame)) {
+      return false;
+    }
+    policyFilter.passed(network, sender, port.entry(), frame);
+    return true;
   }
 
   /** Sends the frame, which the balancer has turned into an answer, back to its port. */

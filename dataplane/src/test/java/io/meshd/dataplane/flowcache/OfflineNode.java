@@ -70,7 +70,7 @@ final class OfflineNode implements AutoCloseable {
       programs.shared.underlay(LOOPBACK, vtep, 4789);
       programs.shared.largestFrame(1464);
       programs.shared.lease(Duration.ofHours(1));
-      policies.reportServerPorts(programs.shared::serverPort);
+      policies.shareWith(programs.shared.directions(), programs.shared::serverPort);
       balancer.report(programs.flows);
     }
   }

@@ -8,7 +8,6 @@ import io.meshd.dataplane.NetworkPolicy.Rule;
 import io.meshd.dataplane.PolicyVerdict.Outcome;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** What a policy means, by searching its lists and all that was sent. Slow and plain. */
 final class PolicyReference {
@@ -37,9 +36,11 @@ final class PolicyReference {
 
   private final int node;
   private final List<Packet> opened = new ArrayList<>();
-  private final List<Packet> inbound = new ArrayList<>();
+
+  /** The packets that have passed the node of the even endpoints, and that of the odd ones. */
+  private final List<List<Packet>> passed = List.of(new ArrayList<>(), new ArrayList<>());
+
   private NetworkPolicy policy = NetworkPolicy.NONE;
-  private @Nullable PolicyReference former;
 
   /**
    * @param node the address that is a node's own
@@ -48,17 +49,9 @@ final class PolicyReference {
     this.node = node;
   }
 
-  /** Only protected endpoints have a history. */
   void use(NetworkPolicy next) {
-    if (!policy.restricts() || !next.restricts()) {
-      former = null;
-    } else if (!next.rules().equals(policy.rules())) {
-      former = new PolicyReference(node);
-      former.policy = policy;
-    }
     policy = next;
     opened.removeIf(packet -> group(packet.from).mode() == Mode.OPEN);
-    inbound.removeIf(packet -> group(packet.to).mode() == Mode.OPEN);
   }
 
   Outcome send(Packet packet, boolean throughVirtualIp) {
@@ -75,13 +68,11 @@ final class PolicyReference {
         && !(throughVirtualIp && outcome == Outcome.DENIED)) {
       opened.add(packet);
     }
-    if (isProtected(packet.from)
-        && servesFormerClient(packet)
-        && !(throughVirtualIp && outcome == Outcome.DENIED)) {
-      inbound.add(packet.reply(packet.kind));
+    if (outcome != Outcome.DENIED) {
+      passed.get(packet.to % 2).add(packet);
     }
-    if (outcome == Outcome.AUDITED) {
-      inbound.add(packet);
+    if (packet.from % 2 != packet.to % 2 && !(throughVirtualIp && outcome == Outcome.DENIED)) {
+      passed.get(packet.from % 2).add(packet);
     }
     return outcome;
   }
@@ -92,22 +83,38 @@ final class PolicyReference {
     return switch (packet.kind) {
       case SYN, SYN_ACK -> true;
       case ACK, PONG -> false;
-      case UDP, GRE, PING ->
-          !hasRule(opposite)
-              && !inbound.contains(opposite)
-              && !servesFormerClient(packet)
-              && !(packet.kind == Kind.PING && inbound.contains(packet.reply(Kind.PONG)));
+      case PING -> !hasRule(opposite);
+      case UDP, GRE -> !hasRule(opposite) && !cameFirst(opposite, packet.from);
     };
   }
 
-  private boolean servesFormerClient(Packet packet) {
+  /** Whether the endpoint's node saw this datagram before any in the other direction. */
+  private boolean cameFirst(Packet packet, int endpoint) {
     Packet opposite = packet.reply(packet.kind);
-    return packet.kind == Kind.UDP
-        && packet.fromPort < 32_768
-        && packet.toPort >= 32_768
-        && !hasRule(opposite)
-        && former != null
-        && former.hasRule(opposite);
+    return passed.get(endpoint % 2).stream()
+        .filter(p -> p.equals(packet) || p.equals(opposite))
+        .limit(1)
+        .anyMatch(packet::equals);
+  }
+
+  /** Whether a segment's receiver last used its port as a client. */
+  private boolean reachesClient(Packet packet) {
+    boolean client = looksLikeClient(packet.toPort, packet.fromPort); // for a stray segment
+    boolean recorded = false;
+    for (Packet p : passed.get(packet.to % 2)) {
+      if (p.from == packet.to
+          && p.fromPort == packet.toPort
+          && (p.kind == Kind.SYN_ACK
+              || (p.kind == Kind.SYN && (recorded || !looksLikeClient(p.fromPort, p.toPort))))) {
+        recorded = true;
+        client = p.kind == Kind.SYN;
+      }
+    }
+    return client;
+  }
+
+  private static boolean looksLikeClient(int port, int peerPort) {
+    return port >= 32_768 || port > peerPort;
   }
 
   private boolean isReply(Packet packet) {
@@ -117,11 +124,12 @@ final class PolicyReference {
     return switch (packet.kind) {
       case SYN, PING -> false;
       case PONG -> opened.contains(packet.reply(Kind.PING));
-      case UDP, GRE -> opened.contains(packet.reply(packet.kind));
+      case UDP, GRE ->
+          opened.contains(packet.reply(packet.kind))
+              || cameFirst(packet.reply(packet.kind), packet.to);
       case SYN_ACK, ACK ->
           hasSent(Kind.SYN, packet.to, packet.toPort)
-              || (!hasSent(Kind.SYN_ACK, packet.to, packet.toPort)
-                  && (packet.toPort >= 32_768 || packet.toPort > packet.fromPort));
+              || (!hasSent(Kind.SYN_ACK, packet.to, packet.toPort) && reachesClient(packet));
     };
   }
 

@@ -97,16 +97,30 @@ class PolicyTest {
   }
 
   @Test
-  void removedRuleCutsUdpFlowWhoseServerKeepsSending() {
-    assertEquals("port 3", probe.port(APP, udp(APP, 40_000, DB, 53)));
-    NetworkPolicy before = network().policy();
-    probe.apply(
-        network()
-            .with(
-                new NetworkPolicy(before.groups(), before.unlisted(), List.of()),
-                RoutedSubnets.NONE));
-    assertEquals("port 5", probe.port(DB, udp(DB, 53, APP, 40_000)));
-    assertEquals(DENIED, probe.port(APP, udp(APP, 40_000, DB, 53)));
+  void cutUdpFlowStaysCutWhenItsDirectionIsForgotten() {
+    probe.apply(network().with(NetworkPolicy.NONE, RoutedSubnets.NONE));
+    assertEquals("port 3", probe.port(APP, udp(APP, 500, DB, 51_820)));
+    probe.apply(network());
+    assertEquals("port 5", probe.port(DB, udp(DB, 51_820, APP, 500)));
+    assertEquals(DENIED, probe.port(APP, udp(APP, 500, DB, 51_820)));
+
+    probe.age(FlowDirections.IDLE_SECONDS + 1); // only the directions, as if they were displaced
+    assertEquals("port 5", probe.port(DB, udp(DB, 51_820, APP, 500)));
+    assertEquals(DENIED, probe.port(APP, udp(APP, 500, DB, 51_820)));
+  }
+
+  @Test
+  void udpFlowKeepsItsDirectionUntilItIsIdle() {
+    probe.apply(network().with(NetworkPolicy.NONE, RoutedSubnets.NONE));
+    probe.port(DB, udp(DB, 1, APP, 500));
+    probe.port(DB, udp(DB, 2, APP, 500));
+    probe.age(FlowDirections.IDLE_SECONDS);
+    probe.port(APP, udp(APP, 500, DB, 1));
+    probe.age(1);
+    probe.port(APP, udp(APP, 500, DB, 2));
+    probe.apply(network());
+    assertEquals("port 3", probe.port(APP, udp(APP, 500, DB, 1)));
+    assertEquals(DENIED, probe.port(APP, udp(APP, 500, DB, 2)));
   }
 
   @Test

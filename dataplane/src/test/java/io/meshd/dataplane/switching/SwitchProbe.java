@@ -47,6 +47,12 @@ final class SwitchProbe {
     virtualSwitch.use(tables);
   }
 
+  void age(int seconds) {
+    for (int i = 0; i < seconds; i++) {
+      policies.tick();
+    }
+  }
+
   /** Sends a frame from a TAP; the switch may change the array. */
   String port(int slot, byte[] frame) {
     Map<String, Long> before = dropped();
