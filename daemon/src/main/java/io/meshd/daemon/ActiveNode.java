@@ -213,11 +213,7 @@ final class ActiveNode implements AutoCloseable {
   }
 
   NodeTraffic traffic() {
-    return new NodeTraffic(
-        member.identity().nodeId(),
-        forwarding.dataplane(),
-        forwarding.ingress(),
-        () -> member.state());
+    return inspection().traffic();
   }
 
   InputStream readFrom(NodeRecord node, String pathAndQuery, Duration limit) throws IOException {

@@ -14,6 +14,7 @@ import io.meshd.daemon.observe.doctor.TaskHost;
 import io.meshd.daemon.observe.metrics.MetricsSnapshot;
 import io.meshd.daemon.observe.overview.NodeReading;
 import io.meshd.daemon.observe.trace.NodeTrace;
+import io.meshd.daemon.observe.traffic.NodeTraffic;
 import io.meshd.daemon.rest.HostNetworks;
 import io.meshd.daemon.tasks.TaskStatus;
 import io.meshd.daemon.tasks.process.LocalTasks;
@@ -70,6 +71,15 @@ record NodeInspection(
         .findFirst()
         .map(LocalTasks.LocalTask::name)
         .orElse(client);
+  }
+
+  NodeTraffic traffic() {
+    return new NodeTraffic(
+        member.identity().nodeId(),
+        forwarding.dataplane(),
+        forwarding.ingress(),
+        forwarding.plumbing().allowLists()::refused,
+        () -> member.state());
   }
 
   /** {@code counters}: those of the whole daemon. */

@@ -90,7 +90,14 @@ class PackageArrowsTest {
           Map.entry(
               "observe.traffic",
               Set.of(
-                  "command", "control", "forwarding", "http", "ingress", "observe.trace", "state")),
+                  "command",
+                  "control",
+                  "forwarding",
+                  "host.linux",
+                  "http",
+                  "ingress",
+                  "observe.trace",
+                  "state")),
           Map.entry(
               "docker.containers",
               Set.of("docker.engine", "docker.plugin", "host.disk", "host.linux", "http", "tasks")),

@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
  * @param nanos time by {@link System#nanoTime}; stays the same each time the frame is reported
  * @param unixMicros the same time by the wall clock, converted when the frame is reported
  * @param count for a dropped frame: frames with its reason since the previous record, this one
- *     included; for a watched frame: frames that the watch matched on this loop
+ *     included; for a policy's drop: all frames of its sender to its port; for a watched frame:
+ *     frames that the watch matched on this loop
  * @param vni 0 if the network is unknown
  * @param from where the frame came from
  * @param to where it went; nowhere if it was dropped

@@ -1,6 +1,7 @@
 package io.meshd.cli.traffic;
 
 import io.meshd.api.Paths;
+import io.meshd.api.Traffic;
 import io.meshd.api.Traffic.Drop;
 import io.meshd.api.Traffic.Flow;
 import io.meshd.api.Traffic.Headers;
@@ -31,9 +32,10 @@ import picocli.CommandLine.Option;
       "Lists flows to virtual IPs, and TCP connections and UDP sessions through published"
           + " ports. NODE is the node that selected the backend, and ASKED is the address that"
           + " the client connected to. With --dropped, lists the most recently dropped frames"
-          + " instead, with the same reason names as meshctl counters. For each reason, the last"
-          + " 16 frames are kept and at most 16 are recorded per second; FRAMES also counts the"
-          + " drops that are not listed."
+          + " instead, with the same reason names as meshctl counters. Clients that a policy or an"
+          + " allow-list denied come first, with one line for each client and port. For each other"
+          + " reason, the last 16 frames are kept and at most 16 are recorded per second; FRAMES"
+          + " also counts the drops that are not listed."
     })
 public final class FlowsShow extends CliCommand {
   private static final Listing FLOWS =
@@ -47,6 +49,11 @@ public final class FlowsShow extends CliCommand {
           "{{.Time}}\t{{.Node}}\t{{.Reason}}\t{{.Network}}\t{{.From}}\t{{.To}}\t{{.Packet}}"
               + "\t{{.Frames}}",
           "Time, Node, Reason, Network, From, To, Packet, Frames");
+
+  @Option(
+      names = "--all",
+      description = "With --dropped, also show the announcements that every interface sends")
+  boolean all;
 
   @Option(names = "--dropped", description = "Show recently dropped frames")
   boolean dropped;
@@ -82,8 +89,8 @@ public final class FlowsShow extends CliCommand {
           local ? Paths.LOCAL_DROPS : Paths.DROPS,
           Drop.class,
           DROPS,
-          Comparator.comparingLong(Drop::unixMicros),
-          drop -> isOfService(drop) ? row(drop) : null);
+          Comparator.comparing(Traffic::isDenial).reversed().thenComparingLong(Drop::unixMicros),
+          drop -> isOfService(drop) && (all || !isRoutine(drop)) ? row(drop) : null);
     } else {
       show(
           local ? Paths.LOCAL_FLOWS : Paths.FLOWS,
@@ -122,10 +129,10 @@ public final class FlowsShow extends CliCommand {
           });
       return;
     }
-    List<T> all = new ArrayList<>();
-    JsonLines.read(session(), request, type, all::add);
+    List<T> items = new ArrayList<>();
+    JsonLines.read(session(), request, type, items::add);
     table.print(
-        out(), listing, false, all.stream().sorted(order).map(rows).filter(Objects::nonNull));
+        out(), listing, false, items.stream().sorted(order).map(rows).filter(Objects::nonNull));
   }
 
   private Row row(Flow flow) {
@@ -168,6 +175,19 @@ public final class FlowsShow extends CliCommand {
     fields.put("Rule", Objects.requireNonNullElse(drop.rule(), ""));
     fields.put("Frames", String.valueOf(drop.count()));
     return new Row("*flows.dropContext", fields);
+  }
+
+  /** Whether it is a message that healthy interfaces send, and that an overlay does not need. */
+  private static boolean isRoutine(Drop drop) {
+    Headers packet = drop.packet();
+    return switch (drop.reason()) {
+      case "unsolicited_arp", "unsolicited_nd", "router_discovery", "multicast_listener" -> true;
+      case "no_ipv6", "unassigned_port" ->
+          packet != null
+              && (packet.destination().address().startsWith("ff02:")
+                  || packet.destination().equals(packet.source()));
+      default -> false;
+    };
   }
 
   private boolean isOfService(Drop drop) {

@@ -12,7 +12,15 @@ import org.jspecify.annotations.Nullable;
  * line of an answer is a document from one node, in the order of arrival.
  */
 public final class Traffic {
+  /** The reason of a {@link Drop} by a published port's allow-list. */
+  public static final String NOT_ALLOWED = "not_allowed";
+
   private Traffic() {}
+
+  /** Whether a policy or an allow-list has refused the frame, or would outside audit mode. */
+  public static boolean isDenial(Drop drop) {
+    return drop.reason().startsWith("policy_") || drop.reason().equals(NOT_ALLOWED);
+  }
 
   /** A manager's request for flows, drops or packets of a node. */
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "Ask")
@@ -97,14 +105,16 @@ public final class Traffic {
   /**
    * A dropped frame.
    *
-   * @param reason as in the {@code dropped.} counters, or {@code policy_audit} for a frame that
-   *     passed in audit mode
-   * @param count frames dropped for this reason since the last one shown, this one included
+   * @param reason as in the {@code dropped.} counters, {@link #NOT_ALLOWED}, or {@code
+   *     policy_audit} for a frame that passed in audit mode
+   * @param count frames dropped for this reason since the last one shown, this one included; for a
+   *     denial, those of its client and port
    * @param network null when unknown
    * @param from sender, derived from the port or node that the frame came from; null when unknown
    * @param toNode node that the frame was already queued for; null otherwise
    * @param packet null when the frame was not built yet or no longer kept
-   * @param rule the setting and the service whose policy refuses the frame; null for other reasons
+   * @param rule the setting and the service whose policy or allow-list refuses the frame; null for
+   *     other reasons
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Drop(
@@ -117,7 +127,12 @@ public final class Traffic {
       @JsonProperty("From") @Nullable String from,
       @JsonProperty("ToNode") @Nullable String toNode,
       @JsonProperty("Packet") @Nullable Headers packet,
-      @JsonProperty("Rule") @Nullable String rule) {}
+      @JsonProperty("Rule") @Nullable String rule) {
+    public Drop withCount(long frames) {
+      return new Drop(
+          node, unixMicros, reason, meaning, frames, network, from, toNode, packet, rule);
+    }
+  }
 
   /**
    * Headers of a packet.

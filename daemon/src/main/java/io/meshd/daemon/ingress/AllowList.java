@@ -8,6 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The clients that may use a published port. One thread changes the list; any thread asks. */
 final class AllowList {
+  final RefusedClients refused = new RefusedClients();
+
   private @Nullable List<String> entries;
   private volatile @Nullable AddressSet allowed;
 

@@ -1,6 +1,7 @@
 package io.meshd.daemon.ingress;
 
 import io.meshd.daemon.host.linux.ListeningPort;
+import io.meshd.daemon.host.linux.RefusedClient;
 import io.meshd.daemon.host.linux.SocketKeeper;
 import io.meshd.dataplane.sys.Failures;
 import io.meshd.ipam.Ipv6;
@@ -307,6 +308,19 @@ public final class Ingress implements AutoCloseable {
           List<ConnectionInfo> all = new ArrayList<>();
           ports.values().forEach(port -> port.forEachSession(all::add));
           all.removeIf(session -> !ofService.test(session.service()));
+          return all;
+        });
+  }
+
+  /** The clients that allow-lists have refused last, by service name. */
+  public Map<String, List<RefusedClient>> refusedClients() {
+    return callOnHost(
+        () -> {
+          Map<String, List<RefusedClient>> all = new HashMap<>();
+          for (PublishedPort port : ports.values()) {
+            all.computeIfAbsent(port.desired.serviceName(), _ -> new ArrayList<>())
+                .addAll(port.allowList.refused.list(port.desired));
+          }
           return all;
         });
   }

@@ -119,6 +119,7 @@ final class PortContext {
   /** Counts a connection in, or returns why it is refused. */
   @Nullable IngressCounter enter(Client client) {
     if (!admits(client)) {
+      allowList.refused.add(client.address());
       return IngressCounter.FAILED_NOT_ALLOWED;
     }
     IngressCounter refusal = limiter.enter(client.limitKey());

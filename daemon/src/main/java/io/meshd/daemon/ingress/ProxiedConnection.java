@@ -556,6 +556,7 @@ final class ProxiedConnection implements Poller.Ready {
   /** Resets this connection if it is the named port's and its client is not listed; on the loop. */
   void resetUnlisted(String portName, AllowList list) {
     if (port.name().equals(portName) && !list.admits(client)) {
+      list.refused.add(client.address());
       failed(IngressCounter.FAILED_NOT_ALLOWED);
     }
   }

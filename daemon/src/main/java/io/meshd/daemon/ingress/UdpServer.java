@@ -263,6 +263,7 @@ final class UdpServer implements EpollIoHandle {
           from = i;
         } else {
           counters.count(IngressCounter.UDP_DROPPED_NOT_ALLOWED);
+          allowList.refused.add(UdpSession.address(received.remoteAddress()));
           session = null;
           from = i + 1;
         }

@@ -2,7 +2,6 @@ package io.meshd.dataplane.capture;
 
 import io.meshd.dataplane.wire.FrameView;
 import java.lang.invoke.VarHandle;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -32,14 +31,7 @@ final class DropLog {
    * @param frame null if a datagram without a readable frame was dropped
    */
   void add(
-      int reason,
-      long count,
-      @Nullable FrameView frame,
-      int vni,
-      int slot,
-      int vtep,
-      int toVtep,
-      int policyGroup) {
+      int reason, long count, @Nullable FrameView frame, int vni, int slot, int vtep, int toVtep) {
     FrameRecords target = records;
     if (target == null) {
       target = new FrameRecords(reasons * KEPT);
@@ -56,7 +48,6 @@ final class DropLog {
     VarHandle.storeStoreFence();
     target.from(record, now, vni, slot, vtep);
     target.to(record, reason, count - reported[reason], FrameRecord.NOWHERE, toVtep, 0);
-    target.policyGroup(record, policyGroup);
     reported[reason] = count;
     if (frame == null) {
       target.clearBefore(record);
@@ -70,17 +61,6 @@ final class DropLog {
   /** All records, unordered; on any thread. */
   List<FrameRecord> read() {
     FrameRecords from = records;
-    List<FrameRecord> found = new ArrayList<>();
-    for (int i = 0; from != null && i < reasons * KEPT; i++) {
-      int version = from.version(i);
-      if (version != 0 && (version & 1) == 0) {
-        FrameRecord record = from.read(i);
-        VarHandle.acquireFence();
-        if (from.version(i) == version) {
-          found.add(record);
-        }
-      }
-    }
-    return found;
+    return from == null ? List.of() : from.readAll();
   }
 }

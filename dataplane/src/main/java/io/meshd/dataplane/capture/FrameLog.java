@@ -3,6 +3,7 @@ package io.meshd.dataplane.capture;
 import io.meshd.dataplane.wire.FrameView;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FrameLog {
   private final DropLog drops;
+  private final DenialLog denials = new DenialLog();
   private FrameWatch[] watches = {};
 
   // The current frame.
@@ -20,7 +22,6 @@ public final class FrameLog {
   private int vni;
   private int slot;
   private int vtep;
-  private int policyGroup;
 
   /**
    * @param reasons number of drop reasons
@@ -70,8 +71,12 @@ public final class FrameLog {
    * @param count frames dropped for this reason so far
    */
   public void dropped(int reason, long count) {
+    drops.add(reason, count, frame, vni, slot, vtep, 0);
+    reportDrop(reason, 0);
+  }
+
+  private void reportDrop(int reason, int policyGroup) {
     FrameView dropped = frame;
-    drops.add(reason, count, dropped, vni, slot, vtep, 0, policyGroup);
     if (dropped != null && readable) {
       for (FrameWatch watch : watches) {
         watch.dropped(dropped, reason, vni, slot, vtep, policyGroup);
@@ -79,24 +84,27 @@ public final class FrameLog {
     }
   }
 
-  /** Sets {@link FrameRecord#policyGroup} for the next records. */
-  public void policyGroup(int id) {
-    policyGroup = id;
+  /** A policy drops the current frame. */
+  public void denied(int reason, int policyGroup) {
+    audited(reason, policyGroup);
+    reportDrop(reason, policyGroup);
   }
 
-  /** Records the current frame among the drops, although it is forwarded. */
-  public void audited(int reason, long count) {
-    drops.add(reason, count, frame, vni, slot, vtep, 0, policyGroup);
+  /** Records the current frame among a policy's drops, although it is forwarded. */
+  public void audited(int reason, int policyGroup) {
+    if (frame != null) {
+      denials.add(reason, frame, vni, slot, vtep, policyGroup);
+    }
   }
 
   /** A datagram from a VTEP is dropped before its frame was read. */
   public void droppedFrom(int vtep, int vni, int reason, long count) {
-    drops.add(reason, count, null, vni, FrameRecord.NOWHERE, vtep, 0, 0);
+    drops.add(reason, count, null, vni, FrameRecord.NOWHERE, vtep, 0);
   }
 
   /** Datagrams to a VTEP are dropped instead of sent. */
   public void droppedTo(int vtep, int reason, long count) {
-    drops.add(reason, count, null, 0, FrameRecord.NOWHERE, 0, vtep, 0);
+    drops.add(reason, count, null, 0, FrameRecord.NOWHERE, 0, vtep);
   }
 
   /** Adds a watch; on the loop's thread. */
@@ -114,6 +122,6 @@ public final class FrameLog {
 
   /** The frames dropped last for each reason, unordered; on any thread. */
   public List<FrameRecord> drops() {
-    return drops.read();
+    return Stream.concat(drops.read().stream(), denials.read().stream()).toList();
   }
 }

@@ -6,7 +6,8 @@ import java.lang.foreign.MemorySegment;
  * One recorded frame: where it came from, where it went, and its first bytes.
  *
  * @param count for a dropped frame: frames with its reason since the previous record, this one
- *     included; for a watched frame: frames that the watch has matched
+ *     included; for a policy's drop: all frames of its sender to its port; for a watched frame:
+ *     frames that the watch has matched
  * @param nanos time by {@link System#nanoTime}
  * @param reason number of the drop reason, or {@link #FORWARDED}
  * @param slot slot of the TAP that it came from, or {@link #NOWHERE}

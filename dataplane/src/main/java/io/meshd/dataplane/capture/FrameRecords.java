@@ -4,6 +4,9 @@ import io.meshd.dataplane.wire.FrameView;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.lang.invoke.VarHandle;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
  * Memory for {@link FrameRecord}s, so that a loop need not allocate. A record:
@@ -19,6 +22,7 @@ final class FrameRecords {
   /** Bytes kept of each frame: room for Ethernet, IPv6 with an extension header, and TCP. */
   static final int HEADERS = 96;
 
+  private static final int READ_ATTEMPTS = 1000;
   private static final int RECORD = 256;
   private static final long VERSION = 0;
   private static final long REASON = 4;
@@ -102,6 +106,23 @@ final class FrameRecords {
     int length = Math.min(frame.length(), HEADERS);
     MemorySegment.copy(frame.memory(), frame.at(), m, to, length);
     return length;
+  }
+
+  /** The records that have been written, without those that change at every attempt to read. */
+  List<FrameRecord> readAll() {
+    List<FrameRecord> found = new ArrayList<>();
+    for (int i = 0; at(i) < m.byteSize(); i++) {
+      for (int attempt = 0; attempt < READ_ATTEMPTS && version(i) != 0; attempt++) {
+        int version = version(i);
+        FrameRecord record = read(i);
+        VarHandle.acquireFence();
+        if ((version & 1) == 0 && version(i) == version) {
+          found.add(record);
+          break;
+        }
+      }
+    }
+    return found;
   }
 
   FrameRecord read(int record) {

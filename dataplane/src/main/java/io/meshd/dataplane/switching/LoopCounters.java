@@ -14,8 +14,7 @@ public final class LoopCounters {
 
   private final long[] drops = new long[REASONS.length];
   private final long[] traffic = new long[TRAFFIC.length];
-  private final FrameLog frames = new FrameLog(AUDITED + 1);
-  private long audited;
+  private final FrameLog frames = new FrameLog(REASONS.length);
 
   /** Counts and records the current frame as dropped. */
   public void drop(DropReason reason) {
@@ -23,9 +22,16 @@ public final class LoopCounters {
     frames.dropped(index, ++drops[index]);
   }
 
+  /** Counts and records the current frame as dropped by a policy. */
+  void deny(int policyGroup) {
+    int index = DropReason.POLICY_DENIED.ordinal();
+    drops[index]++;
+    frames.denied(index, policyGroup);
+  }
+
   /** Records the current frame as one that a policy would drop. */
-  void audit() {
-    frames.audited(AUDITED, ++audited);
+  void audit(int policyGroup) {
+    frames.audited(AUDITED, policyGroup);
   }
 
   /** Counts and records a datagram from a VTEP that was dropped before its frame was read. */

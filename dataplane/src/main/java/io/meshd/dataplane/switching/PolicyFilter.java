@@ -283,11 +283,10 @@ final class PolicyFilter {
     } else {
       (audit ? group.counters().audited() : group.counters().denied()).incrementAndGet();
     }
-    counters.frames().policyGroup(group.counters().id());
     if (audit) {
-      counters.audit();
+      counters.audit(group.counters().id());
     } else {
-      counters.drop(DropReason.POLICY_DENIED);
+      counters.deny(group.counters().id());
     }
     return audit;
   }

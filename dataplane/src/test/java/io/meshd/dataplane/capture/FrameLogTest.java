@@ -52,6 +52,19 @@ class FrameLogTest {
   }
 
   @Test
+  void deniedClientThatKeepsTryingHasOneRecordAndDisplacesNoOther() {
+    for (int i = 0; i <= 1000; i++) {
+      byte[] bytes = TestFrames.udp(i == 0 ? MAC_A : MAC_A + 2, MAC_B, A, B, 10);
+      bytes[35] = (byte) i; // the source port
+      assertEquals(
+          FrameView.Verdict.OK, frame.parse(MemorySegment.ofArray(bytes), 0, bytes.length));
+      log.begin(frame, true, 4097, 3, 0);
+      log.denied(FLOOD, 1);
+    }
+    assertEquals(List.of(1L, 1000L), drops(FLOOD).stream().map(FrameRecord::count).toList());
+  }
+
+  @Test
   void watchRecordsOnlyItsPairInBothDirections() {
     FrameWatch watch = watch();
     log.add(watch);

@@ -6,14 +6,17 @@ import io.meshd.api.Json;
 import io.meshd.daemon.host.disk.DurableFiles;
 import io.meshd.daemon.host.firewall.OwnedRules.Table;
 import io.meshd.daemon.host.linux.ErrorList;
+import io.meshd.daemon.host.linux.RefusedClient;
 import io.meshd.dataplane.sys.NftTable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -218,6 +221,29 @@ public final class AllowListFilter implements AutoCloseable {
           + NftTable.packets(hostNetns, Table.ALLOW.label(), AllowListRules.COUNTER);
     } catch (IOException _) {
       return droppedBefore; // no table yet, or a firewall reload has just removed it
+    }
+  }
+
+  /** The clients that the kernel has refused lately, by the ID of a task with their port. */
+  public Map<String, List<RefusedClient>> refused() {
+    Map<String, String> owners = new HashMap<>();
+    for (Map.Entry<String, List<Port>> task : stored().tasks().entrySet()) {
+      for (Port port : task.getValue()) {
+        owners.put(port.protocol() + port.published(), task.getKey());
+        if (port.container()) {
+          owners.putIfAbsent(port.protocol() + port.target(), task.getKey());
+        }
+      }
+    }
+    if (owners.isEmpty()) {
+      return Map.of();
+    }
+    try {
+      return RefusedSets.read(hostNetns, Table.ALLOW.label()).stream()
+          .collect(
+              Collectors.groupingBy(one -> owners.getOrDefault(one.protocol() + one.port(), "")));
+    } catch (IOException _) {
+      return Map.of(); // as for the counter
     }
   }
 

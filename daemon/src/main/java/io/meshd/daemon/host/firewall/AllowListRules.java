@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
 final class AllowListRules {
   static final String COUNTER = "dropped";
 
-  private final StringBuilder body = new StringBuilder("  counter " + COUNTER + " { }\n");
+  private final StringBuilder body =
+      new StringBuilder("  counter " + COUNTER + " { }\n" + RefusedSets.DEFINITION);
   private final Map<List<String>, String> lists = new HashMap<>();
 
   // Rules by protocol and port, such as "tcp 80".
@@ -126,8 +127,8 @@ final class AllowListRules {
     set(name + "_ipv6", "ipv6_addr", allowed.ipv6());
     chain(
         name,
-        "ip saddr @%1$s_ipv4 return\nip6 saddr @%1$s_ipv6 return\ncounter name %2$s drop\n"
-            .formatted(name, COUNTER));
+        "ip saddr @%1$s_ipv4 return\nip6 saddr @%1$s_ipv6 return\njump %3$s\ncounter name %2$s drop\n"
+            .formatted(name, COUNTER, RefusedSets.CHAIN));
     return name;
   }
 

@@ -128,6 +128,12 @@ final class EndpointNames {
     return task != null ? task.name() : endpoint == null ? null : named(endpoint);
   }
 
+  /** The name of a task's service; the task's ID if it is gone. */
+  String serviceOf(String taskId) {
+    TaskRecord task = state.tasks().get(taskId);
+    return task == null ? taskId : task.serviceName();
+  }
+
   /** The name of the task, endpoint or node behind a port of this node's switch. */
   @Nullable String owner(@Nullable String port) {
     if (port == null) {

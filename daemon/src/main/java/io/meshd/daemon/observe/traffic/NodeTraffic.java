@@ -1,10 +1,13 @@
 package io.meshd.daemon.observe.traffic;
 
 import io.meshd.api.Traffic;
+import io.meshd.daemon.host.linux.RefusedClient;
 import io.meshd.daemon.ingress.Ingress;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.dataplane.Dataplane;
 import java.io.IOException;
+import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
 
 /** Answers questions about this node's traffic, on the caller's thread. */
@@ -12,14 +15,21 @@ public final class NodeTraffic {
   private final String nodeId;
   private final Dataplane dataplane;
   private final Ingress ingress;
+  private final RecentDrops drops;
   private final Supplier<ClusterState> state;
 
+  /** {@code hostPorts}: the clients that allow-lists in the kernel have refused, by task ID. */
   public NodeTraffic(
-      String nodeId, Dataplane dataplane, Ingress ingress, Supplier<ClusterState> state) {
+      String nodeId,
+      Dataplane dataplane,
+      Ingress ingress,
+      Supplier<Map<String, List<RefusedClient>>> hostPorts,
+      Supplier<ClusterState> state) {
     this.nodeId = nodeId;
     this.dataplane = dataplane;
     this.ingress = ingress;
     this.state = state;
+    drops = new RecentDrops(dataplane, ingress, hostPorts);
   }
 
   /** Returns when everything is written; an endless answer ends by an interrupt. */
@@ -28,7 +38,7 @@ public final class NodeTraffic {
     EndpointNames names = new EndpointNames(nodeId, state);
     switch (question) {
       case Traffic.Flows asked -> new FlowLines(names, dataplane, ingress, asked, lines).write();
-      case Traffic.Drops asked -> new DropLines(names, dataplane, lines).write(asked.follow());
+      case Traffic.Drops asked -> new DropLines(names, drops, lines).write(asked.follow());
       case Traffic.Packets asked -> new PacketLines(names, dataplane, lines).write(asked);
     }
   }

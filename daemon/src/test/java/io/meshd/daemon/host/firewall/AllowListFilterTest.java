@@ -97,6 +97,13 @@ class AllowListFilterTest {
       assertOpen(node.host, own);
       assertClosed(node.neighbour, paths);
       assertOpen(node.neighbour, IPV4 + ":8082");
+      assertEquals(
+          List.of("198.51.100.2 80", "198.51.100.2 8080", "2001:db8:0:0:0:0:0:2 8080"),
+          filter.refused().getOrDefault("task", List.of()).stream()
+              .filter(one -> one.protocol().equals("tcp") && one.count() > 0)
+              .map(one -> one.address().getHostAddress() + " " + one.port())
+              .sorted()
+              .toList());
 
       filter.close();
       assertClosed(node.neighbour, paths);
