@@ -89,7 +89,8 @@ record NodeInspection(
         forwarding.ingress().ports(),
         forwarding.peers().view(),
         counters,
-        forwarding.floating().statuses());
+        forwarding.floating().statuses(),
+        traffic().denials());
   }
 
   /**

@@ -74,7 +74,9 @@ class PackageArrowsTest {
           Map.entry(
               "observe.metrics",
               Set.of("command", "http", "ingress", "raft", "reconcile", "state")),
-          Map.entry("observe.overview", Set.of("control", "floating", "http", "ingress", "state")),
+          Map.entry(
+              "observe.overview",
+              Set.of("control", "floating", "http", "ingress", "observe.access", "state")),
           Map.entry("observe.page", Set.of("host.disk", "http")),
           Map.entry(
               "observe.trace",

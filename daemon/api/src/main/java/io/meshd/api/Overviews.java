@@ -21,6 +21,8 @@ public final class Overviews {
    * @param stateVersion version of the state that it was made from
    * @param edges one for each pair of nodes that know each other
    * @param events newest first
+   * @param denied the latest denials by policies and allow-lists, newest first; null up to version
+   *     0.3
    */
   public record Overview(
       @JsonProperty("UnixMillis") long unixMillis,
@@ -31,7 +33,8 @@ public final class Overviews {
       @JsonProperty("Edges") List<Edge> edges,
       @JsonProperty("Networks") List<Network> networks,
       @JsonProperty("Services") List<Service> services,
-      @JsonProperty("Events") List<Event> events) {}
+      @JsonProperty("Events") List<Event> events,
+      @JsonProperty("Denied") @Nullable List<Traffic.Drop> denied) {}
 
   /**
    * @param state ready, down, unknown or disconnected, as the managers see it
@@ -94,6 +97,7 @@ public final class Overviews {
    * @param running number of tasks that accept new connections
    * @param networks names
    * @param update state of the last update, in Docker's words; null for none
+   * @param protections null if the service admits everybody
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Service(
@@ -106,7 +110,14 @@ public final class Overviews {
       @JsonProperty("Networks") List<String> networks,
       @JsonProperty("Update") @Nullable String update,
       @JsonProperty("Ports") List<Port> ports,
-      @JsonProperty("Backends") List<BackendSummary> backends) {}
+      @JsonProperty("Backends") List<BackendSummary> backends,
+      @JsonProperty("Protections") @Nullable List<Protection> protections) {}
+
+  /**
+   * @param kind policy, audit, allow-list, or bypass for a way in that undoes one of them
+   * @param on the network or port, in words
+   */
+  public record Protection(@JsonProperty("Kind") String kind, @JsonProperty("On") String on) {}
 
   /**
    * A published port, on all nodes together.
@@ -204,6 +215,7 @@ public final class Overviews {
    * {@code GET /mesh/v1/local/reading}: what a node reports to a manager about itself.
    *
    * @param holders node IDs by floating address, as this node sees them; null up to version 0.3
+   * @param denied as in {@link Overview}
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Reading(
@@ -212,14 +224,15 @@ public final class Overviews {
       @JsonProperty("Ports") List<PortReading> ports,
       @JsonProperty("Backends") List<BackendReading> backends,
       @JsonProperty("Counters") Map<String, Long> counters,
-      @JsonProperty("Holders") @Nullable Map<String, List<String>> holders) {
+      @JsonProperty("Holders") @Nullable Map<String, List<String>> holders,
+      @JsonProperty("Denied") @Nullable List<Traffic.Drop> denied) {
     public Reading(
         List<Member> members,
         List<Path> paths,
         List<PortReading> ports,
         List<BackendReading> backends,
         Map<String, Long> counters) {
-      this(members, paths, ports, backends, counters, null);
+      this(members, paths, ports, backends, counters, null, null);
     }
   }
 

@@ -201,6 +201,44 @@ public class PageTest {
         text("#problems") + ".includes('10.97.0.1:8081/tcp of edge is held by no node')", "true");
   }
 
+  @Test
+  @Order(Integer.MAX_VALUE - 1)
+  void pageAndFlowsShowProtectionAndDeniedClients() throws IOException {
+    cluster.meshctl(
+        List.of(
+            "service update -d --allow-from-add worse --label-add io.meshd.port.8080.allow=198.18.0.0/24 web"
+                .split(" ", -1)));
+    services.start(
+        "guest",
+        List.of("--network", "shown"),
+        "sh",
+        "-c",
+        "while sleep 1; do curl -sm1 web; done");
+    awaitValue(text("#service-" + id("web") + " .badges"), "policyallow-list");
+    awaitValue(text("#service-" + id("guest") + " .badges"), "");
+    await()
+        .until(
+            () ->
+                cluster
+                    .sh("client", "curl -sm1 10.99.0.2:8080 || echo refused")
+                    .contains("refused"));
+    String table = "document.querySelector('#denied tbody').innerText.replace(/\\s/g, ' ')";
+    awaitValue(table + ".includes('10.99.0.254 web 8080/tcp allow-list of web n2')", "true");
+    awaitValue(
+        "/guest.1 [0-9.]+ web [0-9.]+ 80.tcp allow-from of web/.test(" + table + ")", "true");
+    browser.value("document.querySelector('#denied').scrollIntoView({behavior: 'instant'})");
+    savePicture("page-denied");
+    assertEquals(List.of(), browser.complaints());
+
+    List<String> reasons =
+        cluster
+            .meshctl(List.of("flows --dropped --format {{.Reason}}".split(" ", -1)))
+            .lines()
+            .toList();
+    assertTrue(reasons.getFirst().matches("policy_.*|not_allowed"), reasons.toString());
+    assertFalse(reasons.contains("multicast_listener"), reasons.toString());
+  }
+
   private String status(String node, String token) {
     return cluster.sh(
         "client",

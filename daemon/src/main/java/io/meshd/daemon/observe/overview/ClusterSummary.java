@@ -9,9 +9,11 @@ import io.meshd.api.Overviews.Node;
 import io.meshd.api.Overviews.Overview;
 import io.meshd.api.Overviews.Port;
 import io.meshd.api.Overviews.PortReading;
+import io.meshd.api.Overviews.Protection;
 import io.meshd.api.Overviews.Reading;
 import io.meshd.api.Overviews.Service;
 import io.meshd.api.Services;
+import io.meshd.api.Traffic.Drop;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
@@ -64,6 +66,9 @@ final class ClusterSummary {
   /** By floating address, the IDs of the nodes that any current reading names as holders. */
   private final Map<String, Set<String>> holders = new HashMap<>();
 
+  private final List<Drop> denied = new ArrayList<>();
+  private final Map<String, List<Protection>> protections;
+
   /**
    * The last reading of a node.
    *
@@ -74,9 +79,11 @@ final class ClusterSummary {
   record LastReading(@Nullable Reading reading, long ageMillis, @Nullable String silent) {}
 
   /** {@code lastReadings}: by node ID. */
-  ClusterSummary(ClusterState state, Map<String, LastReading> lastReadings) {
+  ClusterSummary(
+      ClusterState state, Map<String, LastReading> lastReadings, Protections protections) {
     this.state = state;
     this.lastReadings = lastReadings;
+    this.protections = protections.of(state);
     state.tasks().values().forEach(this::add);
     state.endpoints().values().forEach(endpoint -> countAttached(endpoint.attachment()));
     lastReadings.forEach(
@@ -125,6 +132,7 @@ final class ClusterSummary {
   /** Adds a node's last reading; of a node that is down, only the totals. */
   private void add(String nodeId, Reading reading) {
     boolean down = isDown(nodeId);
+    denied.addAll(Objects.requireNonNullElse(reading.denied(), List.of()));
     for (BackendReading backend : reading.backends()) {
       loads.merge(backend.id(), down ? totals(backend.load()) : backend.load(), Load::plus);
       avoided.merge(backend.id(), backend.avoided() && !down ? 1 : 0, Integer::sum);
@@ -168,7 +176,8 @@ final class ClusterSummary {
         new NodeLinks(state, lastReadings).edges(),
         sorted(state.networks().values(), NetworkRecord::name).map(this::network).toList(),
         sorted(state.services().values(), ServiceRecord::name).map(this::service).toList(),
-        events);
+        events,
+        NodeReading.newest(denied, unixMillis));
   }
 
   private static <T> Stream<T> sorted(Collection<T> all, Function<T, String> name) {
@@ -233,7 +242,8 @@ final class ClusterSummary {
             .toList(),
         service.updateStatus() == null ? null : service.updateStatus().state(),
         service.ports().stream().flatMap(this::rows).toList(),
-        backends);
+        backends,
+        protections.get(service.name()));
   }
 
   /**

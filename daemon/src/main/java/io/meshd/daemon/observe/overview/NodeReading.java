@@ -7,6 +7,7 @@ import io.meshd.api.Overviews.Member;
 import io.meshd.api.Overviews.Path;
 import io.meshd.api.Overviews.PortReading;
 import io.meshd.api.Overviews.Reading;
+import io.meshd.api.Traffic.Drop;
 import io.meshd.daemon.floating.FloatingStatus;
 import io.meshd.daemon.ingress.PortStatus;
 import io.meshd.dataplane.BackendFlows;
@@ -14,6 +15,7 @@ import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.PathMtu;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -31,7 +33,10 @@ public final class NodeReading {
 
   private static final Pattern DROPS =
       Pattern.compile(
-          "(dropped|policy)\\..*|ingress\\.(failed|udp\\.dropped)\\..*|dns\\.dropped\\..*|.*\\.refused\\..*");
+          "(dropped|policy|host_ports\\.dropped)\\..*|ingress\\.(failed|udp\\.dropped)\\..*|dns\\.dropped\\..*|.*\\.refused\\..*");
+
+  private static final Duration DENIAL_AGE = Duration.ofMinutes(10);
+  private static final int MAX_DENIALS = 50;
 
   private NodeReading() {}
 
@@ -44,7 +49,8 @@ public final class NodeReading {
       List<PortStatus> ports,
       Mesh.@Nullable Gossip gossip,
       Map<String, Long> counters,
-      List<FloatingStatus> floating) {
+      List<FloatingStatus> floating,
+      List<Drop> denials) {
     return new Reading(
         gossip == null
             ? List.of()
@@ -56,7 +62,17 @@ public final class NodeReading {
         backends(dataplane, ports),
         reported(counters),
         floating.stream()
-            .collect(Collectors.toMap(FloatingStatus::address, FloatingStatus::holders)));
+            .collect(Collectors.toMap(FloatingStatus::address, FloatingStatus::holders)),
+        newest(denials, System.currentTimeMillis()));
+  }
+
+  /** The denials that an overview shows, newest first. */
+  static List<Drop> newest(List<Drop> denials, long unixMillis) {
+    return denials.stream()
+        .filter(drop -> unixMillis - drop.unixMicros() / 1000 < DENIAL_AGE.toMillis())
+        .sorted(Comparator.comparingLong(Drop::unixMicros).reversed())
+        .limit(MAX_DENIALS)
+        .toList();
   }
 
   private static Path path(PathMtu path) {

@@ -41,6 +41,7 @@ public final class OverviewRoutes {
   private final Supplier<List<Event>> events;
   private final Clock clock;
   private final NodePoller readings = new NodePoller(this::ask);
+  private final Protections protections = new Protections();
   private byte[] last = new byte[0];
   private long validUntilNanos;
 
@@ -88,7 +89,7 @@ public final class OverviewRoutes {
     if (last.length == 0 || System.nanoTime() - validUntilNanos >= 0) {
       ClusterState state = control.state();
       long asked = System.nanoTime();
-      ClusterSummary summary = new ClusterSummary(state, readings.ask(state));
+      ClusterSummary summary = new ClusterSummary(state, readings.ask(state), protections);
       last =
           Json.bytes(
               summary.of(

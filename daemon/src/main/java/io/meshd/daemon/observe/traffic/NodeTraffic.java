@@ -32,6 +32,13 @@ public final class NodeTraffic {
     drops = new RecentDrops(dataplane, ingress, hostPorts);
   }
 
+  /** The clients that policies and allow-lists have denied, unordered. */
+  public List<Traffic.Drop> denials() {
+    return drops.read(new EndpointNames(nodeId, state)).values().stream()
+        .filter(Traffic::isDenial)
+        .toList();
+  }
+
   /** Returns when everything is written; an endless answer ends by an interrupt. */
   public void write(Traffic.Question question, LineWriter lines)
       throws IOException, InterruptedException {

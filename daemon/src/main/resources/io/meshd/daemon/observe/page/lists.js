@@ -1,4 +1,4 @@
-// Nodes, networks, drops and events.
+// Nodes, networks, denials, drops and events.
 
 import { drawn, element, keyed, number, rows } from './dom.js';
 import { sum } from './rates.js';
@@ -42,6 +42,32 @@ export function networks(section, overview) {
     network.Subnets.join(', '),
     network.Encrypted ? 'yes' : 'no',
     number(count(network.Endpoints)),
+  ]);
+}
+
+/** The name without a task's ID, and the address. */
+const named = (end) => `${(end.Name ?? '').replace(/\.[0-9a-z]{25}$/, '')} ${end.Address}`.trim();
+
+const portOf = ({ Destination: to, Protocol: protocol }) => (to.Port ? `${to.Port}/${protocol}` : protocol);
+
+const denialKey = ({ Packet: packet, ...drop }) =>
+  [drop.Node, drop.Reason, drop.Rule, packet.Source.Address, packet.Destination.Address, portOf(packet)].join(' ');
+
+export function denied(section, overview) {
+  const all = overview.Denied;
+  section.querySelector('.empty').hidden = all.length > 0;
+  section.querySelector('.scroll').hidden = all.length === 0;
+  rows(section.querySelector('tbody'), all, denialKey, (drop) => [
+    named(drop.Packet.Source),
+    named(drop.Packet.Destination),
+    portOf(drop.Packet),
+    {
+      text: (drop.Rule ?? 'a removed policy') + (drop.Reason === 'policy_audit' ? ' (passed in audit mode)' : ''),
+      title: drop.Meaning,
+    },
+    drop.Node,
+    number(count(drop.Count)),
+    number(`${ago(new Date(drop.UnixMicros / 1000).toISOString(), overview.UnixMillis)} ago`),
   ]);
 }
 

@@ -1,7 +1,7 @@
 // Polls the overview every two seconds while the tab is visible, and renders each section.
 
 import { glance, problems } from './glance.js';
-import { drops, events, networks, nodes } from './lists.js';
+import { denied, drops, events, networks, nodes } from './lists.js';
 import { Rates } from './rates.js';
 import { services } from './services.js';
 import { ways } from './ways.js';
@@ -82,6 +82,7 @@ function show(overview) {
   nodes(find('#nodes'), overview, rates);
   services(find('#services'), overview, rates);
   networks(find('#networks'), overview);
+  denied(find('#denied'), overview);
   drops(find('#drops'), overview, rates);
   events(find('#events'), overview);
   filter();
@@ -90,7 +91,7 @@ function show(overview) {
 // 3. Search: rows that contain all the words stay visible. A service whose summary matches keeps
 // all its backends. Sections without a match are hidden, and a notice appears if all are.
 
-const LISTS = ['#ways', '#nodes', '#networks', '#services', '#events', '#drops'];
+const LISTS = ['#ways', '#nodes', '#networks', '#services', '#denied', '#events', '#drops'];
 
 const has = (element) => {
   const text = element.textContent.toLowerCase();
@@ -104,7 +105,7 @@ function filter() {
     for (const row of rows) row.hidden = !whole && !has(row);
     service.hidden = !whole && rows.every((row) => row.hidden);
   }
-  for (const row of document.querySelectorAll('#nodes tbody tr, #networks tbody tr, #drops tbody tr, #ways tbody tr, #events li')) {
+  for (const row of document.querySelectorAll('#nodes tbody tr, #networks tbody tr, #denied tbody tr, #drops tbody tr, #ways tbody tr, #events li')) {
     row.hidden = !has(row);
   }
   const searched = wanted.length > 0;

@@ -35,8 +35,10 @@ function made(service, open) {
   block.id = `service-${service.ID}`;
   block.open = open;
   const summary = element('summary');
+  const title = element('span');
+  title.append(element('strong', '', service.Name), ' ', element('span', 'badges'));
   summary.append(
-    element('strong', '', service.Name),
+    title,
     element('span', 'scale'),
     element('span', 'blocks'),
     element('span', 'load'),
@@ -75,6 +77,11 @@ function update(block, service, nodes, rates, now) {
   keyed(block.querySelector('.blocks'), backends.slice(0, 100), (one) => one.ID, () => element('i'), (i, one) => {
     i.className = ofBackend(one);
   });
+  const protections = service.Protections ?? [];
+  const kinds = new Set(protections.map((one) => one.Kind));
+  keyed(block.querySelector('.badges'), kinds, (kind) => kind, (kind) => element('span', kind, kind), (badge) => {
+    badge.title = `Details: meshctl service access ${service.Name}`;
+  });
   part(
     '.about',
     [
@@ -82,6 +89,7 @@ function update(block, service, nodes, rates, now) {
       service.Global ? 'global' : '',
       service.Networks.length ? `on ${service.Networks.join(', ')}` : '',
       ...ports.map((port) => published(port, service, rates)),
+      ...protections.map((one) => `${one.Kind} on ${one.On}`),
       service.Update ? `update: ${service.Update}` : '',
     ].filter(Boolean).join(' · '),
   );

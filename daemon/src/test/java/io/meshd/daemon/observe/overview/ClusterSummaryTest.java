@@ -42,7 +42,8 @@ class ClusterSummaryTest {
   }
 
   private Overview overview(Map<String, LastReading> heard) {
-    return new ClusterSummary(cluster.state(), heard).of("n1", "192.0.2.1:2377", List.of(), 0);
+    return new ClusterSummary(cluster.state(), heard, new Protections())
+        .of("n1", "192.0.2.1:2377", List.of(), 0);
   }
 
   @Test
