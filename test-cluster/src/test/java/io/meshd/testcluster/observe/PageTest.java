@@ -226,7 +226,7 @@ public class PageTest {
     awaitValue(table + ".includes('10.99.0.254 web 8080/tcp allow-list of web n2')", "true");
     awaitValue(
         "/guest.1 [0-9.]+ web [0-9.]+ 80.tcp allow-from of web/.test(" + table + ")", "true");
-    browser.value("document.querySelector('#denied').scrollIntoView({behavior: 'instant'})");
+    browser.value("scrollTo({top: 0, behavior: 'instant'})");
     savePicture("page-denied");
     assertEquals(List.of(), browser.complaints());
 
