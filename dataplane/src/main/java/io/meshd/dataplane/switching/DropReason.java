@@ -9,7 +9,8 @@ public enum DropReason {
   SPOOFED_MAC("spoofed_mac", "the source MAC address does not belong to the sending endpoint"),
   SPOOFED_IP(
       "spoofed_ip", "the source IP or ARP sender address does not belong to the sending endpoint"),
-  UNSOLICITED_ARP("unsolicited_arp", "ARP reply or gratuitous ARP; only ARP requests are handled"),
+  UNSOLICITED_ARP(
+      "unsolicited_arp", "ARP reply, probe or announcement; only ARP requests are handled"),
   UNKNOWN_ARP_TARGET("unknown_arp_target", "ARP request for an unknown address"),
   NO_IPV6("no_ipv6", "IPv6 packet, but the endpoint or network has no IPv6 address"),
   UNSOLICITED_ND(

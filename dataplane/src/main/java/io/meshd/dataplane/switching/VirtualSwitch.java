@@ -157,6 +157,10 @@ public final class VirtualSwitch {
     if (frame.isIpv6() && !SourceCheck.mayUseIpv6(source)) {
       return drop(DropReason.NO_IPV6);
     }
+    if (frame.isArp() && ArpPacket.senderIp(memory, frame.network()) == 0) {
+      // It claims no address: a probe (RFC 5227), or how Docker Engine 28 announces a container.
+      return drop(DropReason.UNSOLICITED_ARP);
+    }
     SwitchEntry sender = SourceCheck.onPort(source, frame);
     routed = sender == null;
     if (sender == null) {

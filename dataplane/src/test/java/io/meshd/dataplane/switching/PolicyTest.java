@@ -198,6 +198,13 @@ class PolicyTest {
   }
 
   @Test
+  void arpWithoutSenderAddressIsNotSpoofed() {
+    for (int target : new int[] {0, ip(OTHER)}) {
+      assertEquals("unsolicited_arp", probe.port(OTHER, TestFrames.arp(1, mac(OTHER), 0, target)));
+    }
+  }
+
+  @Test
   void defaultRouteAllowsNoAddressOfTheOverlay() {
     for (int source : new int[] {ip(OTHER), ip(1), ip(200), 0, 0x7f000001, 0xe0000001}) {
       assertEquals("spoofed_ip", probe.port(APP, from(source, udp(APP, 999, DB, 53))));
