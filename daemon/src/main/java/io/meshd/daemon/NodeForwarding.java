@@ -136,6 +136,7 @@ final class NodeForwarding implements AutoCloseable {
           opened.add(
               NodeNames.open(
                   nodeId,
+                  plumbing.namespaces(),
                   Netns.threadFactory(plumbing.node().path()),
                   plumbing.subnets(),
                   plumbing.bridges().tables(),

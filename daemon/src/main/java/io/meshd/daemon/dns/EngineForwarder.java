@@ -1,12 +1,7 @@
 package io.meshd.daemon.dns;
 
-import io.meshd.dataplane.sys.Netns;
 import io.netty.bootstrap.Bootstrap;
-import io.netty.channel.Channel;
-import io.netty.channel.ChannelFactory;
 import io.netty.channel.EventLoop;
-import io.netty.channel.epoll.EpollDatagramChannel;
-import io.netty.channel.epoll.EpollSocketChannel;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -70,11 +65,7 @@ final class EngineForwarder {
   }
 
   private static Bootstrap socketIn(Path sandbox, boolean tcp) {
-    ChannelFactory<Channel> factory =
-        () ->
-            Netns.<Channel>socketIn(
-                sandbox, tcp ? EpollSocketChannel::new : EpollDatagramChannel::new);
-    return new Bootstrap().channelFactory(factory).localAddress(InetAddress.ofLiteral(SOURCE), 0);
+    return UpstreamExchange.Sockets.in(sandbox, tcp).localAddress(InetAddress.ofLiteral(SOURCE), 0);
   }
 
   private final class Waiting {
@@ -89,7 +80,7 @@ final class EngineForwarder {
       this.exchange =
           new UpstreamExchange(
               loop,
-              tcp -> socketIn(sandbox, tcp),
+              (_, tcp) -> socketIn(sandbox, tcp),
               query,
               SERVER,
               1,

@@ -3,11 +3,14 @@ package io.meshd.daemon.dns;
 import io.netty.channel.EventLoop;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -16,18 +19,25 @@ import org.jspecify.annotations.Nullable;
 /**
  * Forwards queries to upstream resolvers.
  *
- * <p>Theory of operation. Everything runs on one event loop, in the namespace from which the
- * resolvers are reached. A query is answered from the cache, or joins the same query of another
- * client that is in flight, or starts an {@link UpstreamExchange}: up to {@value #MAX_SERVERS}
- * servers in order, two rounds, {@value UpstreamExchange#ATTEMPT_MILLIS} ms each. Dead servers are
- * skipped ({@link DeadResolvers}). If all are dead, each is asked once, so that the query fails
- * before the client's own time-out. The number of waiting queries is limited for each client
- * ({@link QueryShares}); further ones get SERVFAIL at once.
+ * <p>Theory of operation. Everything runs on one event loop, in the host's namespace. A query is
+ * answered from the cache, or joins the same query of another client that is in flight, or starts
+ * an {@link UpstreamExchange}: up to {@value #MAX_SERVERS} servers in order, two rounds, {@value
+ * UpstreamExchange#ATTEMPT_MILLIS} ms each. Dead servers are skipped ({@link DeadResolvers}). If
+ * all are dead, each is asked once, so that the query fails before the client's own time-out. The
+ * number of waiting queries is limited for each client ({@link QueryShares}); further ones get
+ * SERVFAIL at once.
+ *
+ * <p>A task's own resolvers are asked by {@link TaskUpstreams}. Policy and the resolver may treat
+ * each task differently, so tasks share nothing of such queries. They are not cached, so that a
+ * changed rule applies immediately.
  */
 final class Forwarder {
   private static final int MAX_SERVERS = 3; // resolv.conf(5), MAXNS
   private static final int ROUNDS = 2;
   private static final int PORT = 53;
+
+  /** Limit for the tasks whose dead resolvers are remembered. */
+  private static final int MAX_TASKS = 1024;
 
   private final EventLoop loop;
   private final Supplier<List<String>> nodeResolvers;
@@ -40,6 +50,7 @@ final class Forwarder {
   private final Map<UpstreamKey, InFlight> inFlight = new HashMap<>();
   private final QueryShares<WaitingQuery> shares = new QueryShares<>();
   private final DeadResolvers deadResolvers;
+  private final SequencedMap<Path, DeadResolvers> deadByTask = new LinkedHashMap<>(16, 0.75f, true);
   private List<String> lastResolvers = List.of();
 
   private static final class WaitingQuery {
@@ -58,7 +69,7 @@ final class Forwarder {
   private record InFlight(UpstreamExchange exchange, Set<WaitingQuery> waiting) {}
 
   /**
-   * @param loop in the namespace from which the resolvers are reached
+   * @param loop in the host's namespace
    * @param nodeResolvers the node's resolvers, addresses with or without {@code #port}; read for
    *     each query
    * @param limitedClients records clients that exceed their limit
@@ -97,7 +108,7 @@ final class Forwarder {
       deadResolvers.clear();
     }
     long now = System.nanoTime();
-    UpstreamKey key = UpstreamKey.of(query, client.resolvers());
+    UpstreamKey key = UpstreamKey.of(query, client);
     UpstreamAnswer kept = cache.get(key, now);
     if (kept != null) {
       counters.count(DnsCounter.FORWARD_CACHED);
@@ -110,7 +121,7 @@ final class Forwarder {
       refuse(refused);
     }
     if (!waiting.equals(refused)) {
-      joinOrStart(query, waiting, client.resolvers().isEmpty() ? node : client.resolvers(), now);
+      joinOrStart(query, waiting, client, now);
     }
   }
 
@@ -125,35 +136,47 @@ final class Forwarder {
     waiting.callback.accept(null);
   }
 
-  private void joinOrStart(DnsQuery query, WaitingQuery waiting, List<String> resolvers, long now) {
+  private void joinOrStart(DnsQuery query, WaitingQuery waiting, DnsClient client, long now) {
     InFlight same = inFlight.get(waiting.key);
     if (same != null) {
       counters.count(DnsCounter.FORWARD_JOINED);
       same.waiting.add(waiting);
       return;
     }
-    List<InetSocketAddress> servers = servers(resolvers, now);
+    List<String> resolvers = client.resolvers().isEmpty() ? lastResolvers : client.resolvers();
+    Path netns = waiting.key.netns();
+    DeadResolvers dead = netns == null ? deadResolvers : deadFor(netns);
+    List<InetSocketAddress> servers = servers(resolvers, dead, now);
     Set<WaitingQuery> all = new LinkedHashSet<>(Set.of(waiting));
-    int rounds = servers.isEmpty() || deadResolvers.isDead(servers.getFirst(), now) ? 1 : ROUNDS;
+    int rounds = servers.isEmpty() || dead.isDead(servers.getFirst(), now) ? 1 : ROUNDS;
     UpstreamExchange exchange =
         new UpstreamExchange(
             loop,
-            UpstreamExchange.Sockets.OF_LOOP,
+            netns == null ? UpstreamExchange.Sockets.OF_LOOP : new TaskUpstreams(client, netns),
             query,
             servers,
             rounds,
             limits.attemptMillis(),
-            deadResolvers,
+            dead,
             counters,
             answer -> end(waiting.key, answer));
     inFlight.put(waiting.key, new InFlight(exchange, all));
     exchange.start();
   }
 
+  private DeadResolvers deadFor(Path netns) {
+    DeadResolvers dead =
+        deadByTask.computeIfAbsent(netns, _ -> new DeadResolvers(limits.skipMillis()));
+    if (deadByTask.size() > MAX_TASKS) {
+      deadByTask.pollFirstEntry();
+    }
+    return dead;
+  }
+
   private void end(UpstreamKey key, @Nullable UpstreamAnswer answer) {
     if (answer == null) {
       counters.count(DnsCounter.FORWARD_FAILED);
-    } else {
+    } else if (key.netns() == null) {
       cache.put(key, answer, System.nanoTime());
     }
     InFlight ended = inFlight.remove(key);
@@ -164,10 +187,11 @@ final class Forwarder {
   }
 
   /** Servers to ask, in order, without dead ones. */
-  private List<InetSocketAddress> servers(List<String> resolvers, long now) {
+  private static List<InetSocketAddress> servers(
+      List<String> resolvers, DeadResolvers dead, long now) {
     List<InetSocketAddress> servers =
         resolvers.stream().map(Forwarder::server).filter(Objects::nonNull).toList();
-    return deadResolvers.selectServers(servers, now).stream().limit(MAX_SERVERS).toList();
+    return dead.selectServers(servers, now).stream().limit(MAX_SERVERS).toList();
   }
 
   /** Null if the text is no address. */

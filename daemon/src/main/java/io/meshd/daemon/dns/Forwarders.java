@@ -4,49 +4,40 @@ import io.meshd.daemon.host.linux.ResolvConf;
 import io.netty.channel.EventLoop;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forwards each query from the namespace that reaches its resolvers. Resolvers of {@code --dns} on
- * a network of the client are asked from the node namespace, which is on all networks of the node;
- * all others from the host's. If a client has both kinds, the kind of its first resolver is asked
- * first, and the other one if none answers. Resolvers on the client's own loopback are left to the
- * client, which has them in its resolv.conf after this server. Queries that a container sends to
- * 127.0.0.11 go to {@link EngineForwarder}. Any thread.
+ * Decides whether and where a query is forwarded. Resolvers on the client's own loopback are left
+ * to the client, which has them in its resolv.conf after this server. Queries that a container
+ * sends to 127.0.0.11 go to {@link EngineForwarder}. Any thread.
  */
 final class Forwarders {
   /** Limit for the queries that wait for {@link #isolation}. */
   private static final int MAX_UNCONFIRMED = 256;
 
-  private final Forwarder networks;
   private final EngineForwarder engine;
   private final EventLoop outside;
   private final DnsCounters counters;
   private final Semaphore unconfirmed = new Semaphore(MAX_UNCONFIRMED);
   private volatile Predicate<Path> isolation = _ -> true;
-  private final Forwarder host;
+  private final Forwarder forwarder;
   private final Supplier<List<String>> nodeResolvers;
   private final LimitedClients limitedClients = new LimitedClients();
 
   /**
-   * @param inside loop in the node namespace
    * @param outside loop in the host namespace
    * @param nodeResolvers for clients that have none of their own; read for each query
    */
   Forwarders(
-      EventLoop inside,
       EventLoop outside,
       Supplier<List<String>> nodeResolvers,
       DnsCounters counters,
       TimeLimits limits) {
-    this.networks = new Forwarder(inside, List::of, limitedClients, counters, limits);
-    this.host = new Forwarder(outside, nodeResolvers, limitedClients, counters, limits);
+    this.forwarder = new Forwarder(outside, nodeResolvers, limitedClients, counters, limits);
     this.engine = new EngineForwarder(outside, limitedClients, counters);
     this.outside = outside;
     this.counters = counters;
@@ -103,37 +94,12 @@ final class Forwarders {
         asking.with(asking.resolvers().stream().filter(one -> !own.contains(one)).toList());
     if (client.resolvers().isEmpty() && !own.isEmpty()) {
       callback.accept(null);
-      return;
-    }
-    Map<Boolean, List<String>> byPlace =
-        client.resolvers().stream().collect(Collectors.partitioningBy(client::reachesOnNetwork));
-    List<String> onNetworks = byPlace.getOrDefault(true, List.of());
-    List<String> others = byPlace.getOrDefault(false, List.of());
-    if (onNetworks.isEmpty()) {
-      host.ask(query, client, callback);
-    } else if (others.isEmpty()) {
-      networks.ask(query, client, callback);
-    } else if (client.reachesOnNetwork(client.resolvers().getFirst())) {
-      DnsClient next = client.with(others);
-      networks.ask(query, client.with(onNetworks), orElse(host, query, next, callback));
+    } else if (!client.resolvers().isEmpty() && client.taskNetns() == null) {
+      counters.count(DnsCounter.FORWARD_FAILED); // from the host it would bypass the task's rules
+      callback.accept(null);
     } else {
-      DnsClient next = client.with(onNetworks);
-      host.ask(query, client.with(others), orElse(networks, query, next, callback));
+      forwarder.ask(query, client, callback);
     }
-  }
-
-  private static Consumer<@Nullable UpstreamAnswer> orElse(
-      Forwarder second,
-      DnsQuery query,
-      DnsClient client,
-      Consumer<@Nullable UpstreamAnswer> callback) {
-    return answer -> {
-      if (answer == null) {
-        second.ask(query, client, callback);
-      } else {
-        callback.accept(answer);
-      }
-    };
   }
 
   boolean hasResolver(DnsClient client) {

@@ -29,8 +29,8 @@ import java.util.function.Supplier;
  *
  * <p>Threads. One event loop runs in the node namespace and has the listeners of the networks.
  * Another runs in the namespace of the caller of {@link #open} and has the listeners for clients
- * without a network, and those in containers. Each asks the resolvers that its namespace reaches.
- * Calls come from one thread at a time.
+ * without a network, and those in containers. It also asks the resolvers. Calls come from one
+ * thread at a time.
  */
 public final class NameServer implements AutoCloseable {
   private final int port;
@@ -66,7 +66,7 @@ public final class NameServer implements AutoCloseable {
             .syncUninterruptibly()
             .getNow();
     this.outside = group(Thread.ofPlatform().daemon().name("names-outside").factory());
-    this.forwarders = new Forwarders(inside.next(), outside.next(), resolvers, counters, limits);
+    this.forwarders = new Forwarders(outside.next(), resolvers, counters, limits);
   }
 
   /**

@@ -1,14 +1,17 @@
 package io.meshd.daemon.dns;
 
+import io.meshd.api.Services.TaskSpec;
 import io.meshd.daemon.host.firewall.HostTables;
 import io.meshd.daemon.host.firewall.OwnedRules.Table;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.LinuxException;
+import io.meshd.daemon.host.linux.NetworkNamespaces;
 import io.meshd.daemon.host.linux.NodeBridges;
 import io.meshd.daemon.host.linux.NodeNamespace;
 import io.meshd.daemon.host.linux.ResolvConf;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.StateListener;
+import io.meshd.daemon.state.TaskRecord;
 import io.meshd.dataplane.sys.DescriptorKeeper;
 import io.meshd.dataplane.sys.Failures;
 import io.meshd.dataplane.sys.Supervisor;
@@ -42,6 +45,7 @@ public final class NodeNames implements StateListener, AutoCloseable {
   private static final Duration APPLY_LIMIT = Duration.ofSeconds(10);
 
   private final String nodeId;
+  private final NetworkNamespaces namespaces;
   private final HostTables tables;
   private final NodeResolvers resolvers;
   private final NameServer server;
@@ -65,10 +69,12 @@ public final class NodeNames implements StateListener, AutoCloseable {
 
   private NodeNames(
       String nodeId,
+      NetworkNamespaces namespaces,
       ThreadFactory nodeNamespaceThreads,
       HostTables tables,
       DescriptorKeeper keeper) {
     this.nodeId = nodeId;
+    this.namespaces = namespaces;
     this.zones = new CompiledZones(nodeId);
     this.tables = tables;
     this.resolvers = new NodeResolvers(ResolvConf.HOST);
@@ -83,17 +89,19 @@ public final class NodeNames implements StateListener, AutoCloseable {
    * Serves the bridges at once, and networks from the first state on. Call it on a thread of the
    * host namespace.
    *
+   * @param namespaces has those of process tasks
    * @param tables of the bridges' namespace
    * @param keeper of the sockets
    */
   public static NodeNames open(
       String nodeId,
+      NetworkNamespaces namespaces,
       ThreadFactory nodeNamespaceThreads,
       NodeBridges.Subnets subnets,
       HostTables tables,
       DescriptorKeeper keeper)
       throws IOException {
-    NodeNames names = new NodeNames(nodeId, nodeNamespaceThreads, tables, keeper);
+    NodeNames names = new NodeNames(nodeId, namespaces, nodeNamespaceThreads, tables, keeper);
     try {
       names.listenOnBridges(subnets);
     } catch (IOException | RuntimeException e) {
@@ -171,16 +179,16 @@ public final class NodeNames implements StateListener, AutoCloseable {
   }
 
   /**
-   * Sets the containers that users run on this node's overlays. Returns when they have their names,
-   * or after ten seconds; immediately while there is no state. One thread at a time.
+   * Sets the containers on this node's overlays. Returns when they have their names, or after ten
+   * seconds; immediately while there is no state. One thread at a time.
    *
-   * @param byEndpoint their network namespaces, by the cluster's IDs of their endpoints
+   * @param byId their network namespaces, by the cluster's IDs of their tasks or endpoints
    */
-  public synchronized void setContainers(Map<String, Path> byEndpoint) {
-    if (byEndpoint.equals(sandboxes)) {
+  public synchronized void setContainers(Map<String, Path> byId) {
+    if (byId.equals(sandboxes)) {
       return;
     }
-    sandboxes = Map.copyOf(byEndpoint);
+    sandboxes = Map.copyOf(byId);
     changed = true;
     notifyAll();
     long until = System.nanoTime() + APPLY_LIMIT.toNanos();
@@ -249,7 +257,7 @@ public final class NodeNames implements StateListener, AutoCloseable {
   private boolean apply(ClusterState state, Map<String, Path> here) {
     try {
       if (compiled == null || !sameNames(compiled, state) || !here.equals(compiledSandboxes)) {
-        names = ZoneCompiler.compile(state, nodeId, zones, here);
+        names = ZoneCompiler.compile(state, nodeId, zones, withProcessTasks(state, here));
         compiled = state;
         compiledSandboxes = here;
       }
@@ -266,6 +274,16 @@ public final class NodeNames implements StateListener, AutoCloseable {
       Failures.record("DNS", e);
     }
     return false;
+  }
+
+  private Map<String, Path> withProcessTasks(ClusterState state, Map<String, Path> ofContainers) {
+    Map<String, Path> all = new HashMap<>(ofContainers);
+    for (TaskRecord task : zones.ownTasks(state)) {
+      if (TaskSpec.PROCESS.equals(task.spec().runtime())) {
+        all.put(task.id(), namespaces.path(task.id()));
+      }
+    }
+    return all;
   }
 
   /** Adds the common resolver address, which serves the clients of all networks. */

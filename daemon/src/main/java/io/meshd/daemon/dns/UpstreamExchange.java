@@ -1,9 +1,11 @@
 package io.meshd.daemon.dns;
 
+import io.meshd.dataplane.sys.Netns;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInitializer;
@@ -19,7 +21,9 @@ import io.netty.handler.codec.LengthFieldPrepender;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
 import io.netty.util.concurrent.Future;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -62,9 +66,19 @@ final class UpstreamExchange {
   interface Sockets {
     /** In the namespace of the loop. */
     Sockets OF_LOOP =
-        tcp -> new Bootstrap().channel(tcp ? EpollSocketChannel.class : EpollDatagramChannel.class);
+        (_, tcp) ->
+            new Bootstrap().channel(tcp ? EpollSocketChannel.class : EpollDatagramChannel.class);
 
-    Bootstrap bootstrap(boolean tcp);
+    /** In another network namespace; an attempt fails if that is gone. */
+    static Bootstrap in(Path netns, boolean tcp) {
+      ChannelFactory<Channel> factory =
+          () ->
+              Netns.<Channel>socketIn(
+                  netns, tcp ? EpollSocketChannel::new : EpollDatagramChannel::new);
+      return new Bootstrap().channelFactory(factory);
+    }
+
+    Bootstrap bootstrap(InetAddress server, boolean tcp);
   }
 
   /**
@@ -119,7 +133,7 @@ final class UpstreamExchange {
     counters.count(DnsCounter.FORWARDED);
     int limit = attemptMillis.getAsInt();
     timeout = loop.schedule(this::timedOut, limit, TimeUnit.MILLISECONDS);
-    Bootstrap bootstrap = sockets.bootstrap(tcp).group(loop);
+    Bootstrap bootstrap = sockets.bootstrap(server().getAddress(), tcp).group(loop);
     if (tcp) {
       bootstrap.option(ChannelOption.CONNECT_TIMEOUT_MILLIS, limit).handler(new TcpAnswers());
     } else {

@@ -1,8 +1,13 @@
 package io.meshd.daemon.dns;
 
+import java.nio.file.Path;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
-/** Cache key of an upstream query. {@code resolvers} is empty for the node's own. */
+/**
+ * Cache key of an upstream query. {@code resolvers} is empty for the node's own. {@code netns} is
+ * that of the task whose resolvers they are.
+ */
 record UpstreamKey(
     DomainName name,
     int type,
@@ -11,9 +16,10 @@ record UpstreamKey(
     boolean dnssecOk,
     boolean authenticData,
     boolean checkingDisabled,
-    List<String> resolvers) {
+    List<String> resolvers,
+    @Nullable Path netns) {
 
-  static UpstreamKey of(DnsQuery query, List<String> resolvers) {
+  static UpstreamKey of(DnsQuery query, DnsClient client) {
     return new UpstreamKey(
         query.name(),
         query.type(),
@@ -22,6 +28,7 @@ record UpstreamKey(
         query.dnssecOk(),
         query.authenticData(),
         query.checkingDisabled(),
-        resolvers);
+        client.resolvers(),
+        client.resolvers().isEmpty() ? null : client.taskNetns());
   }
 }

@@ -72,7 +72,8 @@ final class ZoneCompiler {
   }
 
   /**
-   * @param sandboxes network namespaces of this node's containers, by the IDs of their endpoints
+   * @param sandboxes network namespaces of this node's tasks by their IDs, and of its other
+   *     containers by the IDs of their endpoints
    */
   static List<NetworkNames> compile(
       ClusterState state, String nodeId, CompiledZones zones, Map<String, Path> sandboxes) {
@@ -119,7 +120,9 @@ final class ZoneCompiler {
               List<Attachment> order =
                   container ? inDockerOrder(attachments) : beginWith(attachment, attachments);
               DnsClient client =
-                  new DnsClient(name, zonesOf(order, zones), resolvers).inSandbox(sandbox);
+                  new DnsClient(name, zonesOf(order, zones), resolvers)
+                      .inSandbox(sandbox)
+                      .inTask(task == null ? null : sandboxes.get(task.id()));
               clients
                   .computeIfAbsent(attachment.networkId(), id -> new HashMap<>())
                   .put(ReverseNames.ipv4(attachment.address()), inside ? client.isolate() : client);

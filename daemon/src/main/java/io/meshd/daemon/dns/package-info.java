@@ -18,13 +18,13 @@
  * that address, and leaves other names to the Engine.
  *
  * <p>Other names go to Forwarder, which asks the node's resolvers from the host's namespace; a
- * resolver of {@code --dns} that is on a network of the task is asked from the node namespace. As
- * in Docker, a name of one label that is not the swarm's is asked outside too. A name like {@code
- * web.example} is as well, also where a network is called {@code example}. On the network {@code
- * ingress} there are no names. A task that is only on internal networks learns outside names from
- * its {@code --dns} resolvers there, or not at all. A container that a user runs learns none unless
- * the Engine says that it is on another network too. Of an attached namespace it is not known
- * whether it has a way out elsewhere, so its questions are forwarded.
+ * resolver of {@code --dns} is asked from the task's (TaskUpstreams). As in Docker, a name of one
+ * label that is not the swarm's is asked outside too. A name like {@code web.example} is as well,
+ * also where a network is called {@code example}. On the network {@code ingress} there are no
+ * names. A task that is only on internal networks learns outside names from its {@code --dns}
+ * resolvers there, or not at all. A container that a user runs learns none unless the Engine says
+ * that it is on another network too. Of an attached namespace it is not known whether it has a way
+ * out elsewhere, so its questions are forwarded.
  */
 @NullMarked
 package io.meshd.daemon.dns;

@@ -31,7 +31,7 @@ public record StoredView(ClusterState part, Notes notes) {
    *
    * @param assignments see {@link PeerView}, also for {@code withdrawn}
    * @param tasks the node's own, by ID
-   * @param containers network namespaces of users' containers, by endpoint ID
+   * @param containers network namespaces of containers, by task or endpoint ID
    */
   @JsonIgnoreProperties(ignoreUnknown = true)
   public record Notes(

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Resolvers of {@code --dns}: one on a network of the task, which only the node namespace reaches,
- * and one that only the host namespace reaches.
+ * Resolvers of {@code --dns}: one on a network of the task, which only the task's namespace
+ * reaches, and one that only the host namespace reaches.
  */
 @Timeout(300)
 @Tag("root")
@@ -29,6 +29,7 @@ class ResolversOnNetworksTest {
 
   private final ScratchNamespaces namespaces = new ScratchNamespaces();
   private Path node;
+  private Path task;
   private UdpResolver onNetwork;
   private UdpResolver onHost;
   private NameServer server;
@@ -38,10 +39,12 @@ class ResolversOnNetworksTest {
   @BeforeEach
   void start() throws Exception {
     node = namespaces.make("node");
-    for (String address : List.of(GATEWAY, ASKER, "10.213.0.5")) {
+    for (String address : List.of(GATEWAY, ASKER)) {
       ScratchNamespaces.in(node, "ip", "addr", "add", address + "/32", "dev", "lo");
     }
-    onNetwork = Netns.call(node, () -> new UdpResolver("10.213.0.5"));
+    task = namespaces.make("task");
+    ScratchNamespaces.in(task, "ip", "addr", "add", "10.213.0.5/32", "dev", "lo");
+    onNetwork = Netns.call(task, () -> new UdpResolver("10.213.0.5"));
     onHost = new UdpResolver();
     server =
         NameServer.open(
@@ -64,9 +67,9 @@ class ResolversOnNetworksTest {
     return dig(client(resolvers), name);
   }
 
-  private static DnsClient client(String... resolvers) {
+  private DnsClient client(String... resolvers) {
     Zone zone = new Zone.Builder("mynet", "10.213.0.0/24").build();
-    return new DnsClient("asker", List.of(zone), List.of(resolvers));
+    return new DnsClient("asker", List.of(zone), List.of(resolvers)).inTask(task);
   }
 
   private String dig(DnsClient client, String name) throws Exception {
@@ -77,10 +80,29 @@ class ResolversOnNetworksTest {
   }
 
   @Test
-  void asksResolverOnTaskNetworkFromNodeNamespace() throws Exception {
+  void asksResolverOnTaskNetworkFromTaskNamespace() throws Exception {
     String answer = dig("one.example.com", onNetwork.name());
     assertTrue(answer.contains("status: NOERROR"), answer);
     assertEquals(1, onNetwork.flags.size());
+  }
+
+  @Test
+  void asksExternalResolverFromTaskNamespaceToo() throws Exception {
+    DnsClient elsewhere = new DnsClient("asker", List.of(), List.of(onNetwork.name())).inTask(task);
+    assertTrue(dig(elsewhere, "one.example.com").contains("NOERROR"));
+  }
+
+  /** A task that does not reach the resolver gets no other task's response either. */
+  @Test
+  void tasksShareNoResponses() throws Exception {
+    DnsClient client = client(onNetwork.name());
+    assertTrue(dig(client, "absent.example.com").contains("NXDOMAIN"));
+    for (Path other : List.of(namespaces.make("other"), namespaces.folder().resolve("gone"))) {
+      assertTrue(dig(client.inTask(other), "absent.example.com").contains("SERVFAIL"));
+    }
+    assertTrue(dig(client.inTask(null), "absent.example.com").contains("SERVFAIL"));
+    assertTrue(dig(client, "absent.example.com").contains("NXDOMAIN"));
+    assertEquals(2, onNetwork.flags.size());
   }
 
   @Test

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandWait;
+import io.meshd.testcluster.harness.ServiceCommands;
 import io.meshd.testcluster.harness.SharesCluster;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -110,6 +111,45 @@ class ContainerDnsTest {
     assertEquals(own, dig("late", "@127.0.0.11 db late"));
     String hosts = sh("docker exec late cat /etc/hosts");
     assertFalse(hosts.contains(vip.substring(0, vip.lastIndexOf('.') + 1)), hosts);
+  }
+
+  /** The resolver's policy admits the task and the container, and it logs their own addresses. */
+  @Test
+  void taskAndContainerAskResolverServiceWithTheirOwnAddresses() {
+    ServiceCommands services = new ServiceCommands(cluster);
+    cluster.createNetwork("mail", "--attachable", "--subnet", "10.50.0.0/24");
+    services.create(
+        "resolver",
+        List.of(
+            "--network",
+            "mail",
+            "--vip",
+            "10.50.0.254",
+            "--constraint",
+            "node.hostname!=n1",
+            "--allow-from",
+            "mailer:53/udp",
+            "--allow-from",
+            "container/manual:53/udp"),
+        ServiceCommands.nameServer("--address=/inside.test/192.0.2.78"));
+    String options = " --network mail --dns 10.50.0.254 " + SLEEPER;
+    sh(
+        "docker service create -d --no-resolve-image --name mailer --constraint node.hostname==n1"
+            + options);
+    sh("docker run -d --name manual" + options);
+    services.awaitTask("mailer");
+    for (String container : List.of(sh("docker ps -q -f name=mailer"), "manual")) {
+      CommandWait.await(container)
+          .until(() -> dig(container, "@127.0.0.11 inside.test").equals("192.0.2.78"));
+      String own =
+          sh("docker inspect -f '{{.NetworkSettings.Networks.mail.IPAddress}}' " + container);
+      CommandWait.await(own)
+          .until(
+              () ->
+                  sh("meshctl service logs resolver 2>&1")
+                      .lines()
+                      .anyMatch(line -> line.endsWith("from " + own)));
+    }
   }
 
   @Test

@@ -216,23 +216,41 @@ class NamesTest {
         .until(() -> dig(task, OUTSIDE_NAME, transport).equals(List.of("192.0.2.77")));
   }
 
-  /** Uses a resolver at its virtual IP and at its task's address, from every node. */
+  /**
+   * Uses a resolver at its virtual IP and at its task's IPv6 address, from every node. The network
+   * has no published port, so the nodes have no addresses there.
+   */
   @Test
-  void taskUsesResolverOnItsNetwork() {
-    services.start(
+  void taskUsesResolverOnItsNetworkIfPolicyAllows() {
+    cluster.createNetwork("mail", "--ipv6", "--label", "io.meshd.default-policy=deny");
+    services.create(
         "resolver",
-        List.of("--network", "mynet"),
-        ServiceCommands.nameServer("--address=/inside.test/192.0.2.78"));
-    services.awaitConverged("resolver");
-    for (String address : List.of(vip("resolver", 0), addresses("resolver").getFirst())) {
-      String name = "asks" + address.replaceFirst("^.*\\.", "");
-      services.startIdle(name, "--network", "mynet", "--dns", address, "--mode", "global");
-      services.awaitConverged(name);
+        List.of("--network", "mail", "--allow-from", "asks*:53/udp"),
+        ServiceCommands.nameServer("--local-ttl=600", "--address=/inside.test/192.0.2.78"));
+    Task resolver = services.awaitTask("resolver");
+    String ipv6 =
+        await()
+            .until(() -> dig(resolver, "tasks.resolver", "AAAA"), all -> all.size() == 1)
+            .getFirst();
+    services.startIdle(
+        "asks4", "--network", "mail", "--dns", vip("resolver", 0), "--mode", "global");
+    services.startIdle("asks6", "--network", "mail", "--dns", ipv6, "--mode", "global");
+    for (String name : List.of("asks4", "asks6")) {
       for (Task task : services.awaitRunning(name, 3)) {
         await(name + " on " + task.node())
             .until(() -> dig(task, "www.inside.test").equals(List.of("192.0.2.78")));
       }
     }
+    Task denied = Task.on(resolver.node(), services.running("asks4"));
+    cluster.meshctl(
+        List.of("service", "update", "-d", "--allow-from-rm", "asks*:53/udp", "resolver"));
+    await().until(() -> status(denied, "www.inside.test").equals("SERVFAIL"));
+  }
+
+  @Test
+  void taskUsesExternalResolverOfItsOwn() {
+    services.startIdle("own-dns", "--network", "mynet", "--dns", Cluster.outside());
+    awaitOutsideName(services.awaitTask("own-dns"), "+notcp");
   }
 
   @Test

@@ -310,16 +310,17 @@ final class NetworkDriver {
   }
 
   /**
-   * Tells the DNS server which containers users run. Tasks are created with its address, and a
-   * Docker Swarm, whose networks are not bound, has DNS of its own.
+   * Tells the DNS server the containers' namespaces. A Docker Swarm, whose networks are not bound,
+   * has DNS of its own.
    */
   synchronized void updateNames() {
     Map<String, Path> sandboxes = new HashMap<>();
     for (BoundEndpoint endpoint : bindings.endpoints()) {
-      if (endpoint.endpointId() != null
+      String id = endpoint.taskId() == null ? endpoint.endpointId() : endpoint.taskId();
+      if (id != null
           && endpoint.sandbox() != null
           && bindings.network(endpoint.networkId()) != null) {
-        sandboxes.put(endpoint.endpointId(), Path.of(endpoint.sandbox()));
+        sandboxes.put(id, Path.of(endpoint.sandbox()));
       }
     }
     names.setContainers(sandboxes);
