@@ -1,6 +1,7 @@
 package io.meshd.dataplane;
 
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -234,14 +235,20 @@ public record ForwardingSpec(List<Network> networks, List<DataKey> dataKeys) {
    * gateway; the switch sends them to the node whose slice has their destination port.
    *
    * @param slices the slice of each node that has an address on the network, this node included
+   * @param standIns the nodes' addresses on the network, by their stand-in addresses, which they
+   *     may use with any port
    */
-  public record Preserved(List<PreservedTarget> targets, List<NodeSlice> slices) {
+  public record Preserved(
+      List<PreservedTarget> targets,
+      List<NodeSlice> slices,
+      Map<Ipv4Address, Ipv4Address> standIns) {
     public Preserved {
       targets = List.copyOf(targets);
       slices = List.copyOf(slices);
+      standIns = Map.copyOf(standIns);
     }
 
-    public static final Preserved NONE = new Preserved(List.of(), List.of());
+    public static final Preserved NONE = new Preserved(List.of(), List.of(), Map.of());
   }
 
   /**

@@ -7,7 +7,7 @@ package io.meshd.dataplane;
  *
  * <p>All ports of 1024-65535 are used: on an overlay nothing else has a client's address. A slice
  * of 504 ports lets a node carry 504 connections at a time from one client to one port of one task;
- * for further ones it uses its own address. 128 nodes have a slice.
+ * for further ones it uses a stand-in address. 128 nodes have a slice.
  *
  * @param number 0 to {@link #COUNT} - 1
  */

@@ -497,7 +497,8 @@ public final class Services {
    * @param hostIp meshd's own field: the only address of each node to listen on; null for all
    * @param clientAddress meshd's own field: the client address that a task sees. snat (default):
    *     the node's. proxy-v2 (TCP): the node's, with the client's in a header before the first
-   *     byte. preserve: the client's where possible; else the node's, and the reason is counted
+   *     byte. preserve: the client's where possible; else a stand-in, and the reason is counted.
+   *     preserve-strict: refuses the client instead
    * @param allow meshd's own field: the clients that may connect, as addresses or subnets (CIDR);
    *     null for all
    * @param floatingIps meshd's own field: addresses that one live node holds for this port

@@ -274,8 +274,10 @@ public final class Traces {
    * @param mode snat, proxy-v2 or preserve
    * @param fallback counter's name, when a client address cannot be preserved
    * @param preservedFrom port from which the node connects with the client's address; 0 when it
-   *     uses its own address
+   *     uses another address
    * @param targetPort of the chosen backend
+   * @param standIn the source that the task sees in place of an external client's
+   * @param refusal counter's name, when a strict port refuses the client
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Port(
@@ -286,5 +288,10 @@ public final class Traces {
       @JsonProperty("PreservedFrom") int preservedFrom,
       @JsonProperty("ByClient") boolean byClient,
       @JsonProperty("Backends") List<Candidate> backends,
-      @JsonProperty("TargetPort") int targetPort) {}
+      @JsonProperty("TargetPort") int targetPort,
+      @JsonProperty("StandIn") @Nullable StandIn standIn,
+      @JsonProperty("Refusal") @Nullable String refusal) {}
+
+  /** An address from 240.0.0.0/4, and a source port that the node may use with it. */
+  public record StandIn(@JsonProperty("Address") String address, @JsonProperty("Port") int port) {}
 }

@@ -8,7 +8,6 @@ import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.FloatingIps;
-import io.meshd.daemon.state.Ipv4Subnet;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeAddress;
 import io.meshd.daemon.state.NodeRecord;
@@ -17,10 +16,8 @@ import io.meshd.daemon.state.PublishNetwork;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.dataplane.PortSlice;
 import io.meshd.dataplane.sys.Failures;
 import io.meshd.ipam.Cidr;
-import io.meshd.ipam.Cidr6;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
@@ -31,7 +28,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Compiles the published ports of a node from the cluster's state. Pure. */
@@ -64,32 +60,10 @@ final class IngressCompiler {
     }
     PreservationConfig made = preserving;
     if (made == null) {
-      made = preserving();
+      made = PreservedCompiler.config(state, nodeId, bridges);
       preserving = made;
     }
-    return made;
-  }
-
-  private PreservationConfig preserving() {
-    NodeRecord node = state.nodes().get(nodeId);
-    PortSlice slice = node == null ? null : PreservedCompiler.slice(node);
-    List<Cidr> ours = new ArrayList<>(bridges);
-    state.networks().values().stream()
-        .flatMap(network -> network.subnets().stream())
-        .map(Ipv4Subnet::subnet)
-        .sorted()
-        .map(Cidr::parse)
-        .forEach(ours::add);
-    List<Cidr6> oursIpv6 =
-        state.networks().values().stream()
-            .flatMap(network -> Stream.ofNullable(network.ipv6()))
-            .map(ipv6 -> ipv6.subnet())
-            .sorted()
-            .map(Cidr6::parse)
-            .toList();
-    return slice == null
-        ? new PreservationConfig(0, 0, ours, oursIpv6)
-        : new PreservationConfig(slice.first(), slice.last(), ours, oursIpv6);
+    return made.withStrict(ServiceSpecs.preservesStrictly(port));
   }
 
   /** IDs of the tasks and endpoints whose open connections are lost, as their nodes are down. */

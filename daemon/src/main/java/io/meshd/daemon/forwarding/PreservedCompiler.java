@@ -1,17 +1,26 @@
 package io.meshd.daemon.forwarding;
 
 import io.meshd.daemon.host.linux.ReplyRoutes;
+import io.meshd.daemon.ingress.PreservationConfig;
+import io.meshd.daemon.ingress.StandInAddress;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.EndpointRecord;
+import io.meshd.daemon.state.Ipv4Subnet;
 import io.meshd.daemon.state.NodeAddress;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.RuleSupport;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.dataplane.ForwardingSpec.NodeSlice;
 import io.meshd.dataplane.ForwardingSpec.Preserved;
 import io.meshd.dataplane.ForwardingSpec.PreservedTarget;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.PortSlice;
+import io.meshd.dataplane.sys.Failures;
+import io.meshd.ipam.Cidr;
+import io.meshd.ipam.Cidr6;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -19,6 +28,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,7 +60,7 @@ final class PreservedCompiler {
   }
 
   /** The node's slice of source ports, or null when it has none. */
-  static @Nullable PortSlice slice(NodeRecord node) {
+  private static @Nullable PortSlice slice(NodeRecord node) {
     Integer number = node.number();
     return number == null || !PortSlice.exists(number) ? null : new PortSlice(number);
   }
@@ -74,11 +84,16 @@ final class PreservedCompiler {
       return Preserved.NONE;
     }
     List<NodeSlice> slices = new ArrayList<>();
+    Map<Ipv4Address, Ipv4Address> standIns = new HashMap<>();
     for (NodeAddress address : state.nodeAddresses().values()) {
       NodeRecord node = state.nodes().get(address.nodeId());
-      PortSlice slice = node == null ? null : slice(node);
-      if (slice != null && address.attachment().networkId().equals(networkId)) {
-        slices.add(new NodeSlice(Ipv4Address.parse(address.attachment().address()), slice));
+      Integer number = node == null ? null : node.number();
+      if (number != null && address.attachment().networkId().equals(networkId)) {
+        Ipv4Address own = Ipv4Address.parse(address.attachment().address());
+        standIns.put(Ipv4Address.parse(StandInAddress.ofNode(number).getHostAddress()), own);
+        if (PortSlice.exists(number)) {
+          slices.add(new NodeSlice(own, new PortSlice(number)));
+        }
       }
     }
     slices.sort(Comparator.comparingInt(s -> s.slice().number()));
@@ -89,6 +104,44 @@ final class PreservedCompiler {
                     .thenComparingInt(PreservedTarget::protocol)
                     .thenComparingInt(PreservedTarget::port))
             .toList(),
-        slices);
+        slices,
+        standIns);
+  }
+
+  /** What a node's published ports may use. {@code bridges}: the subnets of its bridges. */
+  static PreservationConfig config(ClusterState state, String nodeId, List<Cidr> bridges) {
+    NodeRecord node = state.nodes().get(nodeId);
+    PortSlice slice = node == null ? null : slice(node);
+    List<Cidr> ours = new ArrayList<>(bridges);
+    state.networks().values().stream()
+        .flatMap(network -> network.subnets().stream())
+        .map(Ipv4Subnet::subnet)
+        .sorted()
+        .map(Cidr::parse)
+        .forEach(ours::add);
+    List<Cidr6> oursIpv6 =
+        state.networks().values().stream()
+            .flatMap(network -> Stream.ofNullable(network.ipv6()))
+            .map(ipv6 -> ipv6.subnet())
+            .sorted()
+            .map(Cidr6::parse)
+            .toList();
+    Set<InetAddress> nodes = new HashSet<>();
+    for (NodeRecord each : state.nodes().values()) {
+      Failures.isolate(
+          "node " + each.hostname(), () -> nodes.add(InetAddress.ofLiteral(each.address())));
+    }
+    Integer number = node == null ? null : node.number();
+    boolean known =
+        RuleSupport.older(state.nodes().values(), CommandFormat.STAND_IN_ADDRESSES).stream()
+            .allMatch(older -> older.status() == NodeRecord.NodeState.DOWN);
+    return new PreservationConfig(
+        slice == null ? 0 : slice.first(),
+        slice == null ? 0 : slice.last(),
+        ours,
+        oursIpv6,
+        nodes,
+        known && number != null ? StandInAddress.ofNode(number) : null,
+        false);
   }
 }

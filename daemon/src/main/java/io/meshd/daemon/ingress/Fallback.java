@@ -1,8 +1,8 @@
 package io.meshd.daemon.ingress;
 
 /**
- * Why a connection to a port with {@code client-address=preserve} uses the node's address instead.
- * Append only: scripts read the labels.
+ * Why a connection to a port with {@code client-address=preserve} does not keep its client's
+ * address. Append only: scripts read the labels.
  */
 enum Fallback {
   /** The client uses IPv6, and the task has no IPv6 address or does not listen there. */

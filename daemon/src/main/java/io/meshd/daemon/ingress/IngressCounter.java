@@ -92,7 +92,11 @@ public enum IngressCounter {
   /** Connections taken over from the previous daemon. */
   RESUMED("ingress.resumed"),
   /** UDP sessions taken over from the previous daemon. */
-  UDP_SESSION_RESUMED("ingress.udp.session.resumed");
+  UDP_SESSION_RESUMED("ingress.udp.session.resumed"),
+  /** Client reset: a strict port cannot preserve its address. */
+  FAILED_CLIENT_ADDRESS("ingress.failed.client_address"),
+  /** Client datagrams dropped because a strict port cannot preserve the client's address. */
+  UDP_DROPPED_CLIENT_ADDRESS("ingress.udp.dropped.client_address");
 
   private final String label;
 

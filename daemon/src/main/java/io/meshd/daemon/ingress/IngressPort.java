@@ -124,7 +124,7 @@ public record IngressPort(
      * byte.
      */
     PROXY_V2,
-    /** The client's own address; where that is impossible the node's, and the reason is counted. */
+    /** The client's own address; where that is impossible, see {@link SourcePlan}. */
     PRESERVE
   }
 

@@ -2,6 +2,7 @@ package io.meshd.daemon.ingress;
 
 import io.meshd.daemon.ingress.IngressPort.ClientAddress;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -14,9 +15,11 @@ import org.jspecify.annotations.Nullable;
  * @param service the port's service
  * @param problem why this node does not answer the port, in words; null if it does
  * @param clientAddress the port's setting
- * @param fallback label of the {@link Fallback} for which the task would see the node's address;
- *     null if it sees the client's, or the port does not preserve addresses
+ * @param fallback label of the {@link Fallback} for which the task would see another address; null
+ *     if it sees the client's, or the port does not preserve addresses
  * @param preservedFrom first source port that the node would use with the client's address; 0: none
+ * @param standIn the stand-in address that the task would see, with a possible port; or null
+ * @param refusal label of the counter if a strict port would refuse the client; else null
  * @param byClient whether the client's address picks the backend
  * @param chosen ID of the task; null without a backend
  */
@@ -27,9 +30,12 @@ public record PortDryRun(
     ClientAddress clientAddress,
     @Nullable String fallback,
     int preservedFrom,
+    @Nullable InetSocketAddress standIn,
+    @Nullable String refusal,
     boolean byClient,
     @Nullable String chosen,
     List<BackendState> backends) {
+  private static final int LOWEST_SOURCE_PORT = 1024;
 
   /**
    * A backend at the time of the choice.
@@ -73,18 +79,26 @@ public record PortDryRun(
     }
     BackendHealth chosen = error == null ? pool.previewChoice(hash, now) : null;
     boolean preserve = port.clientAddress() == ClientAddress.PRESERVE;
-    Fallback fallback =
-        preserve
-            ? preservation.obstacle(
-                client, asked, pool.backends().stream().findFirst().orElse(null))
-            : null;
+    SourcePlan plan = preserve && chosen != null ? preservation.plan(client, asked, chosen) : null;
+    Fallback fallback = plan == null ? null : plan.obstacle();
+    SourcePlan.Source source =
+        plan == null || plan.sources().isEmpty() ? null : plan.sources().getFirst();
+    IngressCounter refusal =
+        port.protocol() == IngressPort.Protocol.UDP
+            ? IngressCounter.UDP_DROPPED_CLIENT_ADDRESS
+            : IngressCounter.FAILED_CLIENT_ADDRESS;
     return new PortDryRun(
         BindError.portLabel(port),
         port.serviceName(),
         error == null ? null : error.message(),
         port.clientAddress(),
         fallback == null ? null : fallback.label(),
-        preserve && fallback == null ? preservation.firstPort() : 0,
+        source != null && fallback == null ? source.firstPort() : 0,
+        source != null && fallback != null && source.address() != null
+            ? new InetSocketAddress(
+                source.address(), Math.max(source.firstPort(), LOWEST_SOURCE_PORT))
+            : null,
+        plan != null && source == null ? refusal.label() : null,
         port.balancing().byClientAddress(),
         chosen == null ? null : chosen.backend().taskId(),
         backends);

@@ -2,23 +2,24 @@ package io.meshd.daemon.ingress;
 
 import io.meshd.daemon.ingress.IngressPort.ClientAddress;
 import io.meshd.dataplane.sys.Errno;
-import io.meshd.dataplane.sys.SocketAddress;
-import io.meshd.dataplane.sys.TransparentBind;
+import io.meshd.dataplane.sys.Libc;
 import java.net.InetAddress;
 import java.util.EnumMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a published port can preserve a client's address, binds sockets to it, and counts
- * how often this worked. {@link #apply} is called by one thread, the rest by any.
+ * Connects the clients of a port that preserves their addresses, by their {@link SourcePlan}, and
+ * counts how often the address was kept. {@link #apply} is called by one thread, the rest by any.
  */
 final class Preservation {
   private final LongAdder countPreserved = new LongAdder();
   private final Map<Fallback, LongAdder> fallbacks = new EnumMap<>(Fallback.class);
   private volatile boolean enabled;
+  private volatile boolean ended;
   private volatile boolean everEnabled;
   private volatile PreservationConfig config = PreservationConfig.NONE;
 
@@ -31,12 +32,13 @@ final class Preservation {
   void apply(IngressPort port) {
     config = port.preserving();
     enabled = port.clientAddress() == ClientAddress.PRESERVE;
+    ended = false;
     everEnabled |= enabled;
   }
 
   /** The port was unpublished. */
   void end() {
-    enabled = false;
+    ended = true;
   }
 
   /** Whether the port preserves clients' addresses, or did earlier. */
@@ -45,84 +47,70 @@ final class Preservation {
   }
 
   boolean isEnabled() {
+    return enabled && !ended;
+  }
+
+  /** Whether clients have to use {@link #connect}, also those that came as the port was removed. */
+  boolean choosesSource() {
     return enabled;
   }
 
+  /** {@code asked}: the address of this node that the client connected to. */
+  SourcePlan plan(InetAddress client, InetAddress asked, BackendHealth backend) {
+    return SourcePlan.of(config, client, asked, backend);
+  }
+
   /**
-   * Whether the client's address can be preserved; counts the reason if not.
+   * Connects from the first source that works. The caller {@linkplain #count counts} the result
+   * once the backend has accepted.
    *
-   * @param asked the address of this node that the client connected to
+   * @return null if the client is to be refused; the reason is counted
    */
-  boolean canPreserve(InetAddress client, InetAddress asked, BackendHealth backend) {
-    Fallback reason = obstacle(client, asked, backend);
-    return reason == null || fallBack(reason);
+  @Nullable BackendSocket connect(
+      BackendSocket.Kind kind, InetAddress client, InetAddress asked, BackendHealth backend) {
+    SourcePlan plan = plan(client, asked, backend);
+    Fallback reason = plan.obstacle();
+    int left = plan.sources().size();
+    for (SourcePlan.Source source : plan.sources()) {
+      left--;
+      BackendSocket socket = BackendSocket.connect(kind, source, reason);
+      // The error of the last fallback is the backend's, as on any other port.
+      if (socket.errno() == 0 || socket.fd() < 0 || (left == 0 && reason != null)) {
+        return socket;
+      }
+      Libc.close(socket.fd());
+      if (reason == null) {
+        reason = reasonOf(socket.errno());
+      }
+    }
+    count(reason);
+    return null;
+  }
+
+  private static Fallback reasonOf(int errno) {
+    return errno == Errno.EADDRNOTAVAIL || errno == Errno.EADDRINUSE || errno == Errno.EAGAIN
+        ? Fallback.SLICE_EXHAUSTED
+        : Fallback.UNSUPPORTED;
   }
 
   /**
-   * Why the client's address cannot be preserved; null if nothing is known to prevent it.
+   * Notes that a backend has failed over IPv6: it may listen on IPv4 alone. A strict port remembers
+   * nothing, or one lost packet would lock out all IPv6 clients for a while.
    *
-   * @param backend one of the port's; null for none
+   * @return whether to try the same backend again, which is then over IPv4
    */
-  @Nullable Fallback obstacle(
-      InetAddress client, InetAddress asked, @Nullable BackendHealth backend) {
-    PreservationConfig now = config;
-    if (backend != null && backend.addressFor(client) == null) {
-      return Fallback.IPV6_CLIENT;
+  boolean retriesOverIpv4(BackendHealth backend) {
+    boolean retries = !config.strict();
+    if (retries) {
+      backend.refusedIpv6();
     }
-    if (now.firstPort() == 0) {
-      return Fallback.NO_SLICE;
-    }
-    if (client.equals(asked) || client.isLoopbackAddress()) {
-      return Fallback.NODE_CLIENT;
-    }
-    return now.isClusterAddress(client) ? Fallback.CLUSTER_CLIENT : null;
+    return retries;
   }
 
-  /** First source port of this node's slice; 0 for none. */
-  int firstPort() {
-    return config.firstPort();
-  }
-
-  /**
-   * Binds a TCP socket to the client's address. Returns 0, or {@code -errno}; then close the
-   * socket.
-   */
-  int bindTcp(int fd, InetAddress client) {
-    PreservationConfig now = config;
-    SocketAddress name = new SocketAddress(client, 0);
-    return TransparentBind.bindTcp(fd, name, now.firstPort(), now.lastPort());
-  }
-
-  /** Like {@link #bindTcp}, for a UDP socket. */
-  int bindUdp(int fd, InetAddress client) {
-    PreservationConfig now = config;
-    SocketAddress name = new SocketAddress(client, 0);
-    return TransparentBind.bindUdp(fd, name, now.firstPort(), now.lastPort());
-  }
-
-  void countPreserved() {
-    countPreserved.increment();
-  }
-
-  /** Counts a fallback; always returns false. */
-  boolean fallBack(Fallback reason) {
-    LongAdder adder = fallbacks.get(reason);
-    if (adder != null) {
-      adder.increment();
-    }
-    return false;
-  }
-
-  /**
-   * Counts the fallback for a socket that could not get the client's address.
-   *
-   * @param errno of bind or connect
-   */
-  void countBindFailure(int errno) {
-    fallBack(
-        errno == Errno.EADDRNOTAVAIL || errno == Errno.EADDRINUSE || errno == Errno.EAGAIN
-            ? Fallback.SLICE_EXHAUSTED
-            : Fallback.UNSUPPORTED);
+  /** Counts a connection or session; {@code fallback} is null if it has the client's address. */
+  void count(@Nullable Fallback fallback) {
+    (fallback == null ? countPreserved : Objects.requireNonNull(fallbacks.get(fallback)))
+        .increment();
   }
 
   /** Passes each label with its value. */

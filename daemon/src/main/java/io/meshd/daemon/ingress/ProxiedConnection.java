@@ -4,7 +4,6 @@ import io.meshd.daemon.host.epoll.Poller;
 import io.meshd.dataplane.sys.EpollEvents;
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
-import io.meshd.dataplane.sys.SocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -87,7 +86,11 @@ final class ProxiedConnection implements Poller.Ready {
   private int triedPool;
 
   private boolean proxyHeaderDue;
+
+  /** Whether the backend sees the client's address or a stand-in, which need the reply routes. */
   private boolean preserved;
+
+  private @Nullable Fallback fallback;
   private boolean queued;
   private boolean keptAlive;
   private long begunNanos;
@@ -244,30 +247,17 @@ final class ProxiedConnection implements Poller.Ready {
     }
     backendHealth = chosen;
     chosen.opened();
-    if (attempts == 0 && port.preservation().isEnabled()) {
-      preserved =
-          port.preservation().canPreserve(client.address(), loop.localAddress(client).ip(), chosen);
-    }
     if (attempts == 0 && !readAhead()) {
       return true;
     }
-    SocketAddress preservedAddress = preserved ? chosen.addressFor(client.address()) : null;
-    if (preserved && preservedAddress == null) {
-      preserved = false;
-      port.preservation().fallBack(Fallback.IPV6_CLIENT);
+    BackendSocket socket = connect(chosen);
+    if (socket == null) {
+      failed(IngressCounter.FAILED_CLIENT_ADDRESS);
+      return true;
     }
-    SocketAddress to = preservedAddress == null ? chosen.address() : preservedAddress;
-    int fd = socket(to);
-    int connect = fd < 0 ? fd : connect(fd, to);
-    if (preserved && fd >= 0 && connect < 0 && connect != -Errno.EINPROGRESS) {
-      // The client's address cannot be used; the backend has not been contacted yet.
-      preserved = false;
-      port.preservation().countBindFailure(-connect);
-      Libc.close(fd);
-      to = chosen.address();
-      fd = socket(to);
-      connect = fd < 0 ? fd : connect(fd, to);
-    }
+    preserved = socket.source() != null;
+    fallback = socket.fallback();
+    int fd = socket.fd();
     if (fd < 0) {
       loop.counters().count(IngressCounter.ATTEMPT_ERROR);
       failed(IngressCounter.FAILED_ALL_BACKENDS);
@@ -278,8 +268,8 @@ final class ProxiedConnection implements Poller.Ready {
     side.nagle = true;
     backendSide = side;
     attempts++;
-    if (connect < 0 && connect != -Errno.EINPROGRESS) {
-      attemptFailed(-connect);
+    if (socket.errno() != 0) {
+      attemptFailed(socket.errno());
       return false;
     }
     return awaitBackend(side);
@@ -301,17 +291,13 @@ final class ProxiedConnection implements Poller.Ready {
     failed(attempts == 0 ? IngressCounter.FAILED_NO_BACKEND : IngressCounter.FAILED_ALL_BACKENDS);
   }
 
-  /** Runs on a loop's thread, so the socket belongs to the node namespace. */
-  private static int socket(SocketAddress to) {
-    return Libc.socket(to.family(), Libc.SOCK_STREAM | Libc.SOCK_NONBLOCK | Libc.SOCK_CLOEXEC, 0);
-  }
-
-  private int connect(int fd, SocketAddress to) {
-    if (toBackend.hasPending()) {
-      SocketTuning.disableQuickAck(fd);
-    }
-    int bound = preserved ? port.preservation().bindTcp(fd, client.address()) : 0;
-    return bound < 0 ? bound : Libc.connect(fd, to.address(), to.length());
+  /** Runs on a loop's thread, so the socket belongs to the node namespace. Null: refused. */
+  private @Nullable BackendSocket connect(BackendHealth to) {
+    BackendSocket.Kind kind =
+        toBackend.hasPending() ? BackendSocket.Kind.TCP_WITH_DATA : BackendSocket.Kind.TCP;
+    return port.preservation().choosesSource()
+        ? port.preservation().connect(kind, client.address(), loop.localAddress(client).ip(), to)
+        : BackendSocket.connect(kind, to.address());
   }
 
   /** Reads what the client has already sent, to send it with the connect. */
@@ -371,8 +357,8 @@ final class ProxiedConnection implements Poller.Ready {
       backendHealth.answered();
     }
     loop.counters().count(IngressCounter.CONNECTED);
-    if (preserved) {
-      port.preservation().countPreserved();
+    if (preserved || fallback != null) {
+      port.preservation().count(fallback);
     }
     if (loop.isWatched()) {
       loop.notifyWatchers(info(System.nanoTime(), "open", 0));
@@ -416,14 +402,11 @@ final class ProxiedConnection implements Poller.Ready {
     backendSide = null;
     backendHealth = null;
     failing.closed();
-    if (preserved && !client.ipv4()) {
-      // The task may listen on IPv4 alone, or its node may run a meshd without IPv6 support.
-      preserved = false;
-      failing.refusedIpv6();
-      port.preservation().fallBack(Fallback.IPV6_CLIENT);
+    boolean overIpv6 = preserved && fallback == null && !client.ipv4();
+    if (overIpv6 && port.preservation().retriesOverIpv4(failing)) {
       return;
     }
-    if (failing.failed(System.nanoTime())) {
+    if (!overIpv6 && failing.failed(System.nanoTime())) {
       loop.counters().count(IngressCounter.BACKEND_EJECTED);
     }
     if (tried.isEmpty()) {

@@ -7,7 +7,6 @@ import io.meshd.dataplane.sys.DatagramPeer;
 import io.meshd.dataplane.sys.DualUdpSocket;
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
-import io.meshd.dataplane.sys.SocketAddress;
 import io.meshd.dataplane.sys.UdpSocket;
 import io.netty.channel.IoEvent;
 import io.netty.channel.IoEventLoop;
@@ -91,6 +90,9 @@ final class UdpServer implements EpollIoHandle {
   private final DatagramPeer received = new DatagramPeer();
   private final ByteCounter traffic = new ByteCounter();
   private long begun;
+
+  /** Why {@link #begin} last returned no session. */
+  private IngressCounter refusal = IngressCounter.UDP_DROPPED_NO_BACKEND;
 
   /** In access order: the session that was silent longest comes first. */
   private final Map<DatagramPeer, UdpSession> sessions = new LinkedHashMap<>(16, 0.75f, true);
@@ -282,6 +284,19 @@ final class UdpServer implements EpollIoHandle {
     BackendHealth backend =
         pool.choose(tried, Client.hash(UdpSession.address(peer.remoteAddress())), now);
     if (backend == null) {
+      refusal = IngressCounter.UDP_DROPPED_NO_BACKEND;
+      return null;
+    }
+    // Before any eviction: a client that is refused must not end the sessions of others.
+    UdpSession session;
+    try {
+      session = open(peer, backend);
+    } catch (IOException | RuntimeException e) {
+      refusal = IngressCounter.UDP_DROPPED_NO_SOCKET;
+      return null;
+    }
+    if (session == null) {
+      refusal = IngressCounter.UDP_DROPPED_CLIENT_ADDRESS;
       return null;
     }
     long client = Client.limitKey(peer.remoteAddress());
@@ -290,18 +305,11 @@ final class UdpServer implements EpollIoHandle {
     }
     if (sessions.size() >= sourcePorts.free() || limiter.enter(client) != null) {
       if (!evict()) {
-        counters.count(IngressCounter.UDP_DROPPED_LIMIT);
+        session.end();
+        refusal = IngressCounter.UDP_DROPPED_LIMIT;
         return null;
       }
       limiter.replace(client);
-    }
-    UdpSession session;
-    try {
-      session = open(peer, backend);
-    } catch (IOException | RuntimeException e) {
-      limiter.leave(client);
-      counters.count(IngressCounter.UDP_DROPPED_NO_SOCKET);
-      return null;
     }
     add(client, session);
     counters.count(IngressCounter.UDP_SESSION_OPENED);
@@ -316,8 +324,11 @@ final class UdpServer implements EpollIoHandle {
     planSweep();
   }
 
-  private UdpSession open(DatagramPeer peer, BackendHealth backend) throws IOException {
+  private @Nullable UdpSession open(DatagramPeer peer, BackendHealth backend) throws IOException {
     UdpSocket upstream = upstream(peer, backend);
+    if (upstream == null) {
+      return null;
+    }
     try {
       upstream.allowFragments();
       UdpSession session = new UdpSession(this, peer, backend, upstream);
@@ -329,24 +340,24 @@ final class UdpServer implements EpollIoHandle {
     }
   }
 
-  /** Connects with the client's address if the port asks for that and it is possible. */
-  private UdpSocket upstream(DatagramPeer peer, BackendHealth backend) throws IOException {
-    InetAddress client = preservation.isEnabled() ? UdpSession.address(peer.remoteAddress()) : null;
-    SocketAddress target = client == null ? null : backend.addressFor(client);
-    if (client != null
-        && preservation.canPreserve(client, UdpSession.address(peer.askedAddress()), backend)
-        && target != null) {
-      int fd = UdpSocket.open(target.family());
-      int bound = preservation.bindUdp(fd, client);
-      int connected = bound < 0 ? bound : Libc.connect(fd, target.address(), target.length());
-      if (connected >= 0) {
-        preservation.countPreserved();
-        return UdpSocket.of(fd, client);
-      }
-      Libc.close(fd);
-      preservation.countBindFailure(-connected);
+  /** Null if the port refuses the client, because it cannot preserve its address. */
+  private @Nullable UdpSocket upstream(DatagramPeer peer, BackendHealth backend)
+      throws IOException {
+    if (!preservation.choosesSource()) {
+      return UdpSocket.connect(backend.address());
     }
-    return UdpSocket.connect(backend.address());
+    InetAddress client = UdpSession.address(peer.remoteAddress());
+    InetAddress asked = UdpSession.address(peer.askedAddress());
+    BackendSocket made = preservation.connect(BackendSocket.Kind.UDP, client, asked, backend);
+    if (made == null) {
+      return null;
+    }
+    if (made.errno() != 0 && made.fd() >= 0) {
+      Libc.close(made.fd());
+    }
+    Errno.check(-made.errno(), "cannot connect to a backend");
+    preservation.count(made.fallback());
+    return UdpSocket.of(made.fd(), made.fallback() == null ? client : backend.address().ip());
   }
 
   /** Ends a session to make room. Returns false if there is none. */
@@ -393,7 +404,7 @@ final class UdpServer implements EpollIoHandle {
       return;
     }
     if (first == null) {
-      counters.add(IngressCounter.UDP_DROPPED_NO_BACKEND, to - from);
+      counters.add(refusal, to - from);
       return;
     }
     UdpSession session = first;
@@ -412,13 +423,13 @@ final class UdpServer implements EpollIoHandle {
         counters.count(IngressCounter.UDP_DROPPED_TO_BACKEND);
         next++;
       } else if (sent != -Errno.EINTR) {
-        if (!session.overIpv6()) {
+        if (!unreachable(session, now)) {
           tried = with(tried, session.backend());
         }
-        unreachable(session, now);
+        refusal = IngressCounter.UDP_DROPPED_NO_BACKEND;
         UdpSession other = tried.size() < MAX_ATTEMPTS ? begin(session.peer(), tried, now) : null;
         if (other == null) {
-          counters.add(IngressCounter.UDP_DROPPED_NO_BACKEND, to - next);
+          counters.add(refusal, to - next);
           return;
         }
         session = other;
@@ -433,16 +444,16 @@ final class UdpServer implements EpollIoHandle {
     return all;
   }
 
-  private void unreachable(UdpSession session, long now) {
+  /** Ends a session. Returns whether its backend is worth another attempt, over IPv4. */
+  private boolean unreachable(UdpSession session, long now) {
     counters.count(IngressCounter.UDP_BACKEND_UNREACHABLE);
-    if (session.overIpv6()) {
-      session.backend().refusedIpv6();
-    } else {
+    if (!session.overIpv6()) {
       session.backend().failed(now);
     }
     sessions.remove(session.peer(), session);
     retired.remove(session);
     end(session);
+    return session.overIpv6() && preservation.retriesOverIpv4(session.backend());
   }
 
   // 3. Back to the client.

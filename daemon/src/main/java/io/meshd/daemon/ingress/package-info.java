@@ -25,7 +25,7 @@
  * PortSlice, which follows from the node's number in the state. Replies go to the overlay's gateway
  * ({@code linux.ReplyRoutes}), and the switch brings them to the node that owns the port. The
  * routes go some seconds after the port, so that resets still arrive. Where the address cannot be
- * preserved the node's is used, counted for each port and reason (Preservation).
+ * preserved, SourcePlan chooses another, counted for each port and reason (Preservation).
  *
  * <p>Open connections and UDP sessions pass to the next daemon too: see Handover.
  *

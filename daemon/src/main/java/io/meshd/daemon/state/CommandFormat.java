@@ -101,6 +101,9 @@ public final class CommandFormat {
   /** Fixed addresses that are kept for a rollback, and taken from tasks on lost nodes. */
   static final int ROLLBACK_ADDRESSES = 12;
 
+  /** Ports with {@code preserve-strict}; switches that know the stand-in addresses of nodes. */
+  public static final int STAND_IN_ADDRESSES = 12;
+
   /** The highest format that this meshd knows. */
   public static final int CURRENT = PUBLISH_NETWORK;
 

@@ -13,7 +13,8 @@ final class EndpointSpecCheck {
   private EndpointSpecCheck() {}
 
   private static final int MAX_WEIGHT = 1000;
-  private static final Set<String> CLIENT_ADDRESSES = Set.of("snat", "proxy-v2", "preserve");
+  private static final Set<String> CLIENT_ADDRESSES =
+      Set.of("snat", "proxy-v2", "preserve", "preserve-strict");
 
   /**
    * @return the spec with mode, protocols and publish modes filled in
@@ -112,7 +113,7 @@ final class EndpointSpecCheck {
     }
     if (!CLIENT_ADDRESSES.contains(asked)) {
       throw Refusal.invalid(
-          "EndpointSpec: invalid client address mode %s: use snat, proxy-v2 or preserve"
+          "EndpointSpec: invalid client address mode %s: use snat, proxy-v2, preserve or preserve-strict"
               .formatted(asked));
     }
     if (mode.equals("host") && !asked.equals("snat")) {

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps rules away from nodes that would ignore them: those before {@link
  * CommandFormat#ACCESS_AND_ADDRESSES}. Rules are allow-lists, floating addresses, policies, routes
- * and the default policies of networks, which every node has to enforce.
+ * and the default policies of networks, which every node has to enforce. A port with {@code
+ * preserve-strict} is a rule that needs {@link CommandFormat#STAND_IN_ADDRESSES}.
  *
  * <ul>
  *   <li>A new or changed rule is refused while the cluster has an older node, even one that is
@@ -65,7 +66,11 @@ public final class RuleSupport {
   }
 
   /** {@code kind}: for a sentence. {@code value}: tells a changed rule from an unchanged one. */
-  private record Rule(String kind, Object value) {}
+  private record Rule(String kind, Object value, int format) {
+    Rule(String kind, Object value) {
+      this(kind, value, CommandFormat.ACCESS_AND_ADDRESSES);
+    }
+  }
 
   private static List<Rule> rules(Services.ServiceSpec spec) {
     List<Rule> rules = new ArrayList<>();
@@ -73,6 +78,13 @@ public final class RuleSupport {
       if (port.allow() != null) {
         rules.add(
             new Rule("an allow-list", List.of(ServiceSpecs.publishedPort(port), port.allow())));
+      }
+      if (ServiceSpecs.preservesStrictly(port)) {
+        rules.add(
+            new Rule(
+                "a port with preserve-strict",
+                ServiceSpecs.publishedPort(port),
+                CommandFormat.STAND_IN_ADDRESSES));
       }
       if (port.floatingIps() != null) {
         rules.add(new Rule("a floating address", port.floatingIps()));
@@ -100,12 +112,14 @@ public final class RuleSupport {
   }
 
   private static void checkRules(Draft draft, List<Rule> rules) {
-    List<NodeRecord> older = rules.isEmpty() ? List.of() : older(draft.nodes.values());
-    if (!older.isEmpty() && begun(draft)) {
-      throw Refusal.precondition(
-          ("%s must be enforced by every node, but meshd is too old on %s: upgrade it there, or"
-                  + " remove the node")
-              .formatted(rules.getFirst().kind(), names(older.stream())));
+    for (Rule rule : rules) {
+      List<NodeRecord> older = older(draft.nodes.values(), rule.format());
+      if (!older.isEmpty() && begun(draft)) {
+        throw Refusal.precondition(
+            ("%s must be enforced by every node, but meshd is too old on %s: upgrade it there, or"
+                    + " remove the node")
+                .formatted(rule.kind(), names(older.stream())));
+      }
     }
   }
 
@@ -120,22 +134,28 @@ public final class RuleSupport {
 
   /** Says which rule a node with this description would ignore; null for none. */
   static @Nullable String unenforced(Draft draft, Nodes.NodeDescription node) {
-    return isOlder(node) && begun(draft)
-        ? anyRule(draft.services.values(), draft.networks.values())
-        : null;
+    String rule = ignoredBy(node, draft.services.values(), draft.networks.values());
+    return rule != null && begun(draft) ? rule : null;
   }
 
-  /** Says which service or network has a rule, the same one on every manager; null for none. */
-  public static @Nullable String anyRule(
-      Collection<ServiceRecord> services, Collection<NetworkRecord> networks) {
+  /** Says which rule a node is too old for, the same one on every manager; null for none. */
+  public static @Nullable String ignoredBy(
+      Nodes.NodeDescription node,
+      Collection<ServiceRecord> services,
+      Collection<NetworkRecord> networks) {
+    int format = CommandFormat.of(node);
+    if (format >= CommandFormat.CURRENT) {
+      return null;
+    }
     return Stream.concat(
             services.stream()
                 .flatMap(
                     one ->
                         rules(one.spec()).stream()
+                            .filter(rule -> rule.format() > format)
                             .map(rule -> "service " + one.name() + " has " + rule.kind())),
             networks.stream()
-                .filter(one -> !one.defaultPolicy().equals("allow"))
+                .filter(one -> isOlder(node) && !one.defaultPolicy().equals("allow"))
                 .map(one -> "network " + one.name() + " has a default policy"))
         .min(Comparator.naturalOrder())
         .orElse(null);
@@ -143,7 +163,8 @@ public final class RuleSupport {
 
   /** Isolates a node that was downgraded while rules exist. */
   static void described(Draft draft, NodeRecord old, NodeRecord.Edit edit) {
-    if (!isOlder(old.description()) && unenforced(draft, edit.description) != null) {
+    if (unenforced(draft, old.description()) == null
+        && unenforced(draft, edit.description) != null) {
       Nodes.NodeSpec spec = old.spec();
       edit.spec = new Nodes.NodeSpec(spec.name(), spec.labels(), spec.role(), DRAIN);
       NodeAddresses.release(draft, old.id());
@@ -152,7 +173,8 @@ public final class RuleSupport {
 
   /** Whether a node may have been without its addresses, and can have them again. */
   static boolean upgraded(Draft draft, NodeRecord old, Nodes.NodeDescription now) {
-    return isOlder(old.description()) && !isOlder(now) && begun(draft);
+    return (isOlder(old.description()) && !isOlder(now) && begun(draft))
+        || (unenforced(draft, old.description()) != null && unenforced(draft, now) == null);
   }
 
   /** The refusal of a setting that some managers do not know. */
@@ -167,7 +189,12 @@ public final class RuleSupport {
 
   /** The nodes that cannot enforce rules. */
   public static List<NodeRecord> older(Collection<NodeRecord> nodes) {
-    return nodes.stream().filter(node -> isOlder(node.description())).toList();
+    return older(nodes, CommandFormat.ACCESS_AND_ADDRESSES);
+  }
+
+  /** The nodes that do not know this {@link CommandFormat}. */
+  public static List<NodeRecord> older(Collection<NodeRecord> nodes, int format) {
+    return nodes.stream().filter(node -> CommandFormat.of(node.description()) < format).toList();
   }
 
   private static boolean isOlder(Nodes.NodeDescription node) {

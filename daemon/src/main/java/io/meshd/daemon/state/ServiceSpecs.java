@@ -22,6 +22,9 @@ public final class ServiceSpecs {
     if (PublishNetwork.setting(spec) != null) {
       return CommandFormat.PUBLISH_NETWORK;
     }
+    if (ports(spec).stream().anyMatch(port -> port != null && preservesStrictly(port))) {
+      return CommandFormat.STAND_IN_ADDRESSES;
+    }
     if (format11Setting(spec) != null) {
       return CommandFormat.ACCESS_AND_ADDRESSES;
     }
@@ -285,7 +288,12 @@ public final class ServiceSpecs {
 
   /** Whether tasks see the client's own address on this port. */
   public static boolean preserves(Services.PortConfig port) {
-    return ingress(port) && "preserve".equals(port.clientAddress());
+    return ingress(port) && ("preserve".equals(port.clientAddress()) || preservesStrictly(port));
+  }
+
+  /** Whether a port refuses external clients whose address it cannot preserve. */
+  public static boolean preservesStrictly(Services.PortConfig port) {
+    return "preserve-strict".equals(port.clientAddress());
   }
 
   public static boolean publishesIngress(List<Services.PortConfig> ports) {

@@ -397,9 +397,11 @@ class CompilersTest {
     Cidr bridge = Cidr.parse("172.18.0.0/16");
     IngressPort port = IngressCompiler.compile(cluster.state(), "n3", List.of(bridge)).getFirst();
     assertEquals(IngressPort.ClientAddress.PRESERVE, port.clientAddress());
+    PreservationConfig config = port.preserving();
+    assertEquals(List.of(2032, 2535), List.of(config.firstPort(), config.lastPort()));
+    assertEquals(List.of(bridge, Cidr.parse("10.0.1.0/24")), config.clusterSubnets());
     assertEquals(
-        new PreservationConfig(2032, 2535, List.of(bridge, Cidr.parse("10.0.1.0/24")), List.of()),
-        port.preserving());
+        "10.0.1.5", String.valueOf(preserved.standIns().get(Ipv4Address.parse("248.0.0.3"))));
   }
 
   private static IngressPort.Backend answering(String id, String address, int port, boolean local) {

@@ -102,6 +102,25 @@ class RuleSupportTest {
   }
 
   @Test
+  void strictPortNeedsNewerNodesThanOtherRules() {
+    Map<String, String> released = Map.of("meshd.log-format", "11");
+    var port = new Services.PortConfig(null, null, 80, 80, null, null, "preserve-strict");
+    Services.ServiceSpec strict = spec(1, new Services.EndpointSpec(null, List.of(port)));
+    cluster.done(DENYING);
+    cluster.done(TestCluster.createService("s", spec(1, ALLOW_LIST)));
+    cluster.describe("n2", released);
+    assertTrue(hasAddress("n2"));
+    assertTrue(cluster.refusal(update(strict, null)).contains("too old on host2"));
+
+    cluster.describe("n2", CommandFormat.labels());
+    cluster.done(update(strict, null));
+    cluster.describe("n2", released);
+    assertFalse(hasAddress("n2"));
+    cluster.describe("n2", CommandFormat.labels());
+    assertTrue(hasAddress("n2"));
+  }
+
+  @Test
   void olderNodeCannotJoinWhileRulesExist() {
     cluster.done(DENYING);
     cluster.done(TestCluster.createService("s", spec(1, ALLOW_LIST)));

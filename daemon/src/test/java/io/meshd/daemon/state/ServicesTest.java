@@ -149,7 +149,7 @@ class ServicesTest {
             + " the start of a connection, and udp has no connections",
         cluster.refusal(createService("x", with(spec("x", 1), null, on(null, "udp", "proxy-v2")))));
     assertEquals(
-        "EndpointSpec: invalid client address mode dnat: use snat, proxy-v2 or preserve",
+        "EndpointSpec: invalid client address mode dnat: use snat, proxy-v2, preserve or preserve-strict",
         cluster.refusal(createService("x", with(spec("x", 1), null, on(null, "tcp", "dnat")))));
   }
 

@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * destination port says which node gets the reply. So no flow is remembered: {@link #request} and
  * {@link #reply} need only the frame and the tables. Only later fragments depend on their first.
  *
+ * <p>A node's own stand-in address identifies it with any port.
+ *
  * <p>One per loop.
  */
 final class PreservedFlows {
@@ -116,7 +118,8 @@ final class PreservedFlows {
     if (!frame.hasPorts() || !targets.has(task, frame.protocol(), destinationPort(frame.ports()))) {
       return DropReason.CLIENT_NOT_TARGET;
     }
-    SwitchEntry owner = targets.nodeOf(sourcePort(frame.ports()));
+    SwitchEntry owner =
+        targets.nodeOf(frame.isIpv6() ? 0 : source(frame), sourcePort(frame.ports()));
     if (owner == null || owner.ip() != node.ip()) {
       return DropReason.CLIENT_OFF_SLICE;
     }
@@ -140,7 +143,7 @@ final class PreservedFlows {
     if (!frame.hasPorts() || !targets.has(task, frame.protocol(), sourcePort(frame.ports()))) {
       return null;
     }
-    SwitchEntry node = targets.nodeOf(destinationPort(frame.ports()));
+    SwitchEntry node = targets.nodeOf(repliedClient(frame), destinationPort(frame.ports()));
     if (node != null) {
       rememberFragment(network, frame, node);
     }
@@ -156,7 +159,11 @@ final class PreservedFlows {
             || !quoted.parse(frame)
             || !FrameAddresses.quotesOppositeWay(frame, quoted)
             || !targets.has(task, quoted.protocol(), destinationPort(quoted.ports()));
-    return invalid ? null : targets.nodeOf(sourcePort(quoted.ports()));
+    return invalid ? null : targets.nodeOf(repliedClient(frame), sourcePort(quoted.ports()));
+  }
+
+  private static int repliedClient(FrameView frame) {
+    return frame.isIpv6() ? 0 : destination(frame);
   }
 
   private static int sourcePort(int ports) {

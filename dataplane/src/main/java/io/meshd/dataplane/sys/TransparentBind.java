@@ -23,6 +23,7 @@ public final class TransparentBind {
    * Errno#EADDRNOTAVAIL}.
    *
    * @param address an address of the socket's family; its port is ignored
+   * @param firstPort 0 for any port, which also works before Linux 6.3
    * @return 0, or {@code -errno}; the socket is unusable then
    */
   public static int bindTcp(int fd, SocketAddress address, int firstPort, int lastPort) {
@@ -43,7 +44,10 @@ public final class TransparentBind {
     if (transparent < 0) {
       return transparent;
     }
-    int range = Libc.setsockopt(fd, IPPROTO_IP, IP_LOCAL_PORT_RANGE, lastPort << 16 | firstPort);
+    int range =
+        firstPort == 0
+            ? 0
+            : Libc.setsockopt(fd, IPPROTO_IP, IP_LOCAL_PORT_RANGE, lastPort << 16 | firstPort);
     return range < 0 ? range : Libc.bind(fd, address.address(), address.length());
   }
 }

@@ -51,7 +51,8 @@ class Ipv6PreservedAddressTest {
               List.of(new Ipv4Address(OTHER)),
               true,
               List.of(),
-              new Preserved(List.of(target(3), target(5)), List.of(slice(2, 0), slice(9, 1))),
+              new Preserved(
+                  List.of(target(3), target(5)), List.of(slice(2, 0), slice(9, 1)), Map.of()),
               false),
           Map.of("p3", TASK_SLOT, "node", NODE_SLOT));
 

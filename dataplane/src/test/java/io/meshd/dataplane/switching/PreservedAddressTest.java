@@ -73,7 +73,12 @@ class PreservedAddressTest {
     Preserved preserved =
         new Preserved(
             List.of(target(3, TCP, 80), target(3, UDP, 53), target(5, TCP, 80), target(5, UDP, 53)),
-            List.of(slice(2, 0), slice(9, 1), slice(8, 2)));
+            List.of(slice(2, 0), slice(9, 1), slice(8, 2)),
+            Map.of(
+                Ipv4Address.parse("248.0.0.1"),
+                new Ipv4Address(ip(2)),
+                Ipv4Address.parse("248.0.0.2"),
+                new Ipv4Address(ip(9))));
     ForwardingSpec.Network network =
         new ForwardingSpec.Network(
             "n",
@@ -130,6 +135,21 @@ class PreservedAddressTest {
     assertEquals("spoofed_inner_ip", wire(OTHER, tcp(9, 3, ip(5), ip(3), THERE, 80, SYN)));
     publish(false);
     assertEquals("spoofed_inner_ip", wire(OTHER, tcp(9, 3, CLIENT, ip(3), THERE, 80, SYN)));
+  }
+
+  @Test
+  void standInIdentifiesItsNodeWithAnyPort() {
+    int own = Ipv4Address.parse("248.0.0.1").bits();
+    int other = Ipv4Address.parse("248.0.0.2").bits();
+    for (int from : List.of(HERE, THERE, NOWHERE)) {
+      assertEquals("vtep a630002", port(NODE_SLOT, tcp(1, 5, own, ip(5), from, 80, SYN)));
+      assertEquals("port 0", wire(OTHER, udp(9, 3, other, ip(3), from, 53, 0)));
+      assertEquals("vtep a630002", port(TASK_SLOT, tcp(3, 1, ip(3), other, 80, from, ACK)));
+      assertEquals("port 1 as 2420a000101", wire(OTHER, tcp(5, 2, ip(5), own, 80, from, ACK)));
+
+      assertEquals("client_off_slice", wire(OTHER, tcp(9, 3, own, ip(3), from, 80, SYN)));
+      assertEquals("client_not_target", wire(OTHER, tcp(9, 3, other, ip(3), from, 22, SYN)));
+    }
   }
 
   @Test

@@ -8,6 +8,7 @@ import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.ServiceCommands;
 import io.meshd.testcluster.harness.Task;
 import io.meshd.testcluster.peer.Requests;
+import io.meshd.testcluster.peer.SourceAddresses;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -86,6 +87,45 @@ class UpgradeTest {
       assertOldTasksKeepPayloads(nodes, "all-new");
       workload.assertReleasedMeshctlWorks();
       await().untilAsserted(() -> nodes.cluster().meshctl("n1", createWithRule).orFail());
+    }
+  }
+
+  /** The task's node is upgraded last. Its switch takes a client's stand-in, but not a node's. */
+  @Test
+  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  void outsiderReachesTaskOnPreviousReleaseWithStandIn() throws Exception {
+    try (ReleasedCluster nodes = new ReleasedCluster(PREVIOUS_RELEASE, 1, 1, false)) {
+      Cluster cluster = nodes.cluster();
+      nodes.upgrade("n1");
+      new ServiceCommands(cluster)
+          .create(
+              "sources",
+              List.of(
+                  "--constraint",
+                  "node.hostname==n2",
+                  "-p",
+                  "published=8060,target=80,client-address=preserve"),
+              ServiceCommands.program(SourceAddresses.class, "answer", "80"));
+      String[] ask =
+          ServiceCommands.program(
+              SourceAddresses.class, "ask", Cluster.address("n1"), "8060", "1020");
+      String[] strict =
+          "service update -d --publish-add published=8061,target=81,client-address=preserve-strict sources"
+              .split(" ", -1);
+      String first = "10[.]99[.]0[.]254\n24[0-7][.].*\n";
+      await()
+          .until(
+              () -> cluster.run("client", ask).out(), seen -> seen.matches(first + "10[.]0[.].*"));
+      await()
+          .until(
+              () -> cluster.meshctl("n1", strict).err(), error -> error.contains("too old on n2"));
+
+      nodes.upgrade("n2");
+      await().untilAsserted(() -> cluster.meshctl("n1", strict).orFail());
+      await()
+          .until(
+              () -> cluster.run("client", ask).out(),
+              seen -> seen.contains("248.0.0.1") && !seen.contains("\n10.0."));
     }
   }
 

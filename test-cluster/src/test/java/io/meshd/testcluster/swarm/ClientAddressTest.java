@@ -3,13 +3,17 @@ package io.meshd.testcluster.swarm;
 import static io.meshd.testcluster.harness.SharedCluster.NODES;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.daemon.ingress.StandInAddress;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.ServiceCommands;
 import io.meshd.testcluster.harness.SharesCluster;
 import io.meshd.testcluster.harness.Task;
 import io.meshd.testcluster.peer.Datagrams;
+import io.meshd.testcluster.peer.SourceAddresses;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -30,6 +34,9 @@ class ClientAddressTest {
   private static final String CLIENT = "10.99.0.254";
 
   private static final String CLIENT_IPV6 = "fd00:99::fe";
+
+  private static final String STAND_IN =
+      StandInAddress.ofClient(InetAddress.ofLiteral(CLIENT_IPV6)).getHostAddress();
 
   /** Begins a command line with a shell in the node namespace. */
   private static final String NODE_NAMESPACE = "nsenter --net=/run/meshd/netns/meshd sh ";
@@ -104,7 +111,7 @@ class ClientAddressTest {
       assertEquals(sum, cluster.sh("client", curl(url + " | md5sum")), node);
     }
 
-    // 1,100 connections at a time exceed the ports of a slice: the rest use the node's address.
+    // 1,100 connections at a time exceed the ports of a slice: the rest use stand-ins.
     String load = cluster.sh("client", "hey -c 1100 -n 3300 -t 120 http://10.99.0.1:8080/who 2>&1");
     assertTrue(load.contains("[200]	3300 responses"), load);
     assertTrue(counter("n1", "fallback.slice_exhausted") > 0, "more than the slice has");
@@ -116,10 +123,8 @@ class ClientAddressTest {
       awaitSeen(node, 8080, CLIENT);
     }
 
-    // An IPv6 client is answered; nginx sees the node's address, and the node counts the reason.
-    assertTrue(
-        cluster.sh("client", curl("'http://[fd00:99::3]:8080/who'")).startsWith("10.0."),
-        "a node's address on the overlay");
+    // An IPv6 client is answered; nginx sees a stand-in, and the node counts the reason.
+    assertEquals(STAND_IN, cluster.sh("client", curl("'http://[fd00:99::3]:8080/who'")).strip());
     assertEquals(1, counter("n3", "fallback.ipv6_client"));
     String own = cluster.sh("n3", curl("http://127.0.0.1:8080/who"));
     assertTrue(own.startsWith("10.0."), own);
@@ -128,6 +133,56 @@ class ClientAddressTest {
     // Looks for the tasks anew: the restart of a slow daemon may have replaced one.
     assertOtherPortsDoNotDisturb(services.awaitRunning("web", 2).getFirst());
     services.remove("web");
+  }
+
+  /** The client keeps its connections open, so that they use up the slices. */
+  @Test
+  void outsiderGetsStandInsOrIsRefused() {
+    services.create(
+        "sources",
+        List.of(
+            "--network",
+            "net",
+            "-p",
+            preserved(8060, 80),
+            "-p",
+            "8061:80",
+            "--label",
+            "io.meshd.port.8061.client-address=preserve-strict"),
+        ServiceCommands.program(SourceAddresses.class, "answer", "80"));
+    filterStrictly();
+    String standIn = StandInAddress.ofClient(InetAddress.ofLiteral(CLIENT)).getHostAddress();
+    for (String node : NODES) {
+      for (int port : List.of(8060, 8061)) {
+        String ask =
+            "curl -s -m 3 --http0.9 --interface " + Cluster.outside() + " " + url(node, port);
+        await(node)
+            .until(
+                () ->
+                    cluster.run("client", "sh", "-c", ask).out().strip().equals(Cluster.outside()));
+      }
+      String seen =
+          cluster
+              .run(
+                  "client",
+                  ServiceCommands.program(
+                      SourceAddresses.class, "ask", Cluster.address(node), "8060", "1020"))
+              .orFail();
+      assertLinesMatch(
+          List.of(CLIENT, standIn, "248[.]0[.]0[.][0-9]+"), seen.lines().toList(), node);
+    }
+    assertEquals(
+        "",
+        cluster
+            .run("client", "curl", "-s", "-m", "60", "--http0.9", "http://[fd00:99::1]:8061")
+            .out());
+    assertEquals(1, cluster.counter("n1", "ingress.preserve.8061/tcp.fallback.ipv6_client"));
+
+    String trace = cluster.meshctl(List.of("trace", CLIENT_IPV6, "n1:8060"));
+    assertTrue(trace.contains("stand-in address " + STAND_IN), trace);
+    trace = cluster.sh("n1", "meshctl trace " + CLIENT_IPV6 + " n1:8061 2>&1 || true");
+    assertTrue(trace.contains("ingress.failed.client_address"), trace);
+    services.remove("sources");
   }
 
   /** Checks that changes of other ports leave a task's reply rules as its own ports need them. */
@@ -213,6 +268,7 @@ class ClientAddressTest {
         ServiceCommands.program(Datagrams.class, "echo", "7000"));
     filterStrictly();
     awaitEcho(7000, CLIENT, NODES.stream().map(Cluster::address).toList());
+    awaitEcho(7000, STAND_IN, NODES.stream().map(ClientAddressTest::ipv6).toList());
     services.remove("echo");
   }
 

@@ -30,7 +30,8 @@ public final class SettingValues {
     String word = lower.replace(" ", "");
     return switch (setting) {
       case AFFINITY -> NODES.textNode(oneOf(text, "none", "client-ip"));
-      case CLIENT_ADDRESS -> NODES.textNode(oneOf(text, "snat", "proxy-v2", "preserve"));
+      case CLIENT_ADDRESS ->
+          NODES.textNode(oneOf(text, "snat", "proxy-v2", "preserve", "preserve-strict"));
       case POLICY_MODE -> NODES.textNode(oneOf(text, "enforce", "audit"));
       case PREFER_LOCAL, EJECT, PUBLISH_WITH_DNSRR, PRIVILEGED -> {
         require(TRUE.contains(word) || FALSE.contains(word), "use true or false");

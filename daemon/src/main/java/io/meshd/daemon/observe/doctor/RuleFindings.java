@@ -30,9 +30,11 @@ final class RuleFindings {
   /** {@code leader}: its hostname. */
   static List<Finding> of(String leader, ClusterState state) {
     Notes notes = new Notes(leader, "rules");
-    String rule = RuleSupport.anyRule(state.services().values(), state.networks().values());
-    if (rule != null) {
-      for (NodeRecord node : RuleSupport.older(state.nodes().values())) {
+    for (NodeRecord node : state.nodes().values()) {
+      String rule =
+          RuleSupport.ignoredBy(
+              node.description(), state.services().values(), state.networks().values());
+      if (rule != null) {
         notes.errorOn(
             node.hostname(),
             rule + ", which this node's meshd is too old to enforce",

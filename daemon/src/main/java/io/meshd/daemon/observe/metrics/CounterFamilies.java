@@ -152,8 +152,8 @@ final class CounterFamilies {
               "ingress.preserve.{port}.fallback.{reason}",
               "ingress_unpreserved",
               "Connections and UDP sessions on a published port whose client address"
-                  + " could not be preserved, by reason. The task sees the node's address"
-                  + " instead."),
+                  + " could not be preserved, by reason. The task sees another address,"
+                  + " or a strict port refuses the client."),
           counter(
               "ingress.{stage}",
               "ingress_connections",

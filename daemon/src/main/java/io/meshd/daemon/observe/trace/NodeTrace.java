@@ -18,6 +18,7 @@ import io.meshd.dataplane.Probe;
 import io.meshd.dataplane.ProbeStep;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
@@ -224,6 +225,7 @@ public final class NodeTrace {
       return null;
     }
     String fallback = trial.fallback();
+    InetSocketAddress standIn = trial.standIn();
     return new Traces.Port(
         trial.service(),
         trial.problem(),
@@ -254,6 +256,8 @@ public final class NodeTrace {
             .filter(backend -> backend.taskId().equals(trial.chosen()))
             .mapToInt(PortDryRun.BackendState::port)
             .findFirst()
-            .orElse(0));
+            .orElse(0),
+        standIn == null ? null : new Traces.StandIn(standIn.getHostString(), standIn.getPort()),
+        trial.refusal());
   }
 }

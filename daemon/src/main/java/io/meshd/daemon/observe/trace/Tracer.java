@@ -242,13 +242,13 @@ final class Tracer {
           "no task is ready, so the node's kernel refuses the connection");
     }
     run.hop(node.id(), "listener", "%s of service %s".formatted(name, found.service()));
-    boolean preserved = found.preservedFrom() != 0;
-    String seen =
-        preserved
-            ? "the task sees the client's address"
-            : found.mode().equals("proxy-v2")
-                ? "proxied, with the client's address in a PROXY protocol header"
-                : "proxied, the task sees the node's address";
+    if (found.refusal() != null) {
+      throw new TraceRun.Stop(
+          Outcome.ENDS,
+          found.refusal(),
+          "the port has client-address preserve-strict, and cannot preserve this address (%s)"
+              .formatted(found.fallback()));
+    }
     String fallback = found.fallback();
     run.hop(
         node.id(),
@@ -259,10 +259,22 @@ final class Tracer {
                 chosen.address(),
                 found.targetPort(),
                 TraceRun.how(found.byClient(), "connections"),
-                seen,
+                seenAddress(found),
                 fallback == null ? "" : " (" + fallback + ")"),
         backends);
     traceFromNode(node, client, chosen.address(), found);
+  }
+
+  private static String seenAddress(Traces.Port found) {
+    if (found.preservedFrom() != 0) {
+      return "the task sees the client's address";
+    }
+    if (found.standIn() != null) {
+      return "proxied, the task sees the stand-in address " + found.standIn().address();
+    }
+    return found.mode().equals("proxy-v2")
+        ? "proxied, with the client's address in a PROXY protocol header"
+        : "proxied, the task sees the node's address";
   }
 
   private void traceFromNode(NodeRecord node, String client, String backend, Traces.Port found)
@@ -274,6 +286,10 @@ final class Tracer {
     }
     int slice = found.preservedFrom();
     String source = slice == 0 ? own.attachment().address() : client;
+    if (found.standIn() != null) {
+      source = found.standIn().address();
+      slice = found.standIn().port();
+    }
     overlay.follow(
         node.id(),
         new Traces.Owner("node", ""),

@@ -4,6 +4,7 @@ import io.meshd.api.Services;
 import io.meshd.api.Traffic;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
+import io.meshd.daemon.ingress.StandInAddress;
 import io.meshd.daemon.observe.trace.TraceLookup;
 import io.meshd.daemon.observe.trace.TraceRoutes;
 import io.meshd.daemon.state.Attachment;
@@ -14,6 +15,7 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -145,7 +147,7 @@ final class WatchedPair {
 
   /**
    * Watches a client's connection through a published port. The node connects to the tasks with its
-   * own address, or with the client's if the port preserves that.
+   * own address, or with the client's or a stand-in if the port preserves that.
    */
   private Traffic.Packets throughPort(
       String client, String destination, int port, int protocol, int seconds, int most) {
@@ -162,6 +164,10 @@ final class WatchedPair {
         inHostMode |= meant && ServiceSpecs.host(published);
         if (meant && ServiceSpecs.ingress(published)) {
           Set<String> ones = new LinkedHashSet<>(List.of(client));
+          if (ServiceSpecs.preserves(published) && node.number() != null) {
+            ones.add(StandInAddress.ofClient(InetAddress.ofLiteral(client)).getHostAddress());
+            ones.add(StandInAddress.ofNode(node.number()).getHostAddress());
+          }
           for (NetworkRecord network : state.networks().values()) {
             NodeAddress own = state.nodeAddresses().get(NodeAddress.key(network.id(), node.id()));
             if (own != null) {
