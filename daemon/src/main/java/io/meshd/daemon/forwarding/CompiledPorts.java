@@ -17,19 +17,19 @@ import org.jspecify.annotations.Nullable;
  */
 final class CompiledPorts {
   private final String nodeId;
-  private final List<Cidr> bridges;
+  private List<Cidr> bridges = List.of();
   private ClusterState followed = ClusterState.empty();
   private List<IngressPort> ports = List.of();
 
-  /** {@code bridges}: the subnets of the node's bridges. */
-  CompiledPorts(String nodeId, List<Cidr> bridges) {
+  CompiledPorts(String nodeId) {
     this.nodeId = nodeId;
-    this.bridges = bridges;
   }
 
-  List<IngressPort> compile(ClusterState state) {
-    if (concernsPorts(followed, state)) {
-      ports = IngressCompiler.compile(state, nodeId, bridges);
+  /** {@code subnets}: those of the node's bridges. */
+  List<IngressPort> compile(ClusterState state, List<Cidr> subnets) {
+    if (!subnets.equals(bridges) || concernsPorts(followed, state)) {
+      ports = IngressCompiler.compile(state, nodeId, subnets);
+      bridges = subnets;
     }
     followed = state;
     return ports;

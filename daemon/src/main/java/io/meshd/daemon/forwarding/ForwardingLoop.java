@@ -1,6 +1,7 @@
 package io.meshd.daemon.forwarding;
 
 import io.meshd.daemon.host.NodePlumbing;
+import io.meshd.daemon.host.linux.DockerBridges;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.LinuxException;
 import io.meshd.daemon.ingress.Ingress;
@@ -12,6 +13,7 @@ import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.ForwardingSpec;
 import io.meshd.ipam.Cidr;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -58,6 +60,7 @@ public final class ForwardingLoop implements StateListener, AutoCloseable {
   // Guarded by this.
   private final PreservedPorts preservedPorts = new PreservedPorts();
   private final RemovedServices removedServices = new RemovedServices();
+  private final DockerBridges dockerBridges = new DockerBridges();
   private final CompiledNetworks networks;
   private final CompiledPorts ports;
   private final NodeTaps nodeTaps;
@@ -95,11 +98,7 @@ public final class ForwardingLoop implements StateListener, AutoCloseable {
     this.ingress = ingress;
     this.observer = observer;
     networks = new CompiledNetworks(nodeId);
-    ports =
-        new CompiledPorts(
-            nodeId,
-            List.of(
-                Cidr.parse(plumbing.subnets().gateway()), Cidr.parse(plumbing.subnets().local())));
+    ports = new CompiledPorts(nodeId);
     nodeTaps = new NodeTaps(dataplane, plumbing.node().path());
     allowLists = new AllowLists(plumbing.allowLists());
     passes.start();
@@ -174,7 +173,10 @@ public final class ForwardingLoop implements StateListener, AutoCloseable {
     problems.attempt(() -> plumbing.bridges().isolateContainers(PolicyCompiler.enforces(spec)));
     problems.attempt(() -> nodeTaps.attach(spec, forwarded, checkDevices));
     observer.onTables(state, spec, facts);
-    List<IngressPort> compiled = ports.compile(state);
+    if (!preservedPorts.all().isEmpty()) {
+      problems.attempt(dockerBridges::refresh);
+    }
+    List<IngressPort> compiled = ports.compile(state, bridgeSubnets());
     problems.attempt(() -> allowLists.enforce(state, notEnded(facts), compiled));
     publish(allowLists.newest(state, compiled), IngressCompiler.lost(state));
     served.onState(state);
@@ -186,6 +188,13 @@ public final class ForwardingLoop implements StateListener, AutoCloseable {
       devicesCheckedNanos = began;
       lostPorts = lost;
     }
+  }
+
+  private List<Cidr> bridgeSubnets() {
+    List<Cidr> all = new ArrayList<>(dockerBridges.subnets());
+    all.add(Cidr.parse(plumbing.subnets().gateway()));
+    all.add(Cidr.parse(plumbing.subnets().local()));
+    return all;
   }
 
   private static List<String> notEnded(Map<String, TaskFacts> facts) {

@@ -35,7 +35,7 @@ class NodePartTest {
     String node = "n1";
     NodePart part = new NodePart(node);
     CompiledNetworks compiled = new CompiledNetworks(node);
-    CompiledPorts ports = new CompiledPorts(node, List.of());
+    CompiledPorts ports = new CompiledPorts(node);
     SimulatedNames zones = new SimulatedNames(node);
     int smaller = 0;
     for (int i = 0; i < COMMANDS; i++) {
@@ -46,7 +46,7 @@ class NodePartTest {
       assertEquals(
           ForwardingCompiler.compile(whole, node, TaskRecord::reachable),
           compiled.compile(own, TaskRecord::reachable, PreservedPorts.of(own)));
-      assertEquals(IngressCompiler.compile(whole, node, List.of()), ports.compile(own));
+      assertEquals(IngressCompiler.compile(whole, node, List.of()), ports.compile(own, List.of()));
       Set<String> names = new HashSet<>();
       whole.services().values().forEach(service -> names.add(service.name()));
       whole.tasks().values().forEach(task -> names.add(task.name()));

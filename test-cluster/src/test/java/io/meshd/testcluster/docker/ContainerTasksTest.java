@@ -306,6 +306,12 @@ class ContainerTasksTest {
   @Order(3)
   void publishedPortPreservesClientAddress() {
     awaitClientAddress();
+    // A task's egress address exists on every node, so it gets the node's overlay address.
+    for (Task task : services.awaitRunning("web", 2)) {
+      String seen =
+          sh(task, "wget -q -O - http://" + Cluster.address(task.node()) + ":8081/cgi-bin/who");
+      assertTrue(seen.contains("10.0.1."), seen);
+    }
   }
 
   /** Waits until the tasks see the client's own address behind port 8081 of every node. */
