@@ -258,7 +258,8 @@ final class UpstreamExchange {
     }
     Channel old = channel;
     channel = null;
-    if (old != null) {
+    // Netty cannot close the placeholder for a socket that could not be opened.
+    if (old != null && old.isRegistered()) {
       var _ = old.close();
     }
   }
