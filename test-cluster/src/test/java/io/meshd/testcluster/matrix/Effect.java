@@ -16,6 +16,8 @@ enum Effect {
   CONNECTIONS_WAIT,
   /** Such connections are reset or closed. */
   CONNECTIONS_END,
+  /** New connections to a floating address fail. */
+  FLOATING_ADDRESS_FAILS,
   /** The sick node's tasks are replaced. */
   TASKS_REPLACED
 }

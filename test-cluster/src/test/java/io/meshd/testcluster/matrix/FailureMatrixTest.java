@@ -52,9 +52,7 @@ class FailureMatrixTest {
     MatrixCluster nodes = clusterWith(cell.row().equipment);
     CellReport report = new CellReport(cell);
     report.note("logs: target/logs/" + clusterName());
-    int seconds = SELECTED.isEmpty() ? FIRST_TIER_SECONDS : cell.row().seconds;
-    if (!report.attempt(
-        "the cell ended early", () -> new CellRun(nodes, cell, report).run(seconds))) {
+    if (!report.attempt("the cell ended early", () -> run(nodes, cell, report))) {
       down();
     }
     System.out.println(report);
@@ -62,6 +60,17 @@ class FailureMatrixTest {
       report.appendTo(Path.of(RESULTS));
     }
     assertTrue(report.passed(), report::toString);
+  }
+
+  private static void run(MatrixCluster nodes, Row.Cell cell, CellReport report)
+      throws IOException, InterruptedException {
+    FloatingRun.Outcome floating = cell.row().floating;
+    if (floating != null) {
+      new FloatingRun(nodes, cell, floating, report).run();
+    } else {
+      int seconds = SELECTED.isEmpty() ? FIRST_TIER_SECONDS : cell.row().seconds;
+      new CellRun(nodes, cell, report).run(seconds);
+    }
   }
 
   private MatrixCluster clusterWith(MatrixCluster.Equipment equipment) {

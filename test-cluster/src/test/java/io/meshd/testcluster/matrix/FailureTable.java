@@ -4,6 +4,7 @@ import static io.meshd.testcluster.matrix.Diagnosis.ofNetwork;
 import static io.meshd.testcluster.matrix.Diagnosis.ofNode;
 import static io.meshd.testcluster.matrix.Effect.CONNECTIONS_END;
 import static io.meshd.testcluster.matrix.Effect.CONNECTIONS_WAIT;
+import static io.meshd.testcluster.matrix.Effect.FLOATING_ADDRESS_FAILS;
 import static io.meshd.testcluster.matrix.Effect.HEALTH_CHECK_MISLEADS;
 import static io.meshd.testcluster.matrix.Effect.OWN_CLIENTS_FAIL;
 import static io.meshd.testcluster.matrix.Effect.OWN_CLIENTS_WAIT;
@@ -23,6 +24,7 @@ import static io.meshd.testcluster.matrix.NodeFault.killed;
 import static io.meshd.testcluster.matrix.NodeFault.locked;
 import static io.meshd.testcluster.matrix.NodeFault.logBlocked;
 import static io.meshd.testcluster.matrix.NodeFault.loss;
+import static io.meshd.testcluster.matrix.NodeFault.managersKilled;
 import static io.meshd.testcluster.matrix.NodeFault.restarted;
 import static io.meshd.testcluster.matrix.Row.Excuse.atFirst;
 import static io.meshd.testcluster.matrix.Row.Excuse.untilHealed;
@@ -31,6 +33,7 @@ import static io.meshd.testcluster.matrix.Row.Role.FOLLOWER;
 import static io.meshd.testcluster.matrix.Row.Role.LEADER;
 import static io.meshd.testcluster.matrix.Row.Role.WORKER;
 
+import io.meshd.testcluster.matrix.FloatingRun.Outcome;
 import io.meshd.testcluster.matrix.MatrixCluster.Equipment;
 import io.meshd.testcluster.matrix.Row.Excuse;
 import java.util.List;
@@ -92,7 +95,8 @@ final class FailureTable {
   private FailureTable() {}
 
   static Stream<Row> rows() {
-    return Stream.of(disks(), daemons(), ports(), links(), hosts()).flatMap(List::stream);
+    return Stream.of(disks(), daemons(), ports(), links(), floatingAddresses(), hosts())
+        .flatMap(List::stream);
   }
 
   private static List<Row> disks() {
@@ -177,6 +181,30 @@ final class FailureTable {
         new Row("loss", loss(10), PAST_DOWN, LEADER, EBPF_WORKER)
             .doctor(new Diagnosis(" loss: ", "loss|bulk", "MTU"))
             .except(RETRANSMISSIONS));
+  }
+
+  private static List<Row> floatingAddresses() {
+    Excuse moving =
+        atFirst(
+            FloatingRun.MOVE_SECONDS, "the holder has to notice the fault", FLOATING_ADDRESS_FAILS);
+    return List.of(
+        new Row("floating-reaches-no-task", blocked(4789), PAST_DOWN, WORKER)
+            .floatingAddress(Outcome.MOVES)
+            .except(moving),
+        new Row("floating-cut-from-all", cutFromAllNodes(), PAST_DOWN, LEADER)
+            .floatingAddress(Outcome.MOVES_FROM_TASK)
+            .except(moving),
+        new Row(
+                "floating-nobody-serves",
+                blocked(4789).on(FloatingRun.TASK_NODE),
+                PAST_DOWN,
+                WORKER)
+            .floatingAddress(Outcome.STAYS_WITHOUT_SUCCESSOR)
+            .except(untilHealed("no possible holder reaches the task", FLOATING_ADDRESS_FAILS)),
+        new Row("floating-2377-blocked", blocked(2377), PAST_DOWN, WORKER)
+            .floatingAddress(Outcome.STAYS),
+        new Row("floating-managers-killed", managersKilled(), PAST_DOWN, WORKER)
+            .floatingAddress(Outcome.STAYS));
   }
 
   private static List<Row> hosts() {

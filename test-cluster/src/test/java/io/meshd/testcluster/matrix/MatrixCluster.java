@@ -63,7 +63,7 @@ final class MatrixCluster implements AutoCloseable {
     }
   }
 
-  private static void concurrently(List<String> nodes, Consumer<String> step) {
+  static void concurrently(List<String> nodes, Consumer<String> step) {
     CompletableFuture.allOf(
             nodes.stream()
                 .map(

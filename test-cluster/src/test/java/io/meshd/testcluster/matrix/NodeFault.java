@@ -13,6 +13,11 @@ interface NodeFault {
   /** Begins the fault, and returns what ends it. */
   Runnable begin(MatrixCluster nodes, String sick);
 
+  /** The same fault on a fixed node. */
+  default NodeFault on(String node) {
+    return (nodes, _) -> begin(nodes, node);
+  }
+
   /** Takes two actions of the script {@code lib/disk}. */
   static NodeFault disk(String begin, String end) {
     return (nodes, sick) -> {
@@ -55,6 +60,13 @@ interface NodeFault {
     return (nodes, sick) -> {
       nodes.cluster().kill(sick);
       return () -> nodes.start(sick);
+    };
+  }
+
+  static NodeFault managersKilled() {
+    return (nodes, _) -> {
+      MatrixCluster.MANAGERS.forEach(nodes.cluster()::kill);
+      return () -> MatrixCluster.concurrently(MatrixCluster.MANAGERS, nodes::start);
     };
   }
 

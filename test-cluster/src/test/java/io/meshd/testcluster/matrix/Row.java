@@ -57,6 +57,7 @@ final class Row {
   boolean linkToLeader;
 
   boolean getsNewRules;
+  FloatingRun.@Nullable Outcome floating;
 
   /**
    * @param seconds how long the fault lasts; with a diagnosis, also until the service has changed
@@ -92,6 +93,12 @@ final class Row {
   /** The sick node must enforce a rule that is added during the fault. */
   Row getsNewRules() {
     getsNewRules = true;
+    return this;
+  }
+
+  /** The row is about a floating address, which the sick node holds. */
+  Row floatingAddress(FloatingRun.Outcome expected) {
+    floating = expected;
     return this;
   }
 

@@ -1,6 +1,7 @@
 /**
  * The failure matrix: one node is sick, while a service changes and clients use every node. {@code
- * FailureTable} has the rows, and {@code CellRun} the steps of a cell. It sees only what users see.
+ * FailureTable} has the rows, and {@code CellRun} and {@code FloatingRun} the steps of a cell. It
+ * sees only what users see.
  */
 @NullMarked
 package io.meshd.testcluster.matrix;
