@@ -105,28 +105,13 @@ record ClusterSnapshot(List<String> records, List<String> hosts) {
    * later listing would miss it.
    */
   public static ClusterSnapshot whenReady(Cluster cluster) {
-    double joined = gauge(cluster, "n1", "meshd_state_version");
-    for (String node : SharedCluster.NODES) {
-      CommandWait.await(node + " has applied version " + joined + " of the state")
-          .until(() -> gauge(cluster, node, "meshd_served_state_version") >= joined);
-    }
+    ServedState.await(cluster);
     return CommandWait.await("every node is ready, and two listings of the hosts agree")
         .until(
             () -> of(cluster),
             snapshot ->
                 snapshot.readyNodes() == SharedCluster.NODES.size()
                     && difference(snapshot.hosts, hosts(cluster)).isEmpty());
-  }
-
-  /** A metric of a node; -1 while the node does not have it. */
-  private static double gauge(Cluster cluster, String node, String name) {
-    return cluster
-        .sh(node, "curl -fs --unix-socket /run/meshd/meshd.sock http://localhost/metrics")
-        .lines()
-        .filter(line -> line.startsWith(name + " "))
-        .mapToDouble(line -> Double.parseDouble(line.substring(name.length())))
-        .findFirst()
-        .orElse(-1);
   }
 
   private long readyNodes() {

@@ -13,6 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.dataplane.sys.Netns;
 import io.meshd.testcluster.harness.Cluster;
+import io.meshd.testcluster.harness.NameLookup;
 import io.meshd.testcluster.matrix.ClientLoop.Meaning;
 import io.meshd.testcluster.matrix.ClientLoop.Sample;
 import java.io.Closeable;

@@ -1,0 +1,104 @@
+package io.meshd.testcluster.access;
+
+import io.meshd.api.Access;
+import io.meshd.api.Access.Admission;
+import io.meshd.api.Access.Kind;
+import io.meshd.api.Access.Way;
+import io.meshd.api.Json;
+import io.meshd.testcluster.access.Attempt.ViaBridge;
+import io.meshd.testcluster.access.Attempt.ViaNetwork;
+import io.meshd.testcluster.access.Attempt.ViaPort;
+import io.meshd.testcluster.access.Party.Replica;
+import io.meshd.testcluster.access.StackPlan.Overlay;
+import io.meshd.testcluster.access.StackPlan.Published;
+import io.meshd.testcluster.harness.Cluster;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/** Reads {@code meshctl service access} as a user would, and compares it with the model. */
+record AccessComparison(ReferenceModel model, Differences differences) {
+  void compare(Cluster cluster, List<Attempt> attempts) throws IOException {
+    String json = cluster.meshctl(List.of("service", "access", "--format", "json"));
+    List<Way> ways = Json.MAPPER.readValue(json, Access.Report.class).ways();
+    for (Attempt attempt : attempts) {
+      if (model.hasPath(attempt)) {
+        List<Way> lines = ways.stream().filter(way -> describes(way, attempt)).toList();
+        differences.expect("access has lines", 1, lines.size(), attempt);
+        lines.forEach(way -> compareLine(way, attempt));
+      }
+    }
+    for (Way way : ways) {
+      if (attempts.stream().noneMatch(attempt -> describes(way, attempt))) {
+        differences.add("access shows a way that the stack does not have", way);
+      }
+    }
+  }
+
+  private static boolean describes(Way way, Attempt attempt) {
+    Access.Port port = way.port();
+    return way.service().equals(attempt.server().fullName())
+        && switch (attempt.via()) {
+          case ViaBridge _ -> false;
+          case ViaNetwork on ->
+              way.kind() == Kind.OVERLAY && way.networks().contains(on.network().fullName());
+          case ViaPort at ->
+              port != null
+                  && way.kind() == kind(at.port())
+                  && port.published() == attempt.port()
+                  && port.protocol().equals(attempt.protocol())
+                  && (port.address() == null || attempt.address().equals(port.address()));
+        };
+  }
+
+  private static Kind kind(Published port) {
+    return port.hostMode() ? Kind.HOST : port.floating().isEmpty() ? Kind.INGRESS : Kind.FLOATING;
+  }
+
+  private void compareLine(Way way, Attempt attempt) {
+    boolean admitted = way.admitted().stream().anyMatch(one -> admits(one, attempt));
+    differences.expect("access admits", model.arrives(attempt), admitted, attempt);
+    Optional<Overlay> carrier = model.carrier(attempt);
+    differences.expect(
+        "access says encrypted",
+        carrier.map(Overlay::encrypted),
+        Optional.ofNullable(way.encrypted()),
+        attempt);
+    differences.expect(
+        "access names networks",
+        carrier.map(Overlay::fullName).stream().toList(),
+        way.networks(),
+        attempt);
+    boolean snat =
+        attempt.via() instanceof ViaPort at && !at.port().hostMode() && !at.port().preserves();
+    differences.expect(
+        "access says the task sees", snat ? "node" : "client", way.clientAddress(), attempt);
+    if (model.bypassesPolicy(attempt)) {
+      differences.expect("access flags the policy", true, flags(way, "policy"), attempt);
+    }
+    if (attempt.via() instanceof ViaPort && carrier.isPresent()) {
+      boolean undone =
+          attempt.server().publishNetwork() == null
+              && !model.isEncrypted(attempt)
+              && attempt.server().networks().stream().anyMatch(Overlay::encrypted);
+      differences.expect("access flags encryption", undone, flags(way, "encryption"), attempt);
+    }
+  }
+
+  private static boolean flags(Way way, String undone) {
+    return way.flags().stream().anyMatch(flag -> flag.undoes().equals(undone));
+  }
+
+  private static boolean admits(Admission admission, Attempt attempt) {
+    return List.of("any", attempt.protocol()).contains(admission.protocol())
+        && admission.firstPort() <= attempt.targetPort()
+        && attempt.targetPort() <= admission.lastPort()
+        && (admission.client().equals(Access.EVERYBODY) || names(admission.client(), attempt));
+  }
+
+  private static boolean names(String client, Attempt attempt) {
+    return (attempt.via() instanceof ViaNetwork && attempt.client() instanceof Replica task)
+        ? client.equals(task.service().fullName())
+        : ReferenceModel.contains(client, ReferenceModel.source(attempt));
+  }
+}

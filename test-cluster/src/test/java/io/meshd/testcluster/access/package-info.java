@@ -1,0 +1,10 @@
+/**
+ * Checks with real packets who can reach a service. {@code StackGenerator} draws a stack, {@code
+ * ReferenceModel} says what each {@code Attempt} must give, and {@code RandomStacksTest} compares
+ * that with the traffic, {@code service access} and {@code trace}. The model uses none of meshd's
+ * code.
+ */
+@NullMarked
+package io.meshd.testcluster.access;
+
+import org.jspecify.annotations.NullMarked;
