@@ -40,6 +40,7 @@ record NodeInspection(
         forwarding.names(),
         forwarding.ingress(),
         this::missingServer,
+        this::runningNetns,
         forwarding.floating().statuses());
   }
 

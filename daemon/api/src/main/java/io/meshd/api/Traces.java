@@ -119,9 +119,10 @@ public final class Traces {
     @JsonSubTypes.Type(value = Receive.class, name = "receive"),
     @JsonSubTypes.Type(value = Connect.class, name = "connect"),
     @JsonSubTypes.Type(value = Listen.class, name = "listen"),
-    @JsonSubTypes.Type(value = Floating.class, name = "floating")
+    @JsonSubTypes.Type(value = Floating.class, name = "floating"),
+    @JsonSubTypes.Type(value = Egress.class, name = "egress")
   })
-  public sealed interface Question permits Name, Send, Receive, Connect, Listen, Floating {}
+  public sealed interface Question permits Name, Send, Receive, Connect, Listen, Floating, Egress {}
 
   /** Asks what the name server at a gateway answers to a client. Addresses are dotted IPv4. */
   public record Name(
@@ -185,6 +186,11 @@ public final class Traces {
       @JsonProperty("Destination") @Nullable String destination)
       implements Question {}
 
+  /** Asks from which address a task sends to its own node. Nodes of 0.3 refuse the question. */
+  public record Egress(
+      @JsonProperty("TaskID") String taskId, @JsonProperty("Destination") String destination)
+      implements Question {}
+
   /** Asks who holds a floating address. A manager asks only itself. */
   public record Floating(@JsonProperty("Address") String address) implements Question {}
 
@@ -204,13 +210,14 @@ public final class Traces {
       @JsonProperty("Frame") @Nullable Frame frame,
       @JsonProperty("Port") @Nullable Port port,
       @JsonProperty("Server") @Nullable Server server,
-      @JsonProperty("Holders") @Nullable Holders holders) {
+      @JsonProperty("Holders") @Nullable Holders holders,
+      @JsonProperty("Egress") @Nullable String egress) {
     public Found(
         @Nullable Names names,
         @Nullable Frame frame,
         @Nullable Port port,
         @Nullable Server server) {
-      this(names, frame, port, server, null);
+      this(names, frame, port, server, null, null);
     }
   }
 

@@ -16,13 +16,17 @@ import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.PolicyVerdict;
 import io.meshd.dataplane.Probe;
 import io.meshd.dataplane.ProbeStep;
+import io.meshd.dataplane.sys.Netns;
 import java.io.IOException;
+import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +41,7 @@ public final class NodeTrace {
   private final NodeNames names;
   private final Ingress ingress;
   private final Servers servers;
+  private final Function<String, @Nullable Path> taskNamespaces;
   private final List<FloatingStatus> floating;
 
   /** Finds out whether this node's tasks listen. */
@@ -56,11 +61,13 @@ public final class NodeTrace {
       NodeNames names,
       Ingress ingress,
       Servers servers,
+      Function<String, @Nullable Path> taskNamespaces,
       List<FloatingStatus> floating) {
     this.dataplane = dataplane;
     this.names = names;
     this.ingress = ingress;
     this.servers = servers;
+    this.taskNamespaces = taskNamespaces;
     this.floating = floating;
   }
 
@@ -89,7 +96,8 @@ public final class NodeTrace {
       }
       case Traces.Connect connect -> new Traces.Found(null, null, connect(connect), null);
       case Traces.Listen listen -> new Traces.Found(null, null, null, server(listen));
-      case Traces.Floating asked -> new Traces.Found(null, null, null, null, holders(asked));
+      case Traces.Floating asked -> new Traces.Found(null, null, null, null, holders(asked), null);
+      case Traces.Egress asked -> new Traces.Found(null, null, null, null, null, egress(asked));
     };
   }
 
@@ -99,6 +107,18 @@ public final class NodeTrace {
         .map(status -> new Traces.Holders(status.holders(), status.text()))
         .findAny()
         .orElse(null);
+  }
+
+  /** Connecting a UDP socket chooses its address, and sends nothing. */
+  private @Nullable String egress(Traces.Egress asked) throws IOException {
+    Path netns = taskNamespaces.apply(asked.taskId());
+    if (netns == null) {
+      return null;
+    }
+    try (DatagramSocket socket = Netns.callIo(netns, DatagramSocket::new)) {
+      socket.connect(new InetSocketAddress(InetAddress.ofLiteral(asked.destination()), 1));
+      return socket.getLocalAddress().getHostAddress();
+    }
   }
 
   private Traces.Server server(Traces.Listen listen) {

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /** Finds the tasks, endpoints and nodes of a trace in the state. */
 public final class TraceLookup {
   /** A documentation address (RFC 5737) for a client without one. */
-  private static final String SOME_CLIENT = "192.0.2.1";
+  static final String SOME_CLIENT = "192.0.2.1";
 
   private static final String ENDPOINT = "endpoint";
 

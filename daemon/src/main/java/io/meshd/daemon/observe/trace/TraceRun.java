@@ -98,6 +98,16 @@ final class TraceRun {
     }
   }
 
+  /** A task's source address towards its own node; null if that node cannot tell. */
+  @Nullable String egressAddress(NodeRecord node, String taskId, String destination)
+      throws InterruptedException {
+    try {
+      return nodes.ask(node, new Traces.Egress(taskId, destination)).egress();
+    } catch (IOException _) {
+      return null; // an earlier version, which does not support the question
+    }
+  }
+
   NodeRecord node(String id) throws Stop {
     NodeRecord node = state.nodes().get(id);
     if (node == null) {

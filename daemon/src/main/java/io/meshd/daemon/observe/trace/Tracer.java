@@ -190,7 +190,14 @@ final class Tracer {
     if (node == null || port == 0) {
       throw new TraceRun.Stop(Outcome.LEAVES, null, "an address outside the overlay networks");
     }
-    tracePublishedPort(node, sender.address(), address);
+    String own =
+        task && node.id().equals(sender.id())
+            ? run.egressAddress(node, place.owner().id(), address)
+            : null;
+    if (own != null) {
+      run.hop(node.id(), "way-out", "the packet stays on this node, so its source remains " + own);
+    }
+    tracePublishedPort(node, own == null ? sender.address() : own, address);
   }
 
   private boolean isInternal(Attachment attachment) {
@@ -221,7 +228,7 @@ final class Tracer {
     AllowListTrace.check(run, state, node, name, client, asked);
     Traces.Port found = run.ask(node.id(), new Traces.Connect(word, port, client, asked)).port();
     if (found == null) {
-      traceHostPort(node, name, word);
+      traceHostPort(node, name, word, client.contains(":"));
       return;
     }
     if (found.problem() != null) {
@@ -290,6 +297,10 @@ final class Tracer {
       source = found.standIn().address();
       slice = found.standIn().port();
     }
+    if (source.contains(":")) {
+      source = TraceLookup.SOME_CLIENT; // the switches' dry runs take only IPv4
+      run.hop(node.id(), "name", client + " takes the same path as the IPv4 client " + source);
+    }
     overlay.follow(
         node.id(),
         new Traces.Owner("node", ""),
@@ -309,7 +320,7 @@ final class Tracer {
     throw TraceRun.end(End.NOT_ATTACHED);
   }
 
-  private void traceHostPort(NodeRecord node, String name, String word)
+  private void traceHostPort(NodeRecord node, String name, String word, boolean ipv6)
       throws TraceRun.Stop, InterruptedException {
     for (TaskRecord task : state.tasks().values()) {
       List<Services.PortConfig> ports = task.status().hostPorts();
@@ -319,10 +330,20 @@ final class Tracer {
       for (Services.PortConfig each : ports) {
         Integer published = each.publishedPort();
         if (published != null && published == port && word.equals(each.protocol())) {
+          if (ipv6 && task.status().containerId() == null) {
+            throw new TraceRun.Stop(
+                Outcome.ENDS,
+                End.PORT_NOT_PUBLISHED.word(),
+                "the host-mode ports of a process task accept only IPv4");
+          }
+          String by =
+              ipv6
+                  ? "the Docker Engine, whose proxy hides an IPv6 client's address"
+                  : "the kernel (DNAT)";
           run.hop(
               node.id(),
               "host-port",
-              "%s is forwarded to task %s by the kernel (DNAT)".formatted(name, task.name()));
+              "%s is forwarded to task %s by %s".formatted(name, task.name(), by));
           run.requireServer(node.id(), task.id(), protocol, each.targetPort(), null);
           return;
         }
