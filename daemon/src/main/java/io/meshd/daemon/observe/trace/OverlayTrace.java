@@ -86,6 +86,14 @@ final class OverlayTrace {
     Arrival arrival = deliver(nodeId, sent, "deliver");
     requireServer(
         arrival.nodeId, arrival.owner, arrival.frame.destination(), packet.destinationPort());
+    if (sent.service() != null && arrival.owner.equals(owner)) {
+      // A dry run stores no flow, so the switch would take this reply for a new connection.
+      run.hop(
+          nodeId,
+          "answer",
+          "the source is its own backend, and replies through " + packet.destination());
+      return;
+    }
     Packet back =
         new Packet(
                 arrival.frame.source(),
