@@ -708,7 +708,7 @@ public final class LoopDataplane implements Dataplane {
       Libc.close(steering);
     }
     taps.clear();
-    policies.tick();
+    policies.unshare();
     flowCache.close();
     balancer.close();
     replayWindows.close();

@@ -68,6 +68,14 @@ public final class FlowDirections {
     shared = true;
   }
 
+  /** The reverse of {@link #moveTo}. */
+  void moveBack() {
+    if (shared) {
+      memory = stored.copyFrom(memory);
+      shared = false;
+    }
+  }
+
   /** Advances the clock by a second, and copies the programs' memory for the next process. */
   void tick() {
     MemorySegment m = memory;

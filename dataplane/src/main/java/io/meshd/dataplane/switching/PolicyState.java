@@ -114,7 +114,13 @@ public final class PolicyState {
     flowsByFile.values().forEach(flows -> flows.forEachAccepted(ports));
   }
 
-  /** Ages and stores the directions of flows; to be called every second, and at the end. */
+  /** Stores the directions, and releases the programs' memory, whose mapping keeps their map. */
+  public void unshare() {
+    directions.moveBack();
+    serverPorts = _ -> {};
+  }
+
+  /** Ages and stores the directions of flows; to be called every second. */
   public void tick() {
     directions.tick();
   }
