@@ -21,8 +21,7 @@ final class AccessText {
     Set<String> warnings = new LinkedHashSet<>();
     for (Way way : report.ways()) {
       lines.add(
-          String.join(
-              "\t", way.service(), name(way), way.clientAddress(), encrypted(way), admitted(way)));
+          String.join("\t", way.service(), name(way), seen(way), encrypted(way), admitted(way)));
       for (Access.Flag flag : way.flags()) {
         warnings.add(
             "\n(!) %s: %s\n    fix: %s\n".formatted(way.service(), flag.text(), flag.fix()));
@@ -43,6 +42,11 @@ final class AccessText {
         + " "
         + (port == null ? way.networks().getFirst() : port.describe())
         + (way.flags().isEmpty() ? "" : " (!)");
+  }
+
+  private static String seen(Way way) {
+    return way.clientAddress()
+        + (way.ipv6Clients() == null ? "" : " (IPv6: " + way.ipv6Clients() + ")");
   }
 
   private static String encrypted(Way way) {

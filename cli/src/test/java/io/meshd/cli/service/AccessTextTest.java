@@ -22,8 +22,18 @@ class AccessTextTest {
     List<Access.Flag> flags = List.of(new Access.Flag("policy", "it is open", "close it"));
     List<Way> ways =
         List.of(
-            new Way("db", Kind.OVERLAY, back, null, rules, false, "client", true, List.of()),
-            new Way("db", Kind.FLOATING, back, port, List.of(), false, "node", true, flags),
+            new Way("db", Kind.OVERLAY, back, null, rules, false, "client", null, true, List.of()),
+            new Way(
+                "db",
+                Kind.FLOATING,
+                back,
+                port,
+                List.of(),
+                false,
+                "client",
+                "refused",
+                true,
+                flags),
             new Way(
                 "web",
                 Kind.OVERLAY,
@@ -32,6 +42,7 @@ class AccessTextTest {
                 List.of(Admission.ALL),
                 true,
                 "client",
+                null,
                 true,
                 List.of()));
 
@@ -39,7 +50,7 @@ class AccessTextTest {
         """
         SERVICE|WAY IN|TASK SEES|ENCRYPTED|ADMITS
         db|overlay back|client|yes|app, everybody:icmp, sip:5060-5061/udp
-        db|floating [fd00::5]:81->80/tcp (!)|node|yes (back)|nobody
+        db|floating [fd00::5]:81->80/tcp (!)|client (IPv6: refused)|yes (back)|nobody
         web|overlay back|client|yes|everybody (audit mode)
 
         (!) db: it is open

@@ -45,6 +45,8 @@ public final class Access {
    * @param audit whether everybody is admitted only because the policy is in audit mode
    * @param clientAddress what the task sees: client, node, or proxy-v2 for the node's address and a
    *     PROXY header
+   * @param ipv6Clients what happens to IPv6 clients instead, or null: stand-in, bridge (the task
+   *     sees its bridge's gateway), or refused
    * @param encrypted between nodes; null if meshd carries none of this traffic between nodes
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -56,11 +58,21 @@ public final class Access {
       @JsonProperty("Admitted") List<Admission> admitted,
       @JsonProperty("Audit") boolean audit,
       @JsonProperty("ClientAddress") String clientAddress,
+      @JsonProperty("IPv6Clients") @Nullable String ipv6Clients,
       @JsonProperty("Encrypted") @Nullable Boolean encrypted,
       @JsonProperty("Flags") List<Flag> flags) {
     public Way with(List<Flag> found) {
       return new Way(
-          service, kind, networks, port, admitted, audit, clientAddress, encrypted, found);
+          service,
+          kind,
+          networks,
+          port,
+          admitted,
+          audit,
+          clientAddress,
+          ipv6Clients,
+          encrypted,
+          found);
     }
 
     /** The port or the network, for a sentence. */

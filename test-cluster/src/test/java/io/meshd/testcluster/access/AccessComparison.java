@@ -73,6 +73,14 @@ record AccessComparison(ReferenceModel model, Differences differences) {
         attempt.via() instanceof ViaPort at && !at.port().hostMode() && !at.port().preserves();
     differences.expect(
         "access says the task sees", snat ? "node" : "client", way.clientAddress(), attempt);
+    if (attempt.ipv6()) {
+      String other = model.seen(attempt).equals(ReferenceModel.STAND_INS) ? "stand-in" : null;
+      differences.expect(
+          "access says of IPv6 clients",
+          Optional.ofNullable(ReferenceModel.usesDockerProxy(attempt) ? "bridge" : other),
+          Optional.ofNullable(way.ipv6Clients()),
+          attempt);
+    }
     if (model.bypassesPolicy(attempt)) {
       differences.expect("access flags the policy", true, flags(way, "policy"), attempt);
     }

@@ -18,7 +18,7 @@ import java.util.Optional;
 
 /** What the documentation promises for an attempt, written as plainly as possible. */
 record ReferenceModel(StackPlan plan, StackRules rules) {
-  private static final String STAND_INS = "240.0.0.0/4";
+  static final String STAND_INS = "240.0.0.0/4";
   private static final String BRIDGES = "172.16.0.0/12";
 
   boolean arrives(Attempt attempt) {

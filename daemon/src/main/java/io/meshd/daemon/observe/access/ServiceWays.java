@@ -31,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 /** Lists the ways into one service, including those that only its outdated tasks have. Pure. */
 final class ServiceWays {
   private static final String CLIENT = "client";
+  private static final String REFUSED = "refused";
 
   private final ClusterState state;
   private final ClusterTables tables;
@@ -93,6 +94,7 @@ final class ServiceWays {
         admitted,
         group.mode() == Mode.AUDIT,
         CLIENT,
+        null,
         network.encrypted(),
         List.of());
   }
@@ -133,6 +135,7 @@ final class ServiceWays {
         List.of(Admission.ALL),
         false,
         CLIENT,
+        null,
         null,
         List.of());
   }
@@ -182,8 +185,20 @@ final class ServiceWays {
           case PROXY_V2 -> "proxy-v2";
           case PRESERVE -> CLIENT;
         },
+        ipv6Clients(port, carriers),
         carriers.isEmpty() ? null : carriers.stream().allMatch(NetworkRecord::encrypted),
         List.of());
+  }
+
+  /** An IPv6 client's address can be preserved only on a network with IPv6. */
+  private static @Nullable String ipv6Clients(IngressPort port, List<NetworkRecord> carriers) {
+    String address = port.hostIp();
+    if (port.clientAddress() != IngressPort.ClientAddress.PRESERVE
+        || (address != null && !address.contains(":"))
+        || carriers.stream().allMatch(network -> network.ipv6() != null)) {
+      return null;
+    }
+    return port.preserving().strict() ? REFUSED : "stand-in";
   }
 
   /** The tasks report the numbers that their nodes chose, and the ports that they still hold. */
@@ -228,6 +243,8 @@ final class ServiceWays {
             ServiceSpecs.protocol(port),
             ServiceSpecs.publishedPort(port),
             port.targetPort());
+    // The Engine's proxy relays IPv6 clients; the NAT rules of a process are for IPv4.
+    String ipv6 = ServiceSpecs.container(service.spec()) ? "bridge" : REFUSED;
     return new Way(
         service.name(),
         Kind.HOST,
@@ -236,6 +253,7 @@ final class ServiceWays {
         admitted(at, port.allow()),
         false,
         CLIENT,
+        port.hostIp() == null ? ipv6 : null,
         null,
         List.of());
   }

@@ -114,6 +114,14 @@ class AccessReportTest {
     assertEquals(expected, flags());
   }
 
+  @ParameterizedTest
+  @CsvSource({"snat,", "preserve, stand-in", "preserve-strict, refused"})
+  void saysWhatIpv6ClientsGetOnAnIpv4Network(String clientAddress, @Nullable String expected) {
+    start(spec("open", null, port(8080, "ingress", null).with(clientAddress, null, null)));
+
+    assertEquals(expected, report().ways().getLast().ipv6Clients());
+  }
+
   @Test
   void secondPortToTheSameTargetUndoesTheAllowList() {
     start(spec("open", null, port(8080, "ingress", "203.0.113.0/24"), port(8081, "host", null)));
