@@ -161,7 +161,7 @@ public final class FlowsShow extends CliCommand {
     fields.put("Network", Objects.requireNonNullElse(drop.network(), ""));
     fields.put(
         "From",
-        (TrafficText.name(drop.from(), noTrunc)
+        (TrafficText.name(sender(drop), noTrunc)
                 + " "
                 + (packet == null ? "" : TrafficText.address(packet.source())))
             .strip());
@@ -175,6 +175,13 @@ public final class FlowsShow extends CliCommand {
     fields.put("Rule", Objects.requireNonNullElse(drop.rule(), ""));
     fields.put("Frames", String.valueOf(drop.count()));
     return new Row("*flows.dropContext", fields);
+  }
+
+  /** Only a denied frame's source address has been verified; others name their port or node. */
+  private static @Nullable String sender(Drop drop) {
+    Headers packet = drop.packet();
+    String client = packet != null && Traffic.isDenial(drop) ? packet.source().name() : null;
+    return client == null ? drop.from() : client;
   }
 
   /** Whether it is a message that healthy interfaces send, and that an overlay does not need. */
