@@ -1,9 +1,12 @@
 package io.meshd.cli.swarm.migration;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 record ServiceProgress(JsonNode spec, @Nullable String hold, List<String> notes) {
   private static final Set<String> FINISHED = Set.of("complete", "failed");
   private static final Set<String> WANTED = Set.of("ready", "running");
+  private static final Pattern SLOT_TEMPLATE = Pattern.compile("\\.Task\\.(Slot|Name)");
 
   static ServiceProgress of(JsonNode service, SwarmCopy swarm) {
     JsonNode spec = service.path("Spec");
@@ -36,10 +40,11 @@ record ServiceProgress(JsonNode spec, @Nullable String hold, List<String> notes)
           notes.add("its rollback was incomplete: all tasks get the rollback's target spec");
       default -> {}
     }
+    spec = spec.deepCopy();
     return new ServiceProgress(spec, hold(service, spec, swarm, notes), notes);
   }
 
-  /** Returns why the service's tasks must not start, or null; may add a note instead. */
+  /** Returns why the service's tasks must not start, or null; may change the spec instead. */
   private static @Nullable String hold(
       JsonNode service, JsonNode spec, SwarmCopy swarm, List<String> notes) {
     JsonNode policy = spec.at("/TaskTemplate/RestartPolicy");
@@ -69,10 +74,52 @@ record ServiceProgress(JsonNode spec, @Nullable String hold, List<String> notes)
     if (finished > 0 && active.isEmpty()) {
       return "its tasks had finished, and would run again";
     }
-    if (finished > 0) {
-      notes.add("%d of its tasks had finished, and will run again".formatted(finished));
+    if (finished == 0) {
+      return null;
+    }
+    if (spec.at("/Mode/Replicated") instanceof ObjectNode replicated) {
+      return keepActiveSlots(spec, replicated, active, notes);
+    }
+    slots(swarm.tasksOf(service)).stream()
+        .filter(node -> !active.contains(node) && hasFinishedOn(node, swarm.tasksOf(service)))
+        .flatMap(node -> swarm.hostname(node).stream())
+        .sorted()
+        .forEach(hostname -> exclude(spec, hostname, notes));
+    return null;
+  }
+
+  /** Reduces the replicas to the unfinished ones. Returns why that is not enough, or null. */
+  private static @Nullable String keepActiveSlots(
+      JsonNode spec, ObjectNode replicated, Set<String> active, List<String> notes) {
+    boolean renumbered = active.stream().anyMatch(slot -> Long.parseLong(slot) > active.size());
+    if (renumbered && SLOT_TEMPLATE.matcher(spec.toString()).find()) {
+      return "some of its tasks had finished, and the others would get their slot numbers";
+    }
+    long replicas = replicated.path("Replicas").asLong(1);
+    if (active.size() < replicas) {
+      replicated.put("Replicas", active.size());
+      notes.add(
+          "scaled to %d of %d replicas because the other tasks had finished; to run them again: meshctl service scale %s=%d"
+              .formatted(active.size(), replicas, spec.path("Name").asText(), replicas));
     }
     return null;
+  }
+
+  /** Only the last task counts: on a drained node, it was shut down and did not finish. */
+  private static boolean hasFinishedOn(String node, Stream<JsonNode> tasks) {
+    return tasks
+        .filter(task -> task.path("NodeID").asText().equals(node))
+        .max(Comparator.comparing(task -> task.at("/Status/Timestamp").asText()))
+        .filter(ServiceProgress::isFinished)
+        .isPresent();
+  }
+
+  private static void exclude(JsonNode spec, String hostname, List<String> notes) {
+    String constraint = "node.hostname!=" + hostname;
+    spec.withObject("/TaskTemplate/Placement").withArrayProperty("Constraints").add(constraint);
+    notes.add(
+        "its task on %s had finished; to run it again: meshctl service update --constraint-rm '%s' %s"
+            .formatted(hostname, constraint, spec.path("Name").asText()));
   }
 
   private static boolean isFinished(JsonNode task) {

@@ -7,6 +7,7 @@ import io.meshd.cli.grammar.Failure;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Comparator;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -69,6 +70,11 @@ record SwarmCopy(JsonNode root) {
 
   Stream<JsonNode> nodes() {
     return sorted("Nodes", "/Description/Hostname");
+  }
+
+  /** The hostname of a node; empty for one that was removed. */
+  Optional<String> hostname(String nodeId) {
+    return nodes().filter(node -> node.path("ID").asText().equals(nodeId)).map(ClusterObjects::hostname).findAny();
   }
 
   Stream<JsonNode> services() {

@@ -3,6 +3,7 @@ package io.meshd.cli.swarm.migration;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
@@ -95,7 +96,7 @@ final class ServiceProgressTest {
     "on-failure, 1:shutdown:failed 1:shutdown:complete, 0, 1",
     "none,       1:running:running,                     1, 0",
     "none,       1:shutdown:complete 1:running:running, 1, 0",
-    "none,       1:shutdown:complete 2:running:running, 1, 1",
+    "none,       1:shutdown:complete 2:running:running, 1, 0",
     "on-failure, 1:shutdown:failed 1:ready:ready,       1, 0",
     "any,        1:running:complete,                    1, 0"
   })
@@ -105,6 +106,32 @@ final class ServiceProgressTest {
     ImportStep.Create seed = created("seed");
     assertEquals(replicas, replicas(seed));
     assertEquals(notes, seed.notes().size(), seed.notes().toString());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "plain,          1:shutdown:complete 2:running:running 3:running:running, 2",
+    "{{.Task.Slot}}, 1:running:running 2:running:running 3:shutdown:complete, 2",
+    "{{.Task.Slot}}, 1:shutdown:complete 2:running:running 3:running:running, 0"
+  })
+  void partlyFinishedServiceRepeatsNoTask(String hostname, String tasks, int replicas) {
+    service("seed").withObject("/Spec/Mode/Replicated").put("Replicas", 3);
+    service("seed").withObject("/Spec/TaskTemplate/ContainerSpec").put("Hostname", hostname);
+    addTasks(tasks);
+    assertEquals(replicas, replicas(created("seed")));
+    assertTrue(created("seed").notes().getFirst().endsWith("meshctl service scale seed=3"));
+  }
+
+  @Test
+  void partlyFinishedGlobalServiceAvoidsNodesWhereItFinished() {
+    service("seed").withObject("/Spec").putObject("Mode").putObject("Global");
+    service("seed").withObject("/Spec/TaskTemplate").remove("Placement");
+    addTasks("0:shutdown:complete 0:running:running");
+    JsonNode node = swarm.nodes().toList().getFirst();
+    swarm.root().withObject("/Tasks/0").set("NodeID", node.path("ID"));
+    assertEquals(
+        "[\"node.hostname!=" + ClusterObjects.hostname(node) + "\"]",
+        created("seed").body().at("/TaskTemplate/Placement/Constraints").toString());
   }
 
   private void addTasks(String tasks) {
