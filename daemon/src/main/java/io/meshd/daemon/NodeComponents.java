@@ -159,6 +159,11 @@ final class NodeComponents implements AutoCloseable {
     reconciler.close();
   }
 
+  /** Takes the user's containers off the cluster's networks. */
+  void disconnectContainers() {
+    plugin.disconnectContainers();
+  }
+
   /** Ends the tasks and removes everything that was made for them. */
   void leave() throws LinuxException {
     ErrorList errors = new ErrorList();

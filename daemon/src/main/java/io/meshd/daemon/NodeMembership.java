@@ -280,6 +280,7 @@ final class NodeMembership implements AutoCloseable {
     if (now.member() instanceof ManagerMember manager && !force) {
       throw new ApiException(503, LeaveWarning.of(manager));
     }
+    now.components().disconnectContainers(); // only a member can return their addresses
     end(now);
   }
 

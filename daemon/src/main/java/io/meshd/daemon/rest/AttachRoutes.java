@@ -7,32 +7,32 @@ import io.meshd.api.Json;
 import io.meshd.api.Paths;
 import io.meshd.daemon.control.SwarmControl;
 import io.meshd.daemon.docker.engine.Engine;
+import io.meshd.daemon.docker.engine.EngineAnswer;
 import io.meshd.daemon.docker.engine.NoEngineException;
+import io.meshd.daemon.docker.engine.UserContainer;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.JsonBody;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
-import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.NetworkRecord;
-import io.meshd.daemon.state.NodeLocalNetwork;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.UnaryOperator;
-import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Attaches the Engine's containers to networks of the cluster: creates the mirror in the Engine
  * first, and replaces the cluster's network IDs in the request by names, which the Engine knows.
  */
 final class AttachRoutes {
-  /** The length of IDs in tables. Shorter ones could be names of the Engine's networks. */
-  private static final int SHORT_ID = 12;
+  private static final Logger LOG = LoggerFactory.getLogger(AttachRoutes.class);
 
   private final SwarmControl control;
   private final Engine engine;
   private final EngineNetworkMirror mirror;
-  private final NodeLocalNetworks nodeLocal;
+  private final ContainerNetworks networks;
+  private final EngineRoutes relay;
   private final UnaryOperator<String> mountSources;
 
   /** {@code mountSources}: gives the path that a new container mounts in place of another. */
@@ -40,16 +40,22 @@ final class AttachRoutes {
       SwarmControl control,
       Engine engine,
       EngineNetworkMirror mirror,
+      EngineRoutes relay,
       UnaryOperator<String> mountSources) {
     this.mountSources = mountSources;
     this.control = control;
     this.engine = engine;
     this.mirror = mirror;
-    this.nodeLocal = new NodeLocalNetworks(engine);
+    this.networks = new ContainerNetworks(control, engine, mirror);
+    this.relay = relay;
   }
 
   void addTo(Routes routes) {
     routes.add(Access.LOCAL, "POST", Paths.CONTAINERS + "/create", this::create);
+    routes.add(Access.LOCAL, "POST", Paths.CONTAINERS + "/{id}/start", this::start);
+    routes.add(Access.LOCAL, "POST", Paths.CONTAINERS + "/{id}/restart", this::start);
+    routes.add(
+        Access.LOCAL, "POST", Paths.MESH + Paths.CONTAINERS + "/{id}/prepare", this::prepare);
     routes.add(
         Access.LOCAL,
         "POST",
@@ -62,35 +68,46 @@ final class AttachRoutes {
         exchange -> attach(exchange, "disconnect"));
   }
 
-  /**
-   * The name of the cluster's network of that name, ID, or ID as {@code network ls} shows it; null
-   * for another network.
-   *
-   * @param joins whether a container joins it, so that the Engine must have it
-   */
-  private @Nullable String clusterNetwork(String reference, boolean joins) throws IOException {
-    ClusterState state = control.state();
-    for (NetworkRecord network : state.networks().values()) {
-      if (names(reference, network.id(), network.name())) {
-        if (joins) {
-          mirror.ensure(network);
-        }
-        return network.name();
+  /** Gives the container its networks, then passes the request on. */
+  private void start(Exchange exchange) throws IOException, InterruptedException {
+    Engine.JOINING_NETWORK.readLock().lock();
+    try {
+      UserContainer container =
+          engine.answers() ? UserContainer.find(engine, exchange.param("id")) : null;
+      if (container != null) {
+        prepareStart(container);
       }
+      relay.passOrRefuse(exchange);
+    } finally {
+      Engine.JOINING_NETWORK.readLock().unlock();
     }
-    for (NodeLocalNetwork network : state.nodeLocalNetworks().values()) {
-      if (names(reference, network.id(), network.name())) {
-        if (joins) {
-          nodeLocal.ensure(network);
-        }
-        return network.name();
-      }
-    }
-    return null;
   }
 
-  private static boolean names(String reference, String id, String name) {
-    return name.equals(reference) || (reference.length() >= SHORT_ID && id.startsWith(reference));
+  private void prepareStart(UserContainer container) throws IOException {
+    try {
+      networks.prepare(container);
+    } catch (ApiException e) {
+      // With --rm the client waits for the removal, which follows only the Engine's own failure.
+      if (!container.inspected().at("/HostConfig/AutoRemove").asBoolean()) {
+        throw e;
+      }
+      LOG.warn("cannot attach container {} to its networks: {}", container.name(), e.text());
+    }
+  }
+
+  private void prepare(Exchange exchange) throws IOException {
+    Engine.JOINING_NETWORK.readLock().lock();
+    try {
+      UserContainer container = UserContainer.find(engine, exchange.param("id"));
+      if (container != null) {
+        networks.prepare(container);
+      }
+      exchange.respond(204, null);
+    } catch (NoEngineException e) {
+      throw new ApiException(503, String.valueOf(e.getMessage()));
+    } finally {
+      Engine.JOINING_NETWORK.readLock().unlock();
+    }
   }
 
   private void attach(Exchange exchange, String verb) throws IOException, InterruptedException {
@@ -100,7 +117,7 @@ final class AttachRoutes {
     byte[] body = exchange.body();
     Engine.JOINING_NETWORK.readLock().lock();
     try {
-      String network = clusterNetwork(reference, verb.equals("connect"));
+      String network = networks.clusterNetwork(reference, verb.equals("connect"));
       if (network != null) {
         path = Paths.NETWORKS + "/" + Lookup.encoded(network) + "/" + verb;
       }
@@ -110,11 +127,48 @@ final class AttachRoutes {
           && removeOwn(endpoint)) {
         body = Json.bytes(request);
       }
-      engine.pass(exchange, path, body);
+      UserContainer container =
+          verb.equals("connect")
+              ? UserContainer.find(engine, JsonBody.field(request, "Container").asText())
+              : null;
+      if (container == null) {
+        engine.pass(exchange, path, body);
+      } else {
+        connect(exchange, container, network == null ? reference : network, path, body);
+      }
     } catch (NoEngineException e) {
       throw new ApiException(503, String.valueOf(e.getMessage()));
     } finally {
       Engine.JOINING_NETWORK.readLock().unlock();
+    }
+  }
+
+  /**
+   * Connects a container. If it is on the network already, Docker Swarm refuses a running one and
+   * replaces the settings of a stopped one. For a mirror, the Engine would ignore the new settings.
+   */
+  private void connect(
+      Exchange exchange, UserContainer container, String network, String path, byte[] body)
+      throws IOException, InterruptedException {
+    JsonNode joined = container.networks().contains(network) ? mirror.find(network) : null;
+    boolean again = joined != null && ContainerNetworks.isMadeHere(joined);
+    if (again && container.isAttached(network)) {
+      throw new ApiException(
+          409, "%s is already attached to network %s".formatted(container.name(), network));
+    }
+    if (container.isRunning()) {
+      networks.prepare(container);
+    }
+    if (!again || container.isRunning()) {
+      engine.pass(exchange, path, body);
+      return;
+    }
+    container.disconnect(network);
+    try (EngineAnswer answer = engine.call("POST", exchange.apiVersion(), path, body)) {
+      if (!answer.ok()) {
+        container.connectByName(network);
+      }
+      answer.answer(exchange);
     }
   }
 
@@ -178,7 +232,7 @@ final class AttachRoutes {
 
   private boolean renameInMode(JsonNode hostConfig) throws IOException {
     String mode = JsonBody.field(hostConfig, "NetworkMode").asText();
-    String network = clusterNetwork(mode, true);
+    String network = networks.clusterNetwork(mode, true);
     if (network == null) {
       return false;
     }
@@ -193,7 +247,7 @@ final class AttachRoutes {
     boolean changed = false;
     if (config instanceof ObjectNode object) {
       for (String reference : List.copyOf(object.propertyStream().map(e -> e.getKey()).toList())) {
-        String network = clusterNetwork(reference, true);
+        String network = networks.clusterNetwork(reference, true);
         if (network != null) {
           JsonNode endpoint = object.path(reference);
           changed |= removeOwn(endpoint);

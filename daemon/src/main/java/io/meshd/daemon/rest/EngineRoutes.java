@@ -38,7 +38,7 @@ final class EngineRoutes {
     routes.add(Access.LOCAL, "GET", "/distribution/{image...}", this::distribution);
   }
 
-  private void passOrRefuse(Exchange exchange) throws IOException, InterruptedException {
+  void passOrRefuse(Exchange exchange) throws IOException, InterruptedException {
     String[] path = exchange.path().split("/", -1);
     String noun = path.length > 1 ? path[1] : "";
     if (CLUSTER_PATHS.contains(noun)) {

@@ -99,7 +99,8 @@ public record RestApi(
     LocalContainers containers = new LocalContainers(localTasks, control, engine);
     new SystemRoutes(control, host, engine, containers).addTo(routes);
     new EventRoutes(control, events, engine, clock).addTo(routes);
-    new EngineRoutes(engine, containers).addTo(routes);
+    EngineRoutes relay = new EngineRoutes(engine, containers);
+    relay.addTo(routes);
     new SwarmRoutes(cluster, ids).addTo(routes);
     new KeyRoutes(cluster).addTo(routes);
     new NetworkUpdateRoutes(cluster).addTo(routes);
@@ -114,7 +115,7 @@ public record RestApi(
     new NetworkPruneRoutes(
             new UnusedOverlays(cluster, mirror, networkRoutes::remove), engine, clock)
         .addTo(routes);
-    new AttachRoutes(control, engine, mirror, mountSources).addTo(routes);
+    new AttachRoutes(control, engine, mirror, relay, mountSources).addTo(routes);
     RandomNames names = new RandomNames(new SecureRandom());
     new ServiceRoutes(cluster, survey, versions, ids, names).addTo(routes);
     new TaskRoutes(cluster).addTo(routes);

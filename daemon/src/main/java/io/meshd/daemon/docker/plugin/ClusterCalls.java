@@ -57,6 +57,11 @@ final class ClusterCalls {
     }
   }
 
+  /** Gives this node's Engine the networks that a stopped container needs to start. */
+  void prepare(String containerId) throws IOException {
+    var _ = call("POST", Paths.MESH + Paths.CONTAINERS + "/" + containerId + "/prepare", null);
+  }
+
   void name(List<Mesh.ContainerName> containers) throws IOException {
     var _ = call("POST", Paths.CONTAINER_ENDPOINTS + "/names", new Mesh.ContainerNames(containers));
   }

@@ -39,6 +39,7 @@ final class EngineWatch implements AutoCloseable {
   private final ContainerNames names;
   private final HostsFiles hostsFiles;
   private final MissedStarts missedStarts;
+  private final WaitingContainers waiting;
   private final EngineEvents events;
   private final Thread comparing =
       Thread.ofVirtual().name("engine-look").unstarted(Supervisor.restarting(this::look));
@@ -59,7 +60,8 @@ final class EngineWatch implements AutoCloseable {
       OrphanEndpoints orphans,
       LostEndpoints lost,
       ClusterCalls cluster,
-      HostsFiles hostsFiles) {
+      HostsFiles hostsFiles,
+      WaitingContainers waiting) {
     this.engine = engine;
     this.bindings = bindings;
     this.overlays = overlays;
@@ -68,6 +70,7 @@ final class EngineWatch implements AutoCloseable {
     this.names = new ContainerNames(engine, cluster, this::soon);
     this.hostsFiles = hostsFiles;
     this.missedStarts = new MissedStarts(engine, overlays, cluster);
+    this.waiting = waiting;
     this.events = new EngineEvents(engine, "engine-events", EVENTS, this::present, _ -> soon());
   }
 
@@ -91,6 +94,9 @@ final class EngineWatch implements AutoCloseable {
       LOG.info("connected to the Docker Engine");
       missedStarts.repeat();
       rootKnown = false;
+    }
+    if (now != present) {
+      waiting.enginePresent(now);
     }
     present = now;
     wanted |= now;
@@ -176,6 +182,7 @@ final class EngineWatch implements AutoCloseable {
   public void close() {
     events.close();
     missedStarts.close();
+    waiting.close();
     comparing.interrupt();
   }
 }

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -122,7 +123,7 @@ final class MissedStarts implements AutoCloseable {
     for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       Thread.sleep(RETRY_INTERVAL);
       for (JsonNode container : missed()) {
-        start(container);
+        start(engine, container);
       }
     }
   }
@@ -140,16 +141,24 @@ final class MissedStarts implements AutoCloseable {
     return missed;
   }
 
-  /** A container that somebody stopped has no error, because a successful start clears it. */
   private static boolean isMissed(JsonNode container) {
-    String error = container.path("State").path("Error").asText();
+    return failedWith(
+        container,
+        error -> error.contains(NOT_READY) || NO_PLUGIN.stream().anyMatch(error::contains));
+  }
+
+  /**
+   * Whether a container has a restart policy, and its last start failed with such an error. One
+   * that somebody stopped has no error, because a successful start clears it.
+   */
+  static boolean failedWith(JsonNode container, Predicate<String> error) {
     return container.path("State").path("Status").asText().equals("exited")
-        && (error.contains(NOT_READY) || NO_PLUGIN.stream().anyMatch(error::contains))
+        && error.test(container.path("State").path("Error").asText())
         && POLICIES.contains(
             container.path("HostConfig").path("RestartPolicy").path("Name").asText());
   }
 
-  private void start(JsonNode container) throws IOException {
+  static void start(Engine engine, JsonNode container) throws IOException {
     String name = container.path("Name").asText().replace("/", "");
     String path = "/containers/" + container.path("Id").asText() + "/start";
     try (EngineAnswer answer = engine.ask("POST", path, null, Map.of(), START_LIMIT)) {

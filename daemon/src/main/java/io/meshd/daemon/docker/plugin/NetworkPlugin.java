@@ -33,6 +33,7 @@ public final class NetworkPlugin implements AutoCloseable {
   private final ContainerTaps taps;
   private final ManagedPlugin managed;
   private final SwarmWatch swarm;
+  private final LeaveCleanup cleanup;
 
   /**
    * Paths that the plugin uses.
@@ -75,7 +76,9 @@ public final class NetworkPlugin implements AutoCloseable {
     OrphanEndpoints orphans =
         new OrphanEndpoints(bindings, overlays, addresses, driver, removals, taps);
     LostEndpoints lost = new LostEndpoints(engine, bindings, overlays, addresses, driver, taps);
-    watch = new EngineWatch(engine, bindings, overlays, orphans, lost, cluster, hostsFiles);
+    WaitingContainers waiting = new WaitingContainers(engine, states, cluster);
+    watch =
+        new EngineWatch(engine, bindings, overlays, orphans, lost, cluster, hostsFiles, waiting);
     server = new PluginServer(watch::refused);
     SwarmDriver swarmDriver =
         new SwarmDriver(driver, bindings, overlays, cluster, removals, engine);
@@ -86,6 +89,7 @@ public final class NetworkPlugin implements AutoCloseable {
             locations.managed(),
             swarmDriver::server);
     swarm = new SwarmWatch(engine, overlays, cluster, managed::installed);
+    cleanup = new LeaveCleanup(engine);
     addRoutes();
   }
 
@@ -143,8 +147,16 @@ public final class NetworkPlugin implements AutoCloseable {
     return managed;
   }
 
+  /** Disconnects the user's containers before the node leaves, which returns their addresses. */
+  public void disconnectContainers() {
+    cleanup.disconnectContainers();
+  }
+
   /** Removes the containers' interfaces on the cluster's networks, when the node leaves it. */
   public void leave() throws LinuxException {
+    watch.close();
+    cleanup.disconnectContainers();
+    cleanup.removeNetworks();
     close();
     ErrorList errors = new ErrorList();
     for (BoundEndpoint endpoint : bindings.endpoints()) {

@@ -38,7 +38,8 @@
  * container has. While dockerd is away nothing is removed, because its containers may run.
  * dockerd's own start waits for the plugin, so meshd starts first. If meshd does not run or the
  * cluster has no leader when dockerd starts or restarts a container, MissedStarts starts the
- * container later.
+ * container later. WaitingContainers does the same for containers whose network did not exist yet,
+ * and LeaveCleanup takes containers off the networks when the node leaves.
  */
 @NullMarked
 package io.meshd.daemon.docker.plugin;

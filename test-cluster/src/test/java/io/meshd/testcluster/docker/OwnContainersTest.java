@@ -1,0 +1,79 @@
+package io.meshd.testcluster.docker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.meshd.testcluster.harness.Cluster;
+import io.meshd.testcluster.harness.CommandResult;
+import io.meshd.testcluster.harness.CommandWait;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+
+/** The user's containers on overlays that come and go. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class OwnContainersTest {
+  private static final String SLEEP = " --stop-signal KILL busybox sleep 100000";
+
+  private final Cluster cluster = Cluster.up(OwnContainersTest.class, "--nodes", "1", "--docker");
+
+  @AfterAll
+  void down() {
+    cluster.close();
+  }
+
+  private CommandResult attempt(String command) {
+    return cluster.run("n1", "sh", "-c", "docker -H unix:///run/meshd/meshd.sock " + command);
+  }
+
+  private String docker(String command) {
+    return attempt(command).orFail();
+  }
+
+  private void assertOn(String container, String address, String alias) {
+    String shown =
+        docker(
+            "inspect -f '{{range .NetworkSettings.Networks}}{{.IPAddress}} {{.Aliases}}{{end}}' "
+                + container);
+    assertTrue(shown.startsWith(address + " [" + alias), shown);
+  }
+
+  @Test
+  void leaveDisconnectsRunningContainersAndKeepsSettingsOfStoppedOnes() {
+    cluster.createNetwork("front", "--attachable", "--subnet", "10.7.0.0/24");
+    docker("run -d --name proxy" + SLEEP);
+    docker("network connect front proxy");
+    docker("run -d --name db --network front --ip 10.7.0.77 --network-alias data" + SLEEP);
+    docker("stop db");
+
+    docker("swarm leave --force");
+    assertEquals(
+        "bridge",
+        docker(
+            "inspect -f '{{range $name, $_ := .NetworkSettings.Networks}}{{$name}}{{end}}' proxy"));
+    assertEquals("", cluster.engine("n1", "network", "ls", "-q", "-f", "driver=meshd").orFail());
+    docker("restart proxy");
+
+    docker("swarm init --advertise-addr " + Cluster.address("n1"));
+    cluster.createNetwork("front", "--attachable", "--subnet", "10.7.0.0/24");
+    CommandWait.await("a start through the Engine's own socket")
+        .until(() -> cluster.engine("n1", "start", "db"), CommandResult::ok);
+    assertOn("db", "10.7.0.77", "data");
+  }
+
+  @Test
+  void containerMayBeOlderThanItsNetworkAndConnectAgainOnlyWhileStopped() {
+    docker("create --name early --network late" + SLEEP);
+    cluster.createNetwork("late", "--attachable", "--subnet", "10.8.0.0/24");
+    docker("start early");
+    String refusal = attempt("network connect late early").err();
+    assertTrue(refusal.endsWith("early is already attached to network late"), refusal);
+
+    docker("stop early");
+    docker("network connect --ip 10.8.0.88 --alias second late early");
+    assertFalse(attempt("network connect --ip6 fd00::1 late early").ok());
+    docker("start early");
+    assertOn("early", "10.8.0.88", "second");
+  }
+}
