@@ -80,6 +80,42 @@ final class SwarmImportTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "n1, always, starts by its restart policy, true",
+    "n1, no, needs docker start, false",
+    "n2, always, moves only if its node joins, false"
+  })
+  void servicesWaitOnlyForContainersThatStart(
+      String node, String policy, String outcome, boolean waits) throws IOException {
+    JsonNode saved = Json.MAPPER.readTree(Path.of(file).toFile());
+    saved.withArrayProperty("Networks").addObject().put("Name", "own").put("Driver", "overlay");
+    saved
+        .withArrayProperty("Containers")
+        .addObject()
+        .put("Name", "proxy")
+        .put("Node", node)
+        .put("Running", true)
+        .put("RestartPolicy", policy)
+        .putArray("Networks")
+        .add("own");
+    Files.writeString(Path.of(file), saved.toString());
+    try (RecordedDaemon daemon = emptyCluster()) {
+      daemon.answer("GET /nodes", 200, "[{\"Description\":{\"Hostname\":\"n1\"},\"Spec\":{}}]");
+      daemon.answer(
+          "GET /mesh/v1/endpoints", 200, "[{\"NetworkName\":\"own\",\"NodeName\":\"n1\"}]");
+      Run run = Run.of(daemon.host(), "swarm", "import", file);
+      assertTrue(
+          run.out().contains(outcome + " (node " + node + "; on own)"), run.out() + run.err());
+      assertEquals(
+          waits,
+          daemon.requests().stream()
+              .map(request -> request.target())
+              .takeWhile(target -> !target.equals("/services/create"))
+              .anyMatch("/mesh/v1/endpoints"::equals));
+    }
+  }
+
   @Test
   void secretsWithoutContentNameTheFlag() throws IOException {
     try (RecordedDaemon daemon = emptyCluster()) {
@@ -102,6 +138,7 @@ final class SwarmImportTest {
       engine.answer("GET /" + name.toLowerCase(Locale.ROOT), 200, saved.path(name).toString());
     }
     engine.answer("GET /tasks", 200, "[]");
+    engine.answer("GET /containers/json", 200, "[]");
     for (String predefined : List.of("host", "bridge")) {
       engine.answer("GET /networks/" + predefined, 200, "{}");
     }

@@ -45,6 +45,7 @@ final class ImportDryRun {
     for (ImportStep step : steps) {
       switch (step) {
         case ImportStep.Present present -> report.present(present);
+        case ImportStep.Container container -> report.container(container);
         case ImportStep.LeftOut leftOut -> report.leftOut(leftOut);
         case ImportStep.Update update -> report.changed(update, "would be updated", update.notes());
         case ImportStep.Create create when lacksContent(create) ->

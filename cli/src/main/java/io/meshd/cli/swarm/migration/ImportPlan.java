@@ -40,6 +40,7 @@ final class ImportPlan {
     swarm.secrets().forEach(secret -> payload("secret", Paths.SECRETS, secret));
     // Before the services, which are placed by the nodes' labels.
     swarm.nodes().forEach(this::node);
+    swarm.containers().forEach(one -> steps.add(AttachedContainers.step(one, swarm, here)));
     services();
   }
 

@@ -14,11 +14,19 @@ final class ImportReport {
   ImportReport(Session session, List<ImportStep> steps) {
     this.session = session;
     int width = steps.stream().mapToInt(step -> step.name().length()).max().orElse(0);
-    this.layout = "%-8s %-" + Math.max(width, 1) + "s  %s%n";
+    int kinds = steps.stream().mapToInt(step -> step.kind().length()).reduce(8, Math::max);
+    this.layout = "%-" + kinds + "s %-" + Math.max(width, 1) + "s  %s%n";
   }
 
   void present(ImportStep.Present step) {
     print(step, step.reason(), step.notes());
+  }
+
+  void container(ImportStep.Container step) {
+    print(
+        step,
+        step.outcome(),
+        List.of("node " + step.node(), "on " + String.join(", ", step.networks())));
   }
 
   void leftOut(ImportStep.LeftOut step) {

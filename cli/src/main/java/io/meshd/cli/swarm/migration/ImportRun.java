@@ -22,6 +22,9 @@ final class ImportRun {
   /** IDs here, by those in the Docker Swarm. */
   private final Map<String, String> ids;
 
+  /** The names of the created overlays whose containers have not been awaited yet. */
+  private final List<String> newOverlays = new ArrayList<>();
+
   /** {@code logins}: for the images of services; null to send none. */
   ImportRun(
       Session session, ImportPlan plan, SecretContents secrets, @Nullable RegistryLogins logins) {
@@ -36,9 +39,13 @@ final class ImportRun {
   int run() {
     ImportReport report = new ImportReport(session, steps);
     for (ImportStep step : steps) {
+      if (step.kind().equals("service")) {
+        awaitContainers();
+      }
       try {
         switch (step) {
           case ImportStep.Present present -> report.present(present);
+          case ImportStep.Container container -> report.container(container);
           case ImportStep.LeftOut leftOut -> report.leftOut(leftOut);
           case ImportStep.Update update -> {
             session.api().call("POST", update.path(), update.body());
@@ -50,7 +57,20 @@ final class ImportRun {
         report.refused(step, "rejected", e.text());
       }
     }
+    awaitContainers();
     return report.end("%d created or updated. Run 'meshctl service ls' to check the services.");
+  }
+
+  private void awaitContainers() {
+    List<String> missing = ContainerWait.await(session.api(), steps, newOverlays);
+    newOverlays.clear();
+    if (!missing.isEmpty()) {
+      session
+          .err()
+          .printf(
+              "Some containers have not started (%s): check them there with docker ps -a.%n",
+              String.join(", ", missing));
+    }
   }
 
   /** Creates the object and returns the notes and warnings to print for it. */
@@ -63,6 +83,9 @@ final class ImportRun {
     JsonNode answer = session.api().post(step.path(), login(body), body, JsonNode.class);
     // Networks return "Id", all other objects "ID".
     ids.put(step.id(), answer.path("ID").asText(answer.path("Id").asText()));
+    if (body.path("Driver").asText().equals("overlay")) {
+      newOverlays.add(step.name());
+    }
     List<String> notes = new ArrayList<>(step.notes());
     answer.path("Warnings").forEach(warning -> notes.add(warning.asText()));
     return notes;

@@ -5,7 +5,7 @@ import java.util.List;
 
 /** An object of a Docker Swarm, and whether it is made here. */
 sealed interface ImportStep {
-  /** Network, config, secret, node or service, in small letters. */
+  /** Network, config, secret, node, container or service, in small letters. */
   String kind();
 
   String name();
@@ -33,6 +33,19 @@ sealed interface ImportStep {
   record Create(
       String kind, String name, String id, String path, ObjectNode body, List<String> notes)
       implements ImportStep {}
+
+  /**
+   * A user's container, which the daemon of its node moves to the imported networks.
+   *
+   * @param starts whether it is expected to start without the user
+   */
+  record Container(String name, String node, List<String> networks, String outcome, boolean starts)
+      implements ImportStep {
+    @Override
+    public String kind() {
+      return "container";
+    }
+  }
 
   /** A call that changes a node; {@code notes} say what. */
   record Update(String kind, String name, String path, ObjectNode body, List<String> notes)

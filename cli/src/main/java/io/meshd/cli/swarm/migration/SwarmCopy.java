@@ -12,8 +12,9 @@ import java.util.stream.Stream;
 
 /**
  * A Docker Swarm as its API describes it, in one JSON object: {@code Swarm}, and lists of {@code
- * Networks}, {@code Configs}, {@code Secrets}, {@code Nodes}, {@code Services} and {@code Tasks}.
- * Saved to a file it has the number of its {@code Format}, which later versions read as well.
+ * Networks}, {@code Configs}, {@code Secrets}, {@code Nodes}, {@code Services}, {@code Tasks} and
+ * {@code Containers}. Saved to a file it has the number of its {@code Format}, which later versions
+ * read as well.
  */
 record SwarmCopy(JsonNode root) {
   private static final int FORMAT = 1;
@@ -74,11 +75,19 @@ record SwarmCopy(JsonNode root) {
 
   /** The hostname of a node; empty for one that was removed. */
   Optional<String> hostname(String nodeId) {
-    return nodes().filter(node -> node.path("ID").asText().equals(nodeId)).map(ClusterObjects::hostname).findAny();
+    return nodes()
+        .filter(node -> node.path("ID").asText().equals(nodeId))
+        .map(ClusterObjects::hostname)
+        .findAny();
   }
 
   Stream<JsonNode> services() {
     return sorted("Services", "/Spec/Name");
+  }
+
+  /** The {@link AttachedContainers}; files of earlier versions have none. */
+  Stream<JsonNode> containers() {
+    return sorted("Containers", "/Name");
   }
 
   /** Whether the tasks are known: files of earlier versions do not have them. */

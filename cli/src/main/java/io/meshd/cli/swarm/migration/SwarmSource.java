@@ -86,7 +86,9 @@ final class SwarmSource {
         tasks.add(object.retain("ServiceID", "Slot", "NodeID", "DesiredState", "Status"));
       }
     }
-    return SwarmCopy.of(copy);
+    SwarmCopy swarm = SwarmCopy.of(copy);
+    copy.putArray("Containers").addAll(AttachedContainers.read(swarm, this::get));
+    return swarm;
   }
 
   private ArrayNode list(ObjectNode copy, String name, String path) {

@@ -47,6 +47,7 @@ final class ImportPlanTest {
                 "%s %s: ".formatted(step.kind(), step.name())
                     + switch (step) {
                       case ImportStep.Present present -> present.reason() + present.notes();
+                      case ImportStep.Container container -> container.outcome();
                       case ImportStep.LeftOut out -> "left out, " + out.reason();
                       case ImportStep.Create create -> "create" + create.notes();
                       case ImportStep.Update update -> update.path() + update.notes();
