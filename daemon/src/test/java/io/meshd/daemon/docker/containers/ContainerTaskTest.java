@@ -70,7 +70,7 @@ class ContainerTaskTest {
     await().until(() -> task.stored().pid() == null);
     assertEquals(Phase.RUNNING, task.stored().phase());
     openEngine(() -> Map.of("Status", "exited", "Pid", 0, "ExitCode", exitCode));
-    await().atMost(Duration.ofMinutes(1)).until(() -> task.stored().phase().terminal());
+    await().atMost(Duration.ofMinutes(1)).until(() -> task.status().phase().terminal());
     assertEquals(end, task.stored().phase());
     assertEquals(Integer.valueOf(exitCode), task.stored().exitCode());
   }
@@ -78,7 +78,7 @@ class ContainerTaskTest {
   @Test
   void taskThatIsReplacedInAnyCaseEndsAtOnce() throws Exception {
     ContainerTask task = lost("any");
-    await().atMost(Duration.ofMinutes(1)).until(() -> task.stored().phase().terminal());
+    await().atMost(Duration.ofMinutes(1)).until(() -> task.status().phase().terminal());
     TaskStatus status = task.stored().status();
     assertEquals(Phase.FAILED, status.phase());
     assertEquals("task: process no longer exists", status.err());
@@ -95,7 +95,7 @@ class ContainerTaskTest {
         Json.MAPPER.readValue(Json.text(running).replace(boot, "earlier"), StoredTask.class);
     ContainerTask task = begin(earlier, (_, _) -> {});
     assertNull(task.netns());
-    await().atMost(Duration.ofMinutes(1)).until(() -> task.stored().phase().terminal());
+    await().atMost(Duration.ofMinutes(1)).until(() -> task.status().phase().terminal());
     assertEquals("task: process no longer exists", task.stored().err());
   }
 
@@ -134,7 +134,7 @@ class ContainerTaskTest {
                 told.compareAndSet(0, System.nanoTime());
                 phases.add(status.phase());
               });
-      await().atMost(Duration.ofMinutes(1)).until(() -> task.stored().phase().terminal());
+      await().atMost(Duration.ofMinutes(1)).until(() -> task.status().phase().terminal());
       assertEquals(
           "task: non-zero exit (137): dockerexec: unhealthy container", task.stored().err());
       assertTrue(stopped.get() - told.get() > Duration.ofSeconds(1).toNanos());
@@ -161,7 +161,7 @@ class ContainerTaskTest {
     AtomicInteger pulls = openEngineWithoutImage(3, () -> Duration.ofSeconds(seconds.get() + 1));
     ContainerTask task = prepared(Duration.ofSeconds(seconds.get()));
     // The time between the pulls counts, and on a busy machine it may exceed a short limit.
-    while (task.stored().phase().terminal() && seconds.get() < 45) {
+    while (task.status().phase().terminal() && seconds.get() < 45) {
       pulls.set(0);
       task = prepared(Duration.ofSeconds(seconds.updateAndGet(last -> 3 * last)));
     }
@@ -175,7 +175,7 @@ class ContainerTaskTest {
     ContainerTask task = begin(stored("any"), (_, _) -> {}, limit);
     await()
         .atMost(Duration.ofMinutes(3))
-        .until(() -> "c2".equals(task.stored().containerId()) || task.stored().phase().terminal());
+        .until(() -> "c2".equals(task.stored().containerId()) || task.status().phase().terminal());
     return task;
   }
 
