@@ -3,6 +3,7 @@ package io.meshd.daemon.orchestrate;
 import io.meshd.api.Services;
 import io.meshd.daemon.state.RestartTiming;
 import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
 import java.time.Duration;
@@ -88,6 +89,8 @@ final class RollingUpdate {
     if (slots.stream().noneMatch(this::needsUpdate)) {
       if (active) {
         complete(slots);
+      } else if (status.isEmpty() && changesEndpoint()) {
+        plan.updateStatus(service, "updating", IN_PROGRESS, false);
       }
       return;
     }
@@ -101,6 +104,23 @@ final class RollingUpdate {
             ? replaceable.size()
             : parallelism - slots.stream().filter(this::busy).count();
     replaceable.stream().sorted(order()).limit(Math.max(0, free)).forEach(this::replace);
+  }
+
+  /**
+   * Whether the last update changed published ports or the endpoint mode. Swarm replaces the tasks
+   * for that, so clients wait for the status of an update, although the tasks stay here.
+   */
+  private boolean changesEndpoint() {
+    Services.ServiceSpec previous = service.previousSpec();
+    return previous != null
+        && service.jobStatus() == null
+        && (ServiceSpecs.dnsrr(previous) != ServiceSpecs.dnsrr(service.spec())
+            || !plainPorts(previous).equals(plainPorts(service.spec())));
+  }
+
+  /** The ports without the settings that are only labels to Docker's clients. */
+  private static List<Services.PortConfig> plainPorts(Services.ServiceSpec spec) {
+    return ServiceSpecs.ports(spec).stream().map(port -> port.with(null, null, null)).toList();
   }
 
   /**
@@ -213,7 +233,10 @@ final class RollingUpdate {
     }
     // Not updatedAt for an ended task: its record changes again when a successor is created.
     Instant since = plan.time(ended ? task.status().timestamp() : task.updatedAt());
-    Instant until = since.plus(time);
+    return hasPassed(since.plus(time));
+  }
+
+  private boolean hasPassed(Instant until) {
     if (until.isAfter(plan.now())) {
       plan.wakeAt(until);
       return false;
@@ -261,7 +284,11 @@ final class RollingUpdate {
   }
 
   private void complete(Collection<Slot> slots) {
-    boolean elapsed = true;
+    Services.UpdateStatus update = service.updateStatus();
+    String started = update == null ? null : update.startedAt();
+    // Clients stop waiting at "completed", so the nodes get the monitor time to open new ports.
+    boolean elapsed =
+        started == null || !changesEndpoint() || hasPassed(plan.time(started).plus(monitor()));
     for (Slot slot : slots) {
       TaskRecord first = updated.first(slot);
       elapsed &= first == null || elapsed(first, lastMonitor());

@@ -387,6 +387,29 @@ class UpdateDecisionsTest {
     cluster.done(cluster.update("web", with(spec("web", 2), null, port(8080, 80), port(8081, 81))));
     sim.run(Duration.ofMinutes(1));
     assertEquals(attached, Set.copyOf(sim.running().stream().map(TaskRecord::id).toList()));
+    assertEquals("completed", updateState());
+  }
+
+  @Test
+  void updateOfOnlyPortsOrEndpointModeCompletesAndKeepsTasks() {
+    cluster.done(TestCluster.createNetwork("net", "net"));
+    Services.ServiceSpec web = spec("web", 2, "net");
+    cluster.done(createService("s", web));
+    sim.settle();
+    List<TaskRecord> before = sim.running();
+
+    for (Services.ServiceSpec next :
+        List.of(with(web, "dnsrr"), web, with(web, "vip", TestCluster.port(8080, 80)))) {
+      cluster.done(cluster.update("web", next));
+      sim.run(Duration.ofSeconds(4));
+      assertEquals("updating", updateState());
+      sim.run(Duration.ofSeconds(2));
+      assertEquals("completed", updateState());
+      assertEquals(before, sim.running());
+    }
+
+    cluster.done(cluster.update("web", cluster.service("web").spec()));
+    sim.settle();
     assertEquals("", updateState());
   }
 }
