@@ -205,8 +205,6 @@ final class ServiceTasks {
         Comparator.<Slot, Boolean>comparing(slot -> !updated.hasEnded(slot))
             .thenComparing(slot -> slot.newest() == null));
     vacant.forEach(slot -> fill(slot, takePending(pending, slot.nodeId)));
-    // Tasks are left if the node that they waited for is no longer eligible.
-    pending.values().forEach(left -> left.forEach(task -> plan.end(task, TaskState.REMOVE)));
     if (unassigned != null) {
       unassigned.tasks.stream()
           .filter(task -> task.status().state().terminal())
@@ -227,7 +225,15 @@ final class ServiceTasks {
             .filter(slot -> !slot.vacant() || slot.finished() || slot.away)
             .filter(slot -> eligible.contains(slot.nodeId) || slot.away)
             .toList();
-    new RollingUpdate(service, plan, starts, updated, this::createGlobal).advance(inUse);
+    new RollingUpdate(
+            service,
+            plan,
+            starts,
+            updated,
+            slot -> createGlobal(slot, takePending(pending, slot.nodeId)))
+        .advance(inUse);
+    // Tasks are left if their node is not eligible any more, or no update waits for it.
+    pending.values().forEach(left -> left.forEach(task -> plan.end(task, TaskState.REMOVE)));
     if (progress != null) {
       plan.explain(service, progress);
     }
@@ -258,6 +264,11 @@ final class ServiceTasks {
     NodePicker.Choice choice = picker.pick(service, node);
     AwaitedNode awaited =
         new AwaitedNode(slot.nodeId, updated.hasEnded(slot) || (hadTask && holdsUpdate(waiting)));
+    placeOrAwait(slot, waiting, choice, awaited);
+  }
+
+  private void placeOrAwait(
+      Slot slot, @Nullable TaskRecord waiting, NodePicker.Choice choice, AwaitedNode awaited) {
     slot.created = !choice.nodeId().isEmpty() || awaited.holdsUpdate();
     if (waiting != null && updated.isCurrent(waiting)) {
       assignOrExplain(waiting, choice, awaited);
@@ -279,17 +290,14 @@ final class ServiceTasks {
     return waiting != null && (awaited == null || awaited.holdsUpdate());
   }
 
-  /** Creates a node's next task for an update, if the node can run it beside the present one. */
-  private void createGlobal(Slot slot) {
-    NodeRecord node = state.nodes().get(slot.nodeId);
-    if (node == null) {
-      return;
-    }
+  /**
+   * Creates a node's next task for an update. If the node cannot run it beside the present one, it
+   * stays pending and says why.
+   */
+  private void createGlobal(Slot slot, @Nullable TaskRecord waiting) {
+    NodeRecord node = Objects.requireNonNull(state.nodes().get(slot.nodeId));
     NodePicker.Choice choice = picker.pick(service, node);
-    if (!choice.nodeId().isEmpty()) {
-      plan.create(slot, choice);
-      slot.created = true;
-    }
+    placeOrAwait(slot, waiting, choice, new AwaitedNode(slot.nodeId, false));
     if (progress == null) {
       progress =
           choice.nodeId().isEmpty()

@@ -108,6 +108,7 @@ class GlobalUpdateTest {
     cluster.done(cluster.update("agent", with(agent(1), startFirst)));
     sim.run(HOUR);
     assertEquals(3, outdated());
+    assertEquals(List.of("n1"), awaitedNodes());
     assertEquals(
         "update in progress, waiting for node host1: no suitable node (insufficient resources on 1"
             + " node)",
@@ -116,6 +117,31 @@ class GlobalUpdateTest {
     sim.settle();
     assertEquals(2, outdated());
     assertEquals("update in progress", updateMessage());
+    assertEquals(List.of(), awaitedNodes());
+  }
+
+  @Test
+  void startFirstUpdateWithHostPortHasPendingTaskUntilOrderChanges() {
+    Services.ServiceSpec next = with(agent(1), "vip", TestCluster.hostPort(53, 53));
+    cluster.done(createService("s", with(agent(0), "vip", TestCluster.hostPort(53, 53))));
+    sim.settle();
+    Services.UpdateConfig startFirst =
+        new Services.UpdateConfig(1L, null, null, null, null, "start-first");
+
+    cluster.done(cluster.update("agent", with(next, startFirst)));
+    sim.run(HOUR);
+
+    assertEquals(3, outdated());
+    assertEquals(
+        List.of("no suitable node (host-mode port already in use on 1 node)"),
+        sim.tasks(task -> task.nodeId().isEmpty()).stream().map(t -> t.status().err()).toList());
+
+    cluster.done(cluster.update("agent", next));
+    sim.run(HOUR);
+
+    assertEquals("completed", updateState());
+    assertEquals(0, outdated());
+    assertEquals(List.of(), awaitedNodes());
   }
 
   private String updateMessage() {
