@@ -1,9 +1,11 @@
 package io.meshd.daemon.orchestrate;
 
+import io.meshd.api.Nodes;
 import io.meshd.api.Services;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Constraint;
 import io.meshd.daemon.state.EngineFeature;
+import io.meshd.daemon.state.EnginePlugins;
 import io.meshd.daemon.state.GenericResources;
 import io.meshd.daemon.state.HostAccessCheck;
 import io.meshd.daemon.state.NetworkRecord;
@@ -111,6 +113,7 @@ final class NodePicker {
       Map<String, Long> genericResources,
       List<NetworkRecord> networks,
       List<Services.PortConfig> hostPorts,
+      List<Nodes.EnginePlugin> plugins,
       boolean needsFormat10,
       @Nullable EngineFeature engineFeature) {
 
@@ -127,6 +130,7 @@ final class NodePicker {
         GenericResources.reserved(task),
         PublishNetwork.taskNetworks(service.spec(), state.networks()),
         fixedHostPorts(service.ports()),
+        EnginePlugins.required(task),
         ServiceSpecs.needsFormat10(task),
         ServiceSpecs.container(service.spec()) ? EngineFeature.newestRequired(task) : null);
   }
@@ -362,6 +366,9 @@ final class NodePicker {
     }
     if (!fits(demand, node)) {
       return Optional.of(Obstacle.RESOURCES);
+    }
+    if (demand.plugins.stream().anyMatch(plugin -> EnginePlugins.lacks(node, plugin))) {
+      return Optional.of(Obstacle.PLUGIN);
     }
     if (!matches(demand.service, node)) {
       return Optional.of(Obstacle.CONSTRAINTS);

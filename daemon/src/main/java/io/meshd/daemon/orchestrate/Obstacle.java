@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 enum Obstacle {
   UNAVAILABLE,
   RESOURCES,
+  PLUGIN,
   CONSTRAINTS,
   PLATFORM,
   NO_ENGINE,
@@ -31,6 +32,7 @@ enum Obstacle {
     return switch (this) {
       case UNAVAILABLE -> on + " not available for new tasks";
       case RESOURCES -> "insufficient resources on " + on;
+      case PLUGIN -> "missing plugin on " + on;
       case CONSTRAINTS -> "scheduling constraints not satisfied on " + on;
       case PLATFORM -> "unsupported platform on " + on;
       case NO_ENGINE -> "no Docker Engine on " + on;

@@ -3,6 +3,7 @@ package io.meshd.daemon.rest;
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
 import io.meshd.daemon.control.Managers;
+import io.meshd.daemon.state.EnginePlugins;
 import io.meshd.daemon.state.GenericResources;
 import io.meshd.daemon.state.NodeRecord;
 import java.util.List;
@@ -38,8 +39,12 @@ final class NodeView {
         manager(node, managers, leader));
   }
 
-  /** The drivers of the node's networks, and those that every Docker Engine has. */
+  /** The drivers that the node announces; without any, those that it must have. */
   private static List<Nodes.EnginePlugin> plugins(NodeRecord node) {
+    List<Nodes.EnginePlugin> announced = EnginePlugins.of(node);
+    if (!announced.isEmpty()) {
+      return announced;
+    }
     Nodes.EnginePlugin overlay = new Nodes.EnginePlugin("Network", "overlay");
     return node.runsContainers()
         ? List.of(

@@ -30,7 +30,7 @@ final class PanelCalls {
   /** Fields of Docker's answers that meshd's have not, or with another value. */
   private static final Set<String> DIFFERENT =
       Set.of(
-          // meshd's own version, and the drivers that every Engine has instead of this node's.
+          // meshd's own version, and its own network drivers.
           "Engine.EngineVersion",
           "Engine.Plugins[].Type",
           "Engine.Plugins[].Name",

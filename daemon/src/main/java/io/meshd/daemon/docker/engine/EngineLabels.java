@@ -3,14 +3,20 @@ package io.meshd.daemon.docker.engine;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.http.ApiException;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.StringJoiner;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * The labels of the node's Engine ({@code dockerd --label}), for placement constraints, with its
- * generic resources and its image store as further labels.
+ * generic resources, its image store and its plugins as further labels.
  */
 public final class EngineLabels {
   /** Prefix of labels that only meshd itself may set. */
@@ -20,15 +26,29 @@ public final class EngineLabels {
 
   private static final String IMAGE_STORE = RESERVED + "image-store";
 
+  private static final String PLUGINS = RESERVED + "plugins";
+
+  /** Swarm's types for the capabilities of managed plugins; others keep their names. */
+  private static final Map<String, String> PLUGIN_TYPES =
+      Map.of("volumedriver", "Volume", "networkdriver", "Network", "logdriver", "Log");
+
+  private static final Pattern CAPABILITY = Pattern.compile("docker\\.([^/]+)/.*");
+
   private static final long FRESH_NANOS = Duration.ofSeconds(20).toNanos();
 
   private final Engine engine;
+  private final List<Path> pluginDirectories;
   private Map<String, String> known = Map.of();
   private long nextRead = System.nanoTime();
   private long changes;
 
   public EngineLabels(Engine engine) {
+    this(engine, LegacyPlugins.DIRECTORIES);
+  }
+
+  EngineLabels(Engine engine, List<Path> pluginDirectories) {
     this.engine = engine;
+    this.pluginDirectories = pluginDirectories;
   }
 
   /**
@@ -50,12 +70,45 @@ public final class EngineLabels {
         if (keepsImagesInContainerd(info.path("DriverStatus"))) {
           labels.put(IMAGE_STORE, "containerd");
         }
+        if (info.has("Plugins")) {
+          addPlugins(info.path("Plugins"), labels);
+        }
         known = labels;
       } catch (IOException | ApiException _) {
         // read again later
       }
     }
     return known;
+  }
+
+  /** {@code loaded}: built-in drivers and loaded legacy plugins, by type. */
+  private void addPlugins(JsonNode loaded, Map<String, String> labels) {
+    Set<String> all = new TreeSet<>();
+    JsonNode managed;
+    try {
+      managed = engine.document("/plugins");
+      for (Path directory : pluginDirectories) {
+        LegacyPlugins.in(directory).forEach(name -> all.add("Legacy=" + name));
+      }
+    } catch (IOException | ApiException _) {
+      return; // a node without a list gets all tasks, while a partial list would keep some away
+    }
+    loaded.forEachEntry(
+        (type, names) -> names.forEach(name -> all.add(type + "=" + name.asText())));
+    // The API shows meshd's driver as overlay, and the Engine lists it only after its first use.
+    all.remove("Network=meshd");
+    all.remove("Legacy=meshd");
+    all.add("Network=overlay");
+    for (JsonNode plugin : managed) {
+      for (JsonNode type : plugin.at("/Config/Interface/Types")) {
+        Matcher capability = CAPABILITY.matcher(type.asText());
+        if (plugin.path("Enabled").asBoolean() && capability.matches()) {
+          String name = capability.group(1);
+          all.add(PLUGIN_TYPES.getOrDefault(name, name) + "=" + plugin.path("Name").asText());
+        }
+      }
+    }
+    labels.put(PLUGINS, String.join(",", all));
   }
 
   /** Reads a list of pairs (moby, daemon/containerd, LayerStoreStatus). */

@@ -4,7 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.daemon.http.ApiServer;
 import io.meshd.daemon.http.Routes;
+import io.meshd.daemon.state.EnginePlugins;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -51,6 +53,38 @@ class EngineLabelsTest {
           labels.read());
     }
     assertEquals("ssd", labels.read().get("disk"));
+  }
+
+  @Test
+  void listsBuiltInDriversAndEnabledPlugins() throws IOException {
+    Path socket = folder.resolve("docker.sock");
+    Path legacy = folder.resolve("plugins");
+    Files.createDirectories(legacy.resolve("b"));
+    for (String file : List.of("a.spec", "b/b.sock", "b/managed.sock", "meshd.sock", "notes")) {
+      Files.createFile(legacy.resolve(file));
+    }
+    Engine engine = new Engine(socket, folder.resolve("own"));
+    Map<String, Object> volume =
+        Map.of("Interface", Map.of("Types", List.of("docker.volumedriver/1.0")));
+    try (ApiServer docker = server()) {
+      answer(
+          docker,
+          "/info",
+          Map.of("Plugins", Map.of("Log", List.of("syslog"), "Network", List.of("meshd"))));
+      answer(
+          docker,
+          "/plugins",
+          List.of(
+              Map.of("Name", "nfs:latest", "Enabled", true, "Config", volume),
+              Map.of("Name", "off:latest", "Enabled", false, "Config", volume)));
+      docker.openUnix(socket);
+
+      assertEquals(
+          Map.of(
+              EnginePlugins.LABEL,
+              "Legacy=a,Legacy=b,Log=syslog,Network=overlay,Volume=nfs:latest"),
+          new EngineLabels(engine, List.of(legacy, folder.resolve("missing"))).read());
+    }
   }
 
   /** An Engine gets other labels by a restart. */
