@@ -377,11 +377,12 @@ final class NetworkRoutes {
     if (request.nodeLocal()) {
       warnings.addAll(NodeLocalNetworks.warnings(request));
     } else if (ipam != null && ipam.options() != null && !ipam.options().isEmpty()) {
-      throw new ApiException(400, "IPAM.Options is not supported by meshd: omit it");
+      warnings.add("IPAM options are stored, but have no effect on an overlay network");
     }
     warnings.addAll(LabelKeys.wrongPrefixes(request.labels()));
     warnings.addAll(LabelKeys.wrongPrefixes(request.options()));
-    switch (ImpliedIpv6.create(request, one -> propose(one, proposer), warnings::add)) {
+    Networks.CreateRequest stored = request.nodeLocal() ? request : IpamOptions.stored(request);
+    switch (ImpliedIpv6.create(stored, one -> propose(one, proposer), warnings::add)) {
       case Outcome.Done done ->
           exchange.respond(
               201, new Networks.CreateResponse(done.id(), String.join("; ", warnings)));

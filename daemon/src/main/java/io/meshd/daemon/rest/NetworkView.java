@@ -12,6 +12,8 @@ import io.meshd.daemon.state.NodeAddress;
 import io.meshd.daemon.state.NodeLocalNetwork;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.ipam.Ipv4;
+import io.meshd.ipam.Mac;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -67,7 +69,7 @@ final class NetworkView {
         "overlay",
         true,
         network.ipv6() != null,
-        new Networks.Ipam("default", null, subnets(network)),
+        new Networks.Ipam("default", IpamOptions.of(network), subnets(network)),
         network.internal(),
         network.attachable(),
         network.ingress(),
@@ -109,6 +111,7 @@ final class NetworkView {
   /** The options that the network was made with, and the VNI as Docker shows it. */
   static Map<String, String> options(NetworkRecord network) {
     Map<String, String> options = new TreeMap<>(network.options());
+    options.keySet().removeIf(IpamOptions::isStored);
     options.put("com.docker.network.driver.overlay.vxlanid_list", String.valueOf(network.vni()));
     return options;
   }
@@ -170,7 +173,7 @@ final class NetworkView {
       }
     }
     NodeAddress own = state.nodeAddresses().get(NodeAddress.key(network.id(), nodeId));
-    if (own != null && (network.ingress() || !found.isEmpty())) {
+    if (!found.isEmpty() || (own != null && network.ingress())) {
       // Docker shows a node's own address under these names, while anything else is on the network.
       // Clients disconnect all that they find here before they remove it.
       // It has no IPv6 address in use: a node makes its requests over IPv4.
@@ -180,10 +183,15 @@ final class NetworkView {
           "lb-" + network.name(),
           "lb-" + network.name(),
           network.name() + "-endpoint",
-          own.attachment(),
+          own == null ? gateway(network) : own.attachment(),
           true);
     }
     return found;
+  }
+
+  /** A node without an address of its own is on a network only with the gateway's. */
+  private static Attachment gateway(NetworkRecord network) {
+    return new Attachment(network.id(), network.gateway(), Mac.of(Ipv4.parse(network.gateway())));
   }
 
   private static void put(

@@ -42,12 +42,19 @@ final class RequestFieldsTest extends ApiOnSocket {
         SERVICE.replace(
             "\"ForceUpdate\":0",
             "\"Resources\":{\"Reservations\":{\"GenericResources\":[{\"NamedResourceSpec\":{\"Kind\":\"gpu\",\"Value\":\"a\"}}]}}"));
-    assertRefused(
-        400,
-        "IPAM.Options is not supported by meshd: omit it",
-        "POST",
-        "/networks/create",
-        "{\"Name\":\"ov2\",\"Driver\":\"overlay\",\"IPAM\":{\"Options\":{\"a\":\"b\"}}}");
+  }
+
+  @Test
+  void keepsIpamOptionsApartFromDriverOptions() throws IOException {
+    String body = "{\"Name\":\"ov2\",\"Driver\":\"overlay\",\"IPAM\":{\"Options\":{\"a\":\"b\"}}}";
+    assertEquals(
+        "IPAM options are stored, but have no effect on an overlay network",
+        call("POST", "/networks/create", body).json().path("Warning").asText());
+
+    assertEquals(
+        "{\"a\":\"b\",\"com.docker.network.ipam.serial\":\"true\"}",
+        get("/networks/ov2").at("/IPAM/Options").toString());
+    assertEquals(1, get("/networks/ov2").path("Options").size(), "only the VNI");
   }
 
   /** A memory limit without its unit is the mistake that people make. */

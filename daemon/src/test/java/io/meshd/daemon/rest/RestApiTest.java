@@ -518,4 +518,23 @@ final class RestApiTest extends ApiOnSocket {
     assertRefused(404, "page not found", "GET", "/swarm/nothing", "");
     assertRefused(404, "No such container: abc", "POST", "/containers/abc/stop", "");
   }
+
+  @Test
+  void networkWithoutPublishedPortsListsNodeWithGatewayAddress() throws IOException {
+    runService(SERVICE.replace("\"ingress\"", "\"host\""));
+
+    JsonNode own = get("/networks/ov1").at("/Containers/lb-ov1");
+
+    assertEquals("ov1-endpoint", own.path("Name").asText());
+    assertEquals(machine.network("ov1").gateway() + "/24", own.path("IPv4Address").asText());
+  }
+
+  @Test
+  void nodeListsPluginsOfItsEngine() throws IOException {
+    labelEngine("meshd.plugins", "Log=syslog,Volume=nfs:latest");
+
+    assertEquals(
+        List.of("syslog", "nfs:latest"),
+        values(get("/nodes/n1").at("/Description/Engine/Plugins"), "Name"));
+  }
 }
