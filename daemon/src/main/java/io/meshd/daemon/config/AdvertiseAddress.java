@@ -205,6 +205,13 @@ public record AdvertiseAddress(String ip, int port) {
       throw new ApiException(
           400, flag + " must be a recognized IP address or network interface: " + host);
     }
+    if (address.isAnyLocalAddress()) {
+      String subject = flag.replace("addr", "address").replace('-', ' ').strip();
+      throw new ApiException(
+          400,
+          "%s must be a non-zero IP address or network interface (this node has %s)"
+              .formatted(subject, describeOwn()));
+    }
     String ip = Ipv6.textOf(address);
     if (isHere(ip) || (isTranslatable(address) && towards(address) != null)) {
       return ip;

@@ -13,6 +13,12 @@ record ApiVersions(String oldest, String newest) {
   /** A request's path without its version, and that version or null. */
   record Target(String path, @Nullable String version) {}
 
+  /** Whether the path has a version before 1.24, whose clients print an error's body as it is. */
+  static boolean expectsPlainErrors(String path) {
+    Matcher matcher = PREFIX.matcher(path);
+    return matcher.matches() && ApiVersion.isBefore(matcher.group(1), "1.24");
+  }
+
   /**
    * Splits {@code /vX.Y} from the path.
    *

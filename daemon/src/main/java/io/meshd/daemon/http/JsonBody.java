@@ -2,6 +2,7 @@ package io.meshd.daemon.http;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.exc.InputCoercionException;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.DeserializationFeature;
@@ -132,12 +133,10 @@ public final class JsonBody {
     try {
       @Nullable T value = mapper.readValue(body, type);
       return complete(value);
-    } catch (MismatchedInputException e) {
-      throw mismatch(e);
-    } catch (JsonMappingException e) {
-      throw mapping(e);
     } catch (JsonProcessingException e) {
-      throw syntax(e);
+      throw hasTrailingContent(body)
+          ? new ApiException(400, "unexpected content after JSON")
+          : refusal(e);
     } catch (IOException e) {
       throw new ApiException(400, INVALID + "the body cannot be read");
     }
@@ -148,12 +147,28 @@ public final class JsonBody {
     try {
       @Nullable T value = STRICT.treeToValue(body, type);
       return complete(value);
-    } catch (MismatchedInputException e) {
-      throw mismatch(e);
-    } catch (JsonMappingException e) {
-      throw mapping(e);
     } catch (JsonProcessingException e) {
-      throw syntax(e);
+      throw refusal(e);
+    }
+  }
+
+  private static ApiException refusal(JsonProcessingException error) {
+    return switch (error) {
+      case MismatchedInputException e -> mismatch(e);
+      case JsonMappingException e -> mapping(e);
+      default -> syntax(error);
+    };
+  }
+
+  /** Whether a well-formed object is followed by more than white space. */
+  private static boolean hasTrailingContent(byte[] body) {
+    boolean complete = false;
+    try (JsonParser parser = Json.MAPPER.createParser(body)) {
+      parser.nextToken();
+      complete = parser.skipChildren().hasToken(JsonToken.END_OBJECT);
+      return complete && parser.nextToken() != null;
+    } catch (IOException _) {
+      return complete;
     }
   }
 
@@ -189,7 +204,11 @@ public final class JsonBody {
     var at = e.getLocation();
     String where =
         at == null ? "" : " (line %d, column %d)".formatted(at.getLineNr(), at.getColumnNr());
-    String reason = e.getOriginalMessage();
+    String reason =
+        e.getOriginalMessage()
+            .replaceFirst(
+                "Unexpected character \\(('.').*to start field name",
+                "invalid character $1 looking for beginning of object key string");
     int end = reason.indexOf('\n');
     return new ApiException(400, INVALID + (end < 0 ? reason : reason.substring(0, end)) + where);
   }

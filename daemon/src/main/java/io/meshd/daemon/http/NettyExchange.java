@@ -408,7 +408,9 @@ final class NettyExchange implements Exchange {
 
   /** Answers with an error, or closes the connection when the response has begun already. */
   void fail(int status, String message) {
-    if (!answered.get()) {
+    if (!answered.get() && ApiVersions.expectsPlainErrors(path)) {
+      write(status, "text/plain; charset=utf-8", (message + "\n").getBytes(StandardCharsets.UTF_8));
+    } else if (!answered.get()) {
       write(status, "application/json", errorJson(message));
     } else if (streaming != null || upgraded) {
       // The missing last chunk of a stream tells the peer that the response is incomplete.

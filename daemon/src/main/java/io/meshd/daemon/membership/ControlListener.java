@@ -65,7 +65,10 @@ public final class ControlListener {
     try {
       StartupChecks.checkPort(address);
     } catch (StartupException e) {
-      throw new IOException(e.getMessage(), e);
+      String text = String.valueOf(e.getMessage());
+      // Docker's clients match the system's words.
+      throw new IOException(
+          text.contains(" is already in use") ? text + " (address already in use)" : text, e);
     }
   }
 

@@ -40,6 +40,9 @@ final class NewSwarmSpec {
         request.spec() == null
             ? Json.MAPPER.createObjectNode()
             : Json.MAPPER.valueToTree(request.spec());
+    if (!requested.at("/CAConfig/ExternalCAs").isEmpty()) {
+      throw new ApiException(400, SwarmSpec.NO_EXTERNAL_CA);
+    }
     check("", requested, DEFAULTS);
     var _ = SwarmSpec.settings(SwarmSettings.NONE, requested);
     var _ = SwarmSpec.historyLimit(0, requested);

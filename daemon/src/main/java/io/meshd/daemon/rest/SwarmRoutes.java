@@ -254,7 +254,7 @@ final class SwarmRoutes {
     String certificate = ca.path("SigningCACert").asText("");
     String key = ca.path("SigningCAKey").asText("");
     if (!ca.path("ExternalCAs").isEmpty()) {
-      throw new ApiException(400, "external CAs are not supported");
+      throw new ApiException(400, SwarmSpec.NO_EXTERNAL_CA);
     }
     long rotation = ca.path("ForceRotate").asLong();
     boolean forced = rotation != 0 && rotation != SwarmSpec.settings(record).forceRotate();

@@ -62,6 +62,10 @@ final class SwarmSpec {
   /** Fields that are stored in the {@link SwarmSettings}. */
   static final Set<String> KEPT = Set.copyOf(keptFields());
 
+  static final String NO_EXTERNAL_CA =
+      "external CAs are not supported: to use your own CA, run \"swarm ca --rotate --ca-cert FILE"
+          + " --ca-key FILE\"";
+
   /** Fields of an update. External CAs are among them only because they have their own error. */
   private static final Set<String> CHANGED_BY_UPDATE =
       Set.of(

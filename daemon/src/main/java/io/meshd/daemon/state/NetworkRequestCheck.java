@@ -57,7 +57,7 @@ final class NetworkRequestCheck {
       checkIpv6(request);
     }
     if (Boolean.FALSE.equals(request.enableIpv4())) {
-      throw Refusal.invalid("an overlay network needs IPv4");
+      throw Refusal.invalid("IPv4 cannot be disabled in a Swarm scoped network");
     }
   }
 

@@ -31,7 +31,7 @@ class AdvertiseAddressTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"127.0.0.9, 127.0.0.9", "0.0.0.0:2377, 0.0.0.0", "[ff02::7]:2377, ff02::7"})
+  @CsvSource({"127.0.0.9, 127.0.0.9", "[ff02::7]:2377, ff02::7"})
   void refusesAddressOfOtherMachine(String text, String named) {
     ApiException refusal =
         assertThrows(ApiException.class, () -> AdvertiseAddress.resolve("--advertise-addr", text));
@@ -86,5 +86,17 @@ class AdvertiseAddressTest {
         explanation.startsWith(
             "this node's address in the cluster is 192.0.2.7, which this machine no longer has (it has "),
         explanation);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--advertise-addr, 0.0.0.0, advertise",
+    "--advertise-addr, ::, advertise",
+    "--data-path-addr, 0.0.0.0:2000, data path"
+  })
+  void refusesUnspecifiedAddressInDockersWords(String flag, String text, String subject) {
+    String error =
+        assertThrows(ApiException.class, () -> AdvertiseAddress.resolve(flag, text)).text();
+    assertTrue(error.startsWith(subject + " address must be a non-zero IP address"), error);
   }
 }

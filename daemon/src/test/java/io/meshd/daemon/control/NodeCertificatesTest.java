@@ -60,9 +60,11 @@ final class NodeCertificatesTest extends ManagerAndNodes {
   @Test
   void refusesWrongTokenInSwarmsWords() {
     JoinToken other = JoinToken.create(manager.ca().root());
-    for (String token : List.of("nonsense", other.toString())) {
+    for (String token : List.of("", "nonsense", other.toString())) {
       ApiException refused = assertThrows(ApiException.class, () -> joinWith(token));
-      assertEquals("invalid join token", refused.text());
+      assertEquals(
+          "invalid join token: a valid join token is necessary to join this cluster",
+          refused.text());
       assertEquals(400, refused.status());
     }
     assertEquals(1, manager.state().nodes().size());

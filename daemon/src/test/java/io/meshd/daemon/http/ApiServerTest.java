@@ -209,7 +209,7 @@ class ApiServerTest {
     assertEquals(400, old.status());
     assertEquals(
         "client version 1.23 is too old. Minimum supported API version is 1.24, please upgrade your client to a newer version",
-        old.message());
+        old.text().strip());
     assertEquals(
         "client version 1.99 is too new. Maximum supported API version is 1.47",
         call("GET", "/v1.99/hello", "").message());
@@ -238,6 +238,12 @@ class ApiServerTest {
     assertError("[]", "invalid JSON: the body must be an object");
     assertError("null", "invalid JSON: the body must be an object");
     assertError("", "invalid JSON: got EOF while reading request body");
+    assertError("{} more", "unexpected content after JSON");
+    assertError("{} {}", "unexpected content after JSON");
+    assertError(
+        "{Name",
+        "invalid JSON: invalid character 'N' looking for beginning of object key string (line 1,"
+            + " column 2)");
     RawHttpClient.Answer syntax = call("POST", "/spec", "{\"Name\": nope}");
     assertEquals(400, syntax.status());
     assertTrue(syntax.message().startsWith("invalid JSON: "), syntax.message());

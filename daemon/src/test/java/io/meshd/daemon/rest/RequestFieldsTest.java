@@ -330,4 +330,18 @@ final class RequestFieldsTest extends ApiOnSocket {
         "",
         get("/distribution/process:latest/json").path("Descriptor").path("digest").asText("none"));
   }
+
+  @Test
+  void refusesExternalCasAndOverlaysWithoutIpv4() throws IOException {
+    String spec = "{\"CAConfig\":{\"ExternalCAs\":[{\"Protocol\":\"cfssl\"}]}}";
+    String update = "/swarm/update?version=" + get("/swarm").at("/Version/Index");
+    assertRefused(400, SwarmSpec.NO_EXTERNAL_CA, "POST", update, spec);
+    assertRefused(400, SwarmSpec.NO_EXTERNAL_CA, "POST", "/swarm/init", "{\"Spec\":" + spec + "}");
+    assertRefused(
+        400,
+        "rpc error: code = InvalidArgument desc = IPv4 cannot be disabled in a Swarm scoped network",
+        "POST",
+        "/networks/create",
+        "{\"Name\":\"six\",\"Driver\":\"overlay\",\"EnableIPv4\":false}");
+  }
 }

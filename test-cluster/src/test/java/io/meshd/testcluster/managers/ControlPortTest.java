@@ -26,6 +26,9 @@ import org.junit.jupiter.api.TestInstance;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ControlPortTest {
   private static final String CONTROL_ADDRESS = Cluster.address("n1") + ":2377";
+  private static final String INVALID_TOKEN =
+      "Error response from daemon: invalid join token: a valid join token is necessary to join"
+          + " this cluster";
   private static final String ALL_READY = "n1 Ready\nn2 Ready\nn3 Ready";
 
   /** The header of a TLS handshake record (RFC 8446, 5.1) and the first byte of its content. */
@@ -188,7 +191,7 @@ class ControlPortTest {
     assertTrue(refusals("not-a-member") > 0);
     cluster.meshctl("n3", "swarm", "leave").orFail();
     assertEquals(
-        "Error response from daemon: invalid join token",
+        INVALID_TOKEN,
         cluster.meshctl("n3", "swarm", "join", "--token", oldToken, CONTROL_ADDRESS).err());
     String newToken = cluster.meshctl(List.of("swarm", "join-token", "-q", "worker"));
     int prefix = "SWMTKN-1-".length();
@@ -203,7 +206,7 @@ class ControlPortTest {
         new ArrayList<>(List.of("", "SWMTKN-1-x-y", "SWMTKN-2-" + newToken.substring(prefix)));
     for (String token : garbage) {
       assertEquals(
-          "Error response from daemon: invalid join token",
+          INVALID_TOKEN,
           cluster.meshctl("n3", "swarm", "join", "--token", token, CONTROL_ADDRESS).err());
     }
     // A join that cannot succeed leaves no further n3 in the cluster.
@@ -217,7 +220,8 @@ class ControlPortTest {
     assertEquals(
         "Error response from daemon: port 7946/tcp is already in use by busybox (PID "
             + pid
-            + "): stop it, or choose another port with listen-addr or gossip-port in meshd.yaml",
+            + "): stop it, or choose another port with listen-addr or gossip-port in meshd.yaml"
+            + " (address already in use)",
         cluster.meshctl("n3", "swarm", "join", "--token", newToken, CONTROL_ADDRESS).err());
     cluster.sh(
         "n3", "kill " + pid + "; while ss -Hltn 'sport = :7946' | grep -q .; do sleep 0.1; done");

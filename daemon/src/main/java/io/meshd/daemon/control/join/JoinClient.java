@@ -112,7 +112,7 @@ public final class JoinClient {
     try {
       return JoinToken.parse(token);
     } catch (IllegalArgumentException e) {
-      throw new ApiException(400, "invalid join token");
+      throw new ApiException(400, JoinHandler.INVALID_TOKEN);
     }
   }
 

@@ -28,8 +28,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Admits nodes to the cluster: checks their join token and issues their certificate. */
 public final class JoinHandler {
-  /** Swarm's message (swarmkit ca/server.go). */
-  private static final String INVALID_TOKEN = "invalid join token";
+  /** Has Swarm's phrases for a malformed and for a wrong token (swarmkit ca/server.go). */
+  static final String INVALID_TOKEN =
+      "invalid join token: a valid join token is necessary to join this cluster";
 
   private final RefusedJoins refused = new RefusedJoins(System::nanoTime);
   private final Ids ids;
