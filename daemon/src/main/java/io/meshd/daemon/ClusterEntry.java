@@ -8,6 +8,7 @@ import io.meshd.daemon.config.MeshdConfig;
 import io.meshd.daemon.control.SelfDescription;
 import io.meshd.daemon.control.join.ClusterBootstrap;
 import io.meshd.daemon.control.join.JoinClient;
+import io.meshd.daemon.control.join.PendingJoin;
 import io.meshd.daemon.host.disk.DurableFiles;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.membership.ControlListener;
@@ -22,6 +23,7 @@ import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.StateMachine;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -35,12 +37,16 @@ import org.slf4j.LoggerFactory;
 final class ClusterEntry {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterEntry.class);
 
+  /** How long Docker lets the caller of a join wait for a manager's response. */
+  private static final Duration JOIN_PATIENCE = Duration.ofSeconds(20);
+
   private final NodeMembership node;
   private final MeshdConfig config;
   private final IdentityStore identities;
   private final ControlListener control;
   private final SelfDescription.Source description;
   private final Ids ids = Ids.random();
+  private volatile @Nullable PendingJoin lastJoin;
 
   ClusterEntry(
       NodeMembership node,
@@ -75,7 +81,8 @@ final class ClusterEntry {
     return startFirstManager(identity, lock, entries, "created");
   }
 
-  List<String> join(Swarm.JoinRequest request) throws IOException, InterruptedException {
+  /** Begins a join, which takes the lock itself once a manager has admitted the node. */
+  PendingJoin join(Swarm.JoinRequest request) throws IOException {
     node.requireInactive();
     String listen =
         MembershipRequests.otherListenAddress(request.listenAddr(), config.listenAddr());
@@ -83,8 +90,47 @@ final class ClusterEntry {
     JoinClient.Applicant applicant =
         MembershipRequests.applicant(request, description.read(), port);
     requireFreePorts(listen);
+    PendingJoin join = new PendingJoin(() -> tryJoin(request, applicant, listen), JOIN_PATIENCE);
+    lastJoin = join;
+    join.start();
+    return join;
+  }
+
+  /** The join in progress, or null. Needs no lock. */
+  @Nullable PendingJoin pendingJoin() {
+    PendingJoin join = lastJoin;
+    return join != null && join.isPending() ? join : null;
+  }
+
+  /** Returns whether there was a join to cancel. */
+  boolean cancelJoin() {
+    PendingJoin join = pendingJoin();
+    if (join != null) {
+      join.cancel();
+    }
+    return join != null;
+  }
+
+  private List<String> tryJoin(
+      Swarm.JoinRequest request, JoinClient.Applicant applicant, @Nullable String listen)
+      throws IOException, InterruptedException {
     JoinClient.Joined joined =
         JoinClient.join(MembershipRequests.managers(request), request.joinToken(), applicant);
+    synchronized (node) {
+      if (Thread.interrupted()) {
+        throw new InterruptedException("the join was cancelled");
+      }
+      try {
+        return finishJoin(request, joined, listen);
+      } finally {
+        lastJoin = null;
+      }
+    }
+  }
+
+  private List<String> finishJoin(
+      Swarm.JoinRequest request, JoinClient.Joined joined, @Nullable String listen)
+      throws IOException, InterruptedException {
     NodeIdentity identity = located(joined.identity()).withListenAddress(listen);
     deleteOldFiles();
     // Saved before the log counts on this node's vote, which has to return after a crash.

@@ -6,6 +6,7 @@ import io.meshd.daemon.command.RaftProposer;
 import io.meshd.daemon.config.MeshdConfig;
 import io.meshd.daemon.control.Managers;
 import io.meshd.daemon.control.SwarmControl;
+import io.meshd.daemon.control.join.PendingJoin;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.membership.ClusterMember;
@@ -30,7 +31,8 @@ record LocalSwarm(MeshdConfig config, NodeMembership node) implements SwarmContr
 
   @Override
   public List<String> join(Swarm.JoinRequest request) {
-    return change(() -> node.entry().join(request));
+    PendingJoin join = change(() -> node.entry().join(request));
+    return run(join::await);
   }
 
   @Override
@@ -58,12 +60,16 @@ record LocalSwarm(MeshdConfig config, NodeMembership node) implements SwarmContr
             });
   }
 
-  /** Runs a step and answers its failure to the API's caller, in words. */
   private <T> T change(Step<T> step) {
+    synchronized (node) {
+      return run(step);
+    }
+  }
+
+  /** Runs a step and answers its failure to the API's caller, in words. */
+  private static <T> T run(Step<T> step) {
     try {
-      synchronized (node) {
-        return step.run();
-      }
+      return step.run();
     } catch (IOException e) {
       throw new ApiException(500, String.valueOf(e.getMessage()));
     } catch (InterruptedException e) {
@@ -105,9 +111,12 @@ record LocalSwarm(MeshdConfig config, NodeMembership node) implements SwarmContr
     if (wait != null) {
       return wait.membership();
     }
+    PendingJoin join = node.entry().pendingJoin();
     ClusterMember member = node.ofActive(ActiveNode::member);
     if (member == null) {
-      return new Membership("inactive", "", "", false, "", "", List.of());
+      return join == null
+          ? new Membership("inactive", "", "", false, "", "", List.of())
+          : new Membership("pending", "", "", false, "", join.status(), List.of());
     }
     NodeIdentity identity = member.identity();
     return new Membership(

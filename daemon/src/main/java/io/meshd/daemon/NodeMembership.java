@@ -42,8 +42,9 @@ import org.slf4j.LoggerFactory;
  * one another by the lock of this object.
  *
  * <pre>
- *   inactive --init, join, restore--> active       identity on disk = active after a restart
+ *   inactive --init, restore--> active             identity on disk = active after a restart
  *   active --restart without its address--> pending --the address appears--> active
+ *   inactive --join--> pending --a manager responds--> active
  *   active, pending --leave--> inactive
  * </pre>
  */
@@ -265,6 +266,9 @@ final class NodeMembership implements AutoCloseable {
   }
 
   synchronized void leave(boolean force) throws IOException, InterruptedException {
+    if (entry.cancelJoin()) {
+      return;
+    }
     AddressWait wait = waiting;
     if (wait != null) {
       if (wait.identity().manager() && !force) {
@@ -340,7 +344,7 @@ final class NodeMembership implements AutoCloseable {
 
   void requireInactive() {
     refuseWhileWaiting();
-    if (active != null) {
+    if (active != null || entry.pendingJoin() != null) {
       throw new ApiException(503, IN_SWARM);
     }
   }
@@ -365,6 +369,7 @@ final class NodeMembership implements AutoCloseable {
   /** Stops the node's work, and forwarding last; tasks and devices stay. */
   @Override
   public synchronized void close() {
+    var _ = entry.cancelJoin();
     roles.close();
     waiting = null;
     standby.close();

@@ -15,7 +15,7 @@ public interface SwarmControl {
       "Swarm is encrypted and needs to be unlocked before it can be used. Please use \"docker swarm"
           + " unlock\" to unlock it.";
 
-  /** Begins the error of a node that waits for its address; the reason follows. */
+  /** Begins the error of a node that waits for its address or is joining; the reason follows. */
   String PENDING = "This node is part of a swarm, but is ";
 
   /**

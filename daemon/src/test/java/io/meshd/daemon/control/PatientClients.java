@@ -34,6 +34,10 @@ final class PatientClients {
   /** {@code remotes}: host:port. */
   static JoinClient.Joined join(List<String> remotes, String token, JoinClient.Applicant applicant)
       throws InterruptedException {
-    return JoinClient.join(remotes, token, applicant, new JoinClient.Limits(LIMIT, LIMIT, LIMIT));
+    try {
+      return JoinClient.join(remotes, token, applicant, new JoinClient.Limits(LIMIT, LIMIT, LIMIT));
+    } catch (JoinClient.NoResponseException e) {
+      throw new AssertionError(e);
+    }
   }
 }

@@ -14,6 +14,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -225,7 +227,34 @@ class ControlPortTest {
         cluster.meshctl("n3", "swarm", "join", "--token", newToken, CONTROL_ADDRESS).err());
     cluster.sh(
         "n3", "kill " + pid + "; while ss -Hltn 'sport = :7946' | grep -q .; do sleep 0.1; done");
+    leaveCancelsPendingJoin(newToken);
     cluster.meshctl("n3", "swarm", "join", "--token", newToken, CONTROL_ADDRESS).orFail();
     await().atMost(Duration.ofSeconds(90)).until(() -> nodeStatuses().equals(ALL_READY));
+  }
+
+  private void leaveCancelsPendingJoin(String token) {
+    Callable<String> state =
+        () ->
+            cluster.meshctl("n3", "info", "--format", "{{.Swarm.LocalNodeState}}").orFail().strip();
+    cluster.sh(
+        "n1",
+        ("nft 'table ip late { chain input { type filter hook input priority -10;"
+                + " ip saddr %s tcp dport 2377 drop; }; }'")
+            .formatted(Cluster.address("n3")));
+    try {
+      CompletableFuture<String> error =
+          CompletableFuture.supplyAsync(
+              () ->
+                  cluster.meshctl("n3", "swarm", "join", "--token", token, CONTROL_ADDRESS).err());
+      await().atMost(Duration.ofSeconds(90)).until(state, "pending"::equals);
+      assertTrue(cluster.meshctl("n3", "swarm", "init").err().contains("already part of a swarm"));
+
+      cluster.meshctl("n3", "swarm", "leave").orFail();
+
+      assertEquals("Error response from daemon: the join was cancelled", error.join());
+      await().until(state, "inactive"::equals);
+    } finally {
+      cluster.sh("n1", "nft delete table ip late");
+    }
   }
 }

@@ -20,6 +20,7 @@ import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.security.KeyPair;
 import java.time.Duration;
@@ -67,21 +68,31 @@ public final class JoinClient {
    */
   public record Joined(NodeIdentity identity, @Nullable String seenAddress) {}
 
+  /** No manager has got the request, and one may be behind a path that loses packets. */
+  public static final class NoResponseException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    NoResponseException(String message) {
+      super(message);
+    }
+  }
+
   /**
    * Asks each manager in turn until one answers.
    *
    * @param remotes host:port
    * @throws ApiException 400 {@code invalid join token}, the manager's refusal, or 503 when no
    *     manager could be reached or trusted
+   * @throws NoResponseException instead of that 503, if the join can safely be tried again
    */
   public static Joined join(List<String> remotes, String token, Applicant applicant)
-      throws InterruptedException {
+      throws NoResponseException, InterruptedException {
     return join(remotes, token, applicant, Limits.DEFAULT);
   }
 
   /** The same with other limits, for machines where a handshake takes seconds. */
   public static Joined join(List<String> remotes, String token, Applicant applicant, Limits limits)
-      throws InterruptedException {
+      throws NoResponseException, InterruptedException {
     JoinToken parsed = parse(token);
     KeyPair keys = NodeKeys.generate();
     byte[] call =
@@ -97,13 +108,22 @@ public final class JoinClient {
     SSLContext context = TlsContexts.joining(parsed);
     TlsDialer dialer = new TlsDialer(() -> context, limits.connect, limits.handshake);
     String failure = "no manager address was given";
+    String silent = null;
+    boolean asked = false;
     for (String remote : remotes) {
-      try {
-        AgentMessages.JoinAnswer answer = ask(dialer, remote, call, limits.answer);
+      try (SSLSocket socket = open(dialer, remote, limits.answer)) {
+        asked = true;
+        AgentMessages.JoinAnswer answer = ask(socket, remote, call, limits.answer);
         return new Joined(identity(answer, keys), answer.seenAddress());
       } catch (IOException e) {
         failure = "cannot join through " + remote + ": " + ErrorText.of(e);
+        if (e instanceof SocketTimeoutException || e instanceof BusyNodeException) {
+          silent = failure;
+        }
       }
+    }
+    if (silent != null && !asked) {
+      throw new NoResponseException(silent);
     }
     throw new ApiException(503, failure);
   }
@@ -117,12 +137,10 @@ public final class JoinClient {
   }
 
   private static AgentMessages.JoinAnswer ask(
-      TlsDialer dialer, String remote, byte[] call, Duration limit)
-      throws IOException, InterruptedException {
-    try (SSLSocket socket = open(dialer, remote, limit)) {
-      socket.setSoTimeout((int) limit.toMillis());
-      String head =
-          """
+      SSLSocket socket, String remote, byte[] call, Duration limit) throws IOException {
+    socket.setSoTimeout((int) limit.toMillis());
+    String head =
+        """
           POST %s HTTP/1.1
           Host: %s
           Content-Type: application/json
@@ -130,18 +148,17 @@ public final class JoinClient {
           Connection: close
 
           """
-              .formatted(AgentMessages.JOIN, remote, call.length)
-              .replace("\n", "\r\n");
-      OutputStream out = new BufferedOutputStream(socket.getOutputStream());
-      out.write(head.getBytes(StandardCharsets.US_ASCII));
-      out.write(call);
-      out.flush();
-      HttpAnswer answer = HttpAnswer.read(new BufferedInputStream(socket.getInputStream()), false);
-      if (answer.status() != 200) {
-        throw new ApiException(answer.status(), ErrorText.of(answer.status(), answer.body()));
-      }
-      return Json.MAPPER.readValue(answer.body(), AgentMessages.JoinAnswer.class);
+            .formatted(AgentMessages.JOIN, remote, call.length)
+            .replace("\n", "\r\n");
+    OutputStream out = new BufferedOutputStream(socket.getOutputStream());
+    out.write(head.getBytes(StandardCharsets.US_ASCII));
+    out.write(call);
+    out.flush();
+    HttpAnswer answer = HttpAnswer.read(new BufferedInputStream(socket.getInputStream()), false);
+    if (answer.status() != 200) {
+      throw new ApiException(answer.status(), ErrorText.of(answer.status(), answer.body()));
     }
+    return Json.MAPPER.readValue(answer.body(), AgentMessages.JoinAnswer.class);
   }
 
   /**
