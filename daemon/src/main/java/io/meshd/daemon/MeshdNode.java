@@ -90,6 +90,7 @@ final class MeshdNode implements AutoCloseable {
             server,
             config.runDir().resolve("task-socket"),
             config.dockerSocket(),
+            config.socket(),
             config.taskSocket() == MeshdConfig.TaskSocket.SWARM);
     this.containerSocket =
         new ContainerSocket(

@@ -32,6 +32,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
@@ -102,7 +103,7 @@ public final class ApiServer implements AutoCloseable {
   private final RefusalLog healthRefusals = new RefusalLog("health");
   private @Nullable Listener unix;
   private @Nullable UnixSocketFile socketFile;
-  private @Nullable Listener lasting;
+  private final Map<Path, Listener> lasting = new HashMap<>();
   private volatile @Nullable Listener tls;
   private @Nullable Listener plain;
 
@@ -161,21 +162,23 @@ public final class ApiServer implements AutoCloseable {
   }
 
   /**
-   * Listens on a second unix socket, whose file stays when this server closes. It works again as
+   * Listens on another unix socket, whose file stays when this server closes. It works again as
    * soon as the next process listens on the same socket, so it can be mounted into containers.
    *
    * @param group whose processes may use it besides root
    * @param earlier descriptor of the socket that is bound to the path already; empty for a new one
+   * @param forTasks whether it stands in for the Engine's socket, and so serves no keys
    * @return the listening descriptor, which this server closes; the caller keeps a copy of it
    */
-  public synchronized int openLasting(Path path, String group, OptionalInt earlier)
-      throws IOException {
-    if (lasting != null) {
+  public synchronized int openLasting(
+      Path path, String group, OptionalInt earlier, boolean forTasks) throws IOException {
+    if (lasting.containsKey(path)) {
       throw new IllegalStateException("the persistent unix socket is already open");
     }
     UnixSocketFile file = new UnixSocketFile(path, group);
-    Listener listener = earlier.isPresent() ? adopt(file, earlier.getAsInt()) : bind(file, true);
-    lasting = listener;
+    Listener listener =
+        earlier.isPresent() ? adopt(file, earlier.getAsInt(), forTasks) : bind(file, forTasks);
+    lasting.put(path, listener);
     return ((UnixChannel) listener.channel()).fd().intValue();
   }
 
@@ -196,7 +199,7 @@ public final class ApiServer implements AutoCloseable {
   }
 
   /** Accepts on a socket that an earlier process has bound to the file. */
-  private Listener adopt(UnixSocketFile file, int descriptor) throws IOException {
+  private Listener adopt(UnixSocketFile file, int descriptor, boolean forTasks) throws IOException {
     SocketUsers users = new SocketUsers(file.path(), file.group(), refusedUsers);
     return open(
         server ->
@@ -204,7 +207,7 @@ public final class ApiServer implements AutoCloseable {
                 .channelFactory(() -> new EpollServerDomainSocketChannel(descriptor, true))
                 .register(),
         file.toString(),
-        local(new AtomicReference<>(users), true));
+        local(new AtomicReference<>(users), forTasks));
   }
 
   private static ListenerOptions local(
@@ -469,10 +472,8 @@ public final class ApiServer implements AutoCloseable {
       unix.close();
       unix = null;
     }
-    if (lasting != null) {
-      lasting.close();
-      lasting = null;
-    }
+    lasting.values().forEach(Listener::close);
+    lasting.clear();
     if (socketFile != null) {
       socketFile.remove();
       socketFile = null;

@@ -25,7 +25,7 @@ final class KeyAccessTest extends ApiOnSocket {
   @Test
   void tasksGetNeitherBackupsNorGossipKeys() throws IOException {
     Path mounted = folder.resolve("docker.sock");
-    var _ = server.openLasting(mounted, "root", OptionalInt.empty());
+    var _ = server.openLasting(mounted, "root", OptionalInt.empty(), true);
     for (String target :
         new String[] {
           Paths.BACKUP, "/v1.47" + Paths.BACKUP + "?locked=true", "/mesh/v1/gossip/keys"

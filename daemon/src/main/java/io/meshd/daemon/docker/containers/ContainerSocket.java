@@ -8,6 +8,8 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,10 +27,11 @@ public final class ContainerSocket implements AutoCloseable {
   private final SwarmSocket swarm;
   private final MovedSocket engine;
   private final Path used;
+  private final Path ownUsed;
 
   // Guarded by this.
   private @Nullable PeriodicCheck check;
-  private boolean recorded;
+  private final Set<Path> recorded = new HashSet<>();
   private String lastError = "";
 
   /**
@@ -40,19 +43,25 @@ public final class ContainerSocket implements AutoCloseable {
     this.swarm = swarm;
     this.engine = new MovedSocket(engine);
     this.used = used;
+    this.ownUsed = used.resolveSibling(used.getFileName() + "-own");
   }
 
   /** To be called after {@link SwarmSocket#start}. */
   public synchronized void start() {
-    try {
-      if (Files.exists(used)) {
-        var _ = swarm.pin(Files.readString(used).strip());
-      }
-    } catch (IOException e) {
-      LOG.warn("cannot serve containers that mount the Docker socket: {}", e.getMessage());
-    }
+    resume(swarm.forEngine(), used);
+    resume(swarm.forOwn(), ownUsed);
     check = PeriodicCheck.startLast(this::takeUsualPath);
     takeUsualPath();
+  }
+
+  private static void resume(LastingSocket socket, Path record) {
+    try {
+      if (Files.exists(record)) {
+        var _ = socket.pin(Files.readString(record).strip());
+      }
+    } catch (IOException e) {
+      LOG.warn("cannot serve containers that mount an API socket: {}", e.getMessage());
+    }
   }
 
   private synchronized void takeUsualPath() {
@@ -60,7 +69,7 @@ public final class ContainerSocket implements AutoCloseable {
       return;
     }
     try {
-      engine.redirectTo(serve());
+      engine.redirectTo(serve(swarm.forEngine(), used));
       lastError = "";
     } catch (IOException e) {
       if (!lastError.equals(e.toString())) {
@@ -77,22 +86,24 @@ public final class ContainerSocket implements AutoCloseable {
    * @throws ApiException 503 when the socket cannot be served
    */
   public synchronized String mountSource(String source) {
-    if (!swarm.replaces(source) || engine.isMoved()) {
-      return source;
-    }
     try {
-      return serve().toString();
+      if (swarm.isOwn(source)) {
+        return serve(swarm.forOwn(), ownUsed).toString();
+      }
+      return swarm.replaces(source) && !engine.isMoved()
+          ? serve(swarm.forEngine(), used).toString()
+          : source;
     } catch (IOException e) {
       throw new ApiException(
           503, "cannot mount meshd's socket in place of %s: %s".formatted(source, e.getMessage()));
     }
   }
 
-  private Path serve() throws IOException {
-    Path socket = swarm.pin("root");
-    if (!recorded) {
-      DurableFiles.write(used, SwarmSocket.groupOf(socket).getBytes(StandardCharsets.UTF_8));
-      recorded = true;
+  private Path serve(LastingSocket lasting, Path record) throws IOException {
+    Path socket = lasting.pin("root");
+    if (!recorded.contains(record)) {
+      DurableFiles.write(record, LastingSocket.groupOf(socket).getBytes(StandardCharsets.UTF_8));
+      recorded.add(record);
     }
     return socket;
   }

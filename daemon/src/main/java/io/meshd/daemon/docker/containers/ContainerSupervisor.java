@@ -264,6 +264,9 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
     orphans.close();
     all().forEach(ContainerTask::close);
     swarm.keepFor(
-        allStored().stream().filter(stored -> !stored.phase().terminal()).map(StoredTask::task));
+        () ->
+            allStored().stream()
+                .filter(stored -> !stored.phase().terminal())
+                .map(StoredTask::task));
   }
 }

@@ -35,11 +35,15 @@ class SwarmSocketTest {
     ApiServer server =
         new ApiServer(new ApiServer.Settings(Map.of(), "1.24", "1.47", Duration.ofSeconds(20)));
     server.routes().add(Routes.Access.LOCAL, "GET", "/name", e -> e.respond(200, name));
+    server
+        .routes()
+        .add(Routes.Access.LOCAL, "GET", "/task", e -> e.respond(200, e.peer().isTask()));
     return server;
   }
 
   private SwarmSocket socket(ApiServer server, boolean enabled) {
-    return new SwarmSocket(server, folder, Path.of("/srv/engine.sock"), enabled);
+    return new SwarmSocket(
+        server, folder, Path.of("/srv/engine.sock"), folder.resolve("api"), enabled);
   }
 
   private static DesiredContainer container(String... sources) throws IOException {
@@ -78,7 +82,7 @@ class SwarmSocketTest {
       SwarmSocket next = socket(after, true);
       next.start();
       assertEquals("\"after\"\n", waiting.read(false).text());
-      next.keepFor(Stream.empty());
+      next.keepFor(Stream::empty);
       after.close();
       next.close();
     }
@@ -102,7 +106,7 @@ class SwarmSocketTest {
     next.start();
     assertEquals("\"after\"\n", RawHttpClient.call(file, "GET", "/name", "").text());
     assertEquals(socket, Files.getAttribute(file, "unix:ino"), "tasks have the old file");
-    next.keepFor(Stream.empty());
+    next.keepFor(Stream::empty);
     after.close();
     next.close();
   }
@@ -116,6 +120,31 @@ class SwarmSocketTest {
     try (ApiServer server = server("x")) {
       DesiredContainer asked = container("/var/run/docker.sock");
       assertSame(asked, socket(server, false).mountedBy(asked));
+    }
+  }
+
+  @Test
+  void mountOfOwnSocketSurvivesRestartWithItsAccess() throws Exception {
+    String own = folder.resolve("api").toString();
+    ApiServer before = server("before");
+    SwarmSocket first = socket(before, true);
+    first.start();
+    String ofContainer =
+        new ContainerSocket(first, folder.resolve("engine"), folder.resolve("used"))
+            .mountSource(own);
+    List<String> ofTask = sources(first.mountedBy(container(own, "/run/docker.sock")));
+    assertEquals(ofContainer, ofTask.getFirst());
+    Path mount = Files.createLink(folder.resolve("mount"), Path.of(ofContainer));
+    before.close();
+    first.close();
+
+    try (ApiServer after = server("after");
+        SwarmSocket next = socket(after, true)) {
+      next.start();
+      assertEquals("false\n", RawHttpClient.call(mount, "GET", "/task", "").text());
+      assertEquals(
+          "true\n", RawHttpClient.call(Path.of(ofTask.getLast()), "GET", "/task", "").text());
+      next.keepFor(Stream::empty);
     }
   }
 }
