@@ -54,6 +54,7 @@ public final class Orchestrator {
   private final InstantSource clock;
   private final Supplier<Decisions> newDecisions;
   private final ServiceProblems problems = new ServiceProblems();
+  private final CreationBurst burst = new CreationBurst(System.nanoTime());
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
   private long newest;
@@ -76,6 +77,7 @@ public final class Orchestrator {
   }
 
   private void onState(ClusterState state) {
+    burst.count(state.services().size(), System.nanoTime());
     lock.lock();
     try {
       newest = state.version();
@@ -144,6 +146,7 @@ public final class Orchestrator {
   }
 
   private void round(Decisions decisions, ChangePace pace) throws InterruptedException {
+    awaitEndOfBurst();
     long began = System.nanoTime();
     ClusterState state = proposer.state();
     Decisions.Decision decision = decisions.decide(state, clock.instant());
@@ -156,6 +159,15 @@ public final class Orchestrator {
       Thread.sleep(INTERVAL.minusNanos(System.nanoTime() - began));
     } else {
       Thread.sleep(pace.next(System.nanoTime()));
+    }
+  }
+
+  private void awaitEndOfBurst() throws InterruptedException {
+    long due = System.nanoTime();
+    Duration delay = burst.delay(due, due);
+    while (delay.isPositive()) {
+      Thread.sleep(delay);
+      delay = burst.delay(due, System.nanoTime());
     }
   }
 
