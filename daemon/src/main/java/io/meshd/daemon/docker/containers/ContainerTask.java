@@ -149,14 +149,15 @@ final class ContainerTask extends ManagedTask {
   }
 
   private void prepare() throws InterruptedException {
-    change(stored().to(Phase.PREPARING, "preparing", null));
+    // A restarted daemon prepares the task again, and replaces its container.
+    advance(stored().to(Phase.PREPARING, "preparing", null));
     LongAdder pulling = new LongAdder();
     Long failing = null;
     while (isActive()) {
       clearEvent();
       try {
         String id = engine.create(task(), pulling::add);
-        change(stored().withContainer(id));
+        advance(stored().withContainer(id));
         return;
       } catch (RefusedException e) {
         reject(e);
@@ -241,11 +242,13 @@ final class ContainerTask extends ManagedTask {
     synchronized (this) {
       Integer pid = stored().pid();
       if (pid == null || pid != container.pid()) {
-        change(
+        StoredTask started =
             stored()
                 .withHostPorts(PortBindings.reported(task().hostPorts(), container.ports()))
                 .withImage(container.imageId())
-                .withProcess(container.pid()));
+                .withProcess(container.pid());
+        boolean ready = container.health().isEmpty() && task().awaitedPorts().isEmpty();
+        change(ready && !isStopping() ? started.running(container.pid()) : started);
       }
     }
     if (!container.health().isEmpty()) {

@@ -88,17 +88,25 @@ public final class Engine {
     EngineVersion known = version;
     // Connects each time, because the Engine may have been replaced by another version.
     try (EngineSocket connection = connect()) {
-      if (known == null || System.nanoTime() - versionRead > VERSION_NANOS) {
+      if (known == null || !hasRecentVersion()) {
         known = readVersion(connection);
         version = known;
         versionRead = System.nanoTime();
       }
       return known;
     } catch (NoEngineException e) {
-      version = null;
-      hungSince = null;
+      forgetVersion();
       throw e;
     }
+  }
+
+  private synchronized void forgetVersion() {
+    version = null;
+    hungSince = null;
+  }
+
+  private synchronized boolean hasRecentVersion() {
+    return version != null && System.nanoTime() - versionRead <= VERSION_NANOS;
   }
 
   private EngineVersion readVersion(EngineSocket connection) throws IOException {
@@ -260,8 +268,18 @@ public final class Engine {
       Map<String, String> headers,
       @Nullable Duration limit)
       throws IOException {
-    String target = version().path(apiVersion, pathAndQuery);
-    EngineSocket connection = connect();
+    // A call without a version asks for it only from time to time, to notice an Engine that hangs.
+    String target =
+        apiVersion == null && hasRecentVersion()
+            ? pathAndQuery
+            : version().path(apiVersion, pathAndQuery);
+    EngineSocket connection;
+    try {
+      connection = connect();
+    } catch (NoEngineException e) {
+      forgetVersion();
+      throw e;
+    }
     try {
       if (limit != null) {
         connection.closeAfterSilence(limit);
