@@ -27,7 +27,7 @@ record Placement(Device device, String own) {
     if (all.stream().anyMatch(own -> !own.floating() && own.address().equals(address))) {
       throw new IOException("it is one of this node's own addresses");
     }
-    String reason = "no interface has an address in its subnet";
+    String reason = "it is not a host address in the subnet of any interface";
     for (HostAddress own : all) {
       if (own.floating() || !isHostIn(address, own)) {
         continue;
