@@ -37,6 +37,7 @@ final class BackendHealth {
   private volatile int failuresInRow;
   private volatile long avoidUntilNanos;
   private volatile long ipv4OnlyUntilNanos = System.nanoTime();
+  private volatile boolean hasAcceptedIpv6;
 
   BackendHealth(Backend backend, long nowNanos) {
     this.backend = backend;
@@ -80,6 +81,18 @@ final class BackendHealth {
   /** The backend refused IPv6, as one does that listens on IPv4 alone: uses IPv4 for a minute. */
   void refusedIpv6() {
     ipv4OnlyUntilNanos = System.nanoTime() + IPV4_ONLY_NANOS;
+  }
+
+  void acceptedIpv6() {
+    if (!hasAcceptedIpv6) {
+      hasAcceptedIpv6 = true;
+      ipv4OnlyUntilNanos = System.nanoTime();
+    }
+  }
+
+  /** If so, a timeout over IPv6 is a fault of the path, and says nothing about the listener. */
+  boolean hasAcceptedIpv6() {
+    return hasAcceptedIpv6;
   }
 
   /** Connections open or being opened. */

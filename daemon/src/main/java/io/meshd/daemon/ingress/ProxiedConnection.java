@@ -360,6 +360,9 @@ final class ProxiedConnection implements Poller.Ready {
     if (preserved || fallback != null) {
       port.preservation().count(fallback);
     }
+    if (backendHealth != null && isOverIpv6()) {
+      backendHealth.acceptedIpv6();
+    }
     if (loop.isWatched()) {
       loop.notifyWatchers(info(System.nanoTime(), "open", 0));
     }
@@ -392,6 +395,10 @@ final class ProxiedConnection implements Poller.Ready {
         Math.min(age, idleMillis)); // the socket may be older than this connection
   }
 
+  private boolean isOverIpv6() {
+    return preserved && fallback == null && !client.ipv4();
+  }
+
   private void attemptFailed(int errno) {
     BackendHealth failing = backendHealth;
     Side side = backendSide;
@@ -402,11 +409,11 @@ final class ProxiedConnection implements Poller.Ready {
     backendSide = null;
     backendHealth = null;
     failing.closed();
-    boolean overIpv6 = preserved && fallback == null && !client.ipv4();
-    if (overIpv6 && port.preservation().retriesOverIpv4(failing)) {
+    boolean lacksIpv6 = isOverIpv6() && (errno == Errno.ECONNREFUSED || !failing.hasAcceptedIpv6());
+    if (lacksIpv6 && port.preservation().retriesOverIpv4(failing)) {
       return;
     }
-    if (!overIpv6 && failing.failed(System.nanoTime())) {
+    if (!lacksIpv6 && failing.failed(System.nanoTime())) {
       loop.counters().count(IngressCounter.BACKEND_EJECTED);
     }
     if (tried.isEmpty()) {

@@ -18,6 +18,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -185,6 +186,25 @@ class StandInTest extends PublishedUdpPort {
                         .counters()
                         .getOrDefault("ingress.preserve.5353/tcp.fallback.ipv6_client", 0L)
                     == 1);
+  }
+
+  @Test
+  void ipv6ClientKeepsItsAddressAfterAnOutage() throws Exception {
+    tcp.close();
+    tcp = Netns.call(namespaces.node(), () -> new ServerSocket(TARGET));
+    opened.add(tcp);
+    tcp.setSoTimeout(TIMEOUT_MILLIS);
+    preserve(Protocol.TCP, SLICE, false, "::1");
+    List<String> own = List.of(InetAddress.ofLiteral(OUTSIDER_IPV6).getHostAddress());
+    assertEquals(own, seen(Protocol.TCP, OUTSIDER_IPV6, 1));
+    await().until(() -> counter(IngressCounter.CONNECTED) == 1);
+
+    ScratchNamespaces.ip(namespaces.node(), "route del local 2001:db8::/32 dev lo");
+    connect(Protocol.TCP, OUTSIDER_IPV6);
+    await().atMost(Duration.ofMinutes(1)).until(() -> counter(IngressCounter.ATTEMPT_TIMEOUT) > 0);
+    ScratchNamespaces.ip(namespaces.node(), "route add local 2001:db8::/32 dev lo");
+
+    assertEquals(own, seen(Protocol.TCP, OUTSIDER_IPV6, 1));
   }
 
   @Test
