@@ -107,7 +107,7 @@ final class ZoneCompiler {
           TaskRecord task = state.tasks().get(clientKey);
           String name =
               task == null ? endpointNames.getOrDefault(clientKey, clientKey) : task.name();
-          List<String> resolvers = resolvers(task);
+          List<String> resolvers = task == null ? List.of() : task.resolvers();
           Path sandbox = clientSandboxes.get(clientKey);
           boolean inside =
               (task != null || sandbox != null) && attachments.stream().allMatch(this::isInternal);
@@ -360,16 +360,5 @@ final class ZoneCompiler {
   private boolean isUp(String node) {
     NodeRecord record = state.nodes().get(node);
     return record != null && record.status() != NodeState.DOWN;
-  }
-
-  /** The resolvers of {@code --dns}. */
-  private static List<String> resolvers(@Nullable TaskRecord task) {
-    if (task == null || task.spec().containerSpec().dnsConfig() == null) {
-      return List.of();
-    }
-    Object servers = task.spec().containerSpec().dnsConfig().get("Nameservers");
-    return servers instanceof List<?> list
-        ? list.stream().filter(String.class::isInstance).map(String.class::cast).toList()
-        : List.of();
   }
 }

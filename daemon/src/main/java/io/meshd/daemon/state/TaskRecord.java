@@ -279,4 +279,12 @@ public record TaskRecord(
           lastAccess);
     }
   }
+
+  /** The resolvers of {@code --dns}. */
+  public List<String> resolvers() {
+    var config = spec.containerSpec().dnsConfig();
+    return config != null && config.get("Nameservers") instanceof List<?> list
+        ? list.stream().filter(String.class::isInstance).map(String.class::cast).toList()
+        : List.of();
+  }
 }

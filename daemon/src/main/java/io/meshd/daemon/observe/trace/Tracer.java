@@ -135,10 +135,8 @@ final class Tracer {
         Objects.requireNonNull(
             run.ask(place.nodeId(), new Traces.Name(gateway, first.address(), to)).names());
     if (names.outcome().equals("dns.forward.sent")) {
-      run.hop(
-          place.nodeId(),
-          "name",
-          to + " is not a name in the swarm: the query is forwarded to the node's DNS resolvers");
+      TaskRecord task = state.tasks().get(place.owner().id());
+      ResolverTrace.follow(run, place, to, task == null ? List.of() : task.resolvers());
       throw new TraceRun.Stop(Outcome.LEAVES, null, "an external DNS name");
     }
     if (names.addresses().isEmpty()) {
@@ -353,7 +351,7 @@ final class Tracer {
     throw TraceRun.end(End.PORT_NOT_PUBLISHED);
   }
 
-  private static int randomPort() {
+  static int randomPort() {
     return FIRST_PORT + ThreadLocalRandom.current().nextInt(PORTS);
   }
 }

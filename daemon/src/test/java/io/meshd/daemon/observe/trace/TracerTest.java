@@ -3,7 +3,10 @@ package io.meshd.daemon.observe.trace;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.api.Json;
 import io.meshd.api.Networks;
+import io.meshd.api.Services;
 import io.meshd.api.Traces;
 import io.meshd.daemon.control.ClusterAccess;
 import io.meshd.daemon.rest.TestSwarm;
@@ -66,6 +69,10 @@ class TracerTest {
             () ->
                 question -> {
                   asked.add(question);
+                  if (question instanceof Traces.Name) {
+                    return new Traces.Found(
+                        new Traces.Names("dns.forward.sent", List.of()), null, null, null);
+                  }
                   if (question instanceof Traces.Send && sent != null) {
                     return new Traces.Found(null, sent, null, null);
                   }
@@ -212,6 +219,31 @@ class TracerTest {
     assertEquals(
         "to host2 (192.0.2.2), in plaintext, path MTU 1500",
         trace("t1", ipv4("t2")).hops().get(1).text());
+  }
+
+  @Test
+  void externalNameNeedsOneOfTheTasksOwnResolvers() throws Exception {
+    sent = acrossTo("192.0.2.2", false, 1.0);
+    startWithResolvers("one", ipv6("t2"));
+    startWithResolvers("two", ipv4("t2"), "198.51.100.53");
+
+    assertEquals("path_silent", trace("one.1", "x.test").reason());
+    Traces.Send query = assertInstanceOf(Traces.Send.class, asked.getLast());
+    assertEquals(ipv4("t2"), query.destination());
+    assertEquals(53, query.destinationPort());
+    assertEquals(TraceRun.UDP, query.protocol());
+    assertEquals(Traces.Outcome.LEAVES, trace("two.1", "x.test").outcome());
+    assertEquals(Traces.Outcome.LEAVES, trace("t1", "x.test").outcome());
+  }
+
+  private void startWithResolvers(String name, String... resolvers) {
+    ObjectNode spec = Json.MAPPER.valueToTree(TestCluster.spec(name, 1, "net"));
+    spec.withObject("/TaskTemplate/ContainerSpec/DNSConfig")
+        .set("Nameservers", Json.MAPPER.valueToTree(resolvers));
+    cluster.done(
+        TestCluster.createService(
+            name, Json.MAPPER.convertValue(spec, Services.ServiceSpec.class)));
+    cluster.tasks(name, "n1", name + "1");
   }
 
   private static Traces.Frame acrossTo(String vtep, boolean answers, double loss) {
