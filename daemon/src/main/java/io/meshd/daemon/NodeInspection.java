@@ -41,7 +41,8 @@ record NodeInspection(
         forwarding.ingress(),
         this::missingServer,
         this::runningNetns,
-        forwarding.floating().statuses());
+        forwarding.floating().statuses(),
+        forwarding.plumbing().bridges().firewall());
   }
 
   /** Says why no process of the task accepts packets to that port, or null if one does. */

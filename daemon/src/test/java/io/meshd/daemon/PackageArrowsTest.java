@@ -86,6 +86,8 @@ class PackageArrowsTest {
                   "dns",
                   "floating",
                   "forwarding",
+                  "host.firewall",
+                  "host.linux",
                   "http",
                   "ingress",
                   "state")),

@@ -49,6 +49,7 @@ public final class Traces {
         "no_way_out", "the source is attached only to internal networks, which have no egress"),
     NO_NETWORK("no_network", "the source is not attached to any swarm network"),
     PORT_NOT_PUBLISHED("port_not_published", "no service publishes that port"),
+    HOST_FIREWALL("host_firewall", "a rule in the node's DOCKER-USER chain denies the client"),
     NO_HOLDER("no_holder", "no node holds the floating address"),
     NODE_SILENT("node_silent", "a node on the path does not respond to the manager"),
     NO_ADDRESS("no_address", "the node has no address on the tasks' network"),
@@ -80,7 +81,7 @@ public final class Traces {
    *
    * @param node hostname of the node that decides the step
    * @param step name, neighbour, virtual-ip, switch, vxlan, policy, deliver, server, way-out,
-   *     listener, backend, host-port or answer
+   *     firewall, listener, backend, host-port or answer
    * @param backends candidates, the chosen one included; null when nothing was chosen
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -285,6 +286,7 @@ public final class Traces {
    * @param targetPort of the chosen backend
    * @param standIn the source that the task sees in place of an external client's
    * @param refusal counter's name, when a strict port refuses the client
+   * @param firewall the rule of DOCKER-USER that stands in the client's way
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Port(
@@ -297,7 +299,12 @@ public final class Traces {
       @JsonProperty("Backends") List<Candidate> backends,
       @JsonProperty("TargetPort") int targetPort,
       @JsonProperty("StandIn") @Nullable StandIn standIn,
-      @JsonProperty("Refusal") @Nullable String refusal) {}
+      @JsonProperty("Refusal") @Nullable String refusal,
+      @JsonProperty("Firewall") @Nullable FirewallRule firewall) {}
+
+  /** {@code certain}: false if the rule only may deny the client. */
+  public record FirewallRule(
+      @JsonProperty("Certain") boolean certain, @JsonProperty("Text") String text) {}
 
   /** An address from 240.0.0.0/4, and a source port that the node may use with it. */
   public record StandIn(@JsonProperty("Address") String address, @JsonProperty("Port") int port) {}

@@ -78,6 +78,32 @@ class HostFirewallTest {
   }
 
   @Test
+  void doctorAndTraceQuoteRuleThatRestrictsAPort() {
+    String rule = "--ctorigdstport 5353 -j REJECT";
+    cluster.sh(
+        "n2", "iptables -I DOCKER-USER -i eth0 -p tcp ! -s 10.99.0.254 -m conntrack " + rule);
+
+    String denied = cluster.meshctl("n1", "trace", "n1", "n2:5353").out();
+    assertTrue(denied.contains(rule) && denied.contains("ends: host_firewall"), denied);
+    String listed = cluster.meshctl("n1", "trace", "10.99.0.254", "n2:5353").out();
+    assertTrue(listed.contains("listener") && !listed.contains(rule), listed);
+
+    await()
+        .untilAsserted(
+            () -> {
+              String doctor = cluster.meshctl("n1", "doctor").out();
+              assertEquals(
+                  List.of(true),
+                  doctor
+                      .lines()
+                      .filter(line -> line.contains("5353/tcp is not reachable from n1"))
+                      .map(line -> line.contains(rule))
+                      .toList(),
+                  doctor);
+            });
+  }
+
+  @Test
   void doctorAndImportReportRuleThatCannotBeApplied() throws IOException {
     cluster.sh("n1", "iptables -I " + TO_CONTAINERS);
     String fix = "iptables -I DOCKER-USER -p tcp -m conntrack --ctorigdstport %d -j DROP";

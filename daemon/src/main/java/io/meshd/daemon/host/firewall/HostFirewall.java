@@ -12,11 +12,13 @@ import io.meshd.dataplane.sys.LegacyFilterTable;
 import io.meshd.dataplane.sys.NftTable;
 import io.meshd.dataplane.sys.Supervisor;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Semaphore;
@@ -167,6 +169,14 @@ public final class HostFirewall implements AutoCloseable {
     } else {
       wakeUps.release();
     }
+  }
+
+  /** Those of the ingress ports that DOCKER-USER closes, or may close, to a client. */
+  public Map<ListeningPort, DockerUserDenial> denials(InetAddress client, List<ListeningPort> asked)
+      throws IOException {
+    return asked.isEmpty() || (!denying && revision().equals(checked))
+        ? Map.of()
+        : DockerUserDenial.find(read(program, netns), client, asked);
   }
 
   /** Logs a repeated failure once, and keeps it for {@link #review}. */

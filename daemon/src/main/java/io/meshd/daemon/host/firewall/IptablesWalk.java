@@ -14,7 +14,12 @@ final class IptablesWalk {
   private final FilterTable table;
   private final PacketFilterReview.Packet packet;
   private final List<String> suspects = new ArrayList<>();
+  private final @Nullable Client client;
   private @Nullable String culprit;
+  private boolean mayPass;
+
+  /** The sender of a packet to an ingress port, and how DOCKER-USER sees that packet. */
+  record Client(String address, SwarmView view) {}
 
   /** In ascending order. */
   private enum Match {
@@ -32,6 +37,12 @@ final class IptablesWalk {
   }
 
   IptablesWalk(FilterTable table, PacketFilterReview.Packet packet) throws IOException {
+    this(table, packet, null);
+  }
+
+  IptablesWalk(FilterTable table, PacketFilterReview.Packet packet, @Nullable Client client)
+      throws IOException {
+    this.client = client;
     this.table = table;
     this.packet = packet;
     if (!walk(packet.chain(), Match.YES) && table.dropsByPolicy(packet.chain())) {
@@ -44,6 +55,11 @@ final class IptablesWalk {
     return culprit;
   }
 
+  /** Whether a rule before the culprit may let the packet pass. */
+  boolean mayPass() {
+    return mayPass;
+  }
+
   /** Earlier rules that may deny it. */
   List<String> suspects() {
     return suspects;
@@ -53,7 +69,8 @@ final class IptablesWalk {
   private boolean walk(String chain, Match entered) throws IOException {
     for (String text : table.rules(chain)) {
       IptablesRule rule = IptablesRule.parse(text);
-      Match own = match(rule);
+      IptablesRule seen = client == null ? rule : client.view.translate(rule).rule();
+      Match own = seen == null ? Match.NO : match(seen);
       Match match = own.and(entered);
       if (match == Match.NO) {
         continue;
@@ -67,8 +84,9 @@ final class IptablesWalk {
         return true;
       }
       boolean accepts = rule.target().equals("ACCEPT");
-      if (own == Match.YES
-          && (accepts || rule.target().equals("RETURN") || rule.option("-g") != null)) {
+      boolean leaves = accepts || rule.target().equals("RETURN") || rule.option("-g") != null;
+      mayPass |= leaves && (accepts ? match : own) == Match.MAYBE;
+      if (leaves && own == Match.YES) {
         return accepts && match == Match.YES;
       }
     }
@@ -91,11 +109,16 @@ final class IptablesWalk {
     List<String> values = Arrays.asList(value.split(",", -1));
     return switch (option) {
       case "-m", "--comment" -> Match.YES;
+      case "-s", "--ctorigsrc" ->
+          client == null ? Match.MAYBE : Match.of(SwarmView.covers(value, client.address));
+      case "--ctdir" -> Match.of(value.equals("ORIGINAL"));
       case "-i" ->
-          Match.of(
-              value.endsWith("+")
-                  ? packet.device().startsWith(value.substring(0, value.length() - 1))
-                  : packet.device().equals(value));
+          packet.device().isEmpty()
+              ? Match.MAYBE
+              : Match.of(
+                  value.endsWith("+")
+                      ? packet.device().startsWith(value.substring(0, value.length() - 1))
+                      : packet.device().equals(value));
       case "-o" -> value.matches("lo|mesh_.*bridge|docker.*|br-.*") ? Match.NO : Match.MAYBE;
       case "-p" -> Match.of(value.equals(packet.protocol()));
       case "--ctstate", "--state" ->

@@ -31,8 +31,8 @@ public final class PacketFilterReview {
   /**
    * The first packet of a connection.
    *
-   * @param chain INPUT or FORWARD
-   * @param device the host's interface on which it arrives
+   * @param chain INPUT, FORWARD or DOCKER-USER
+   * @param device the host's interface on which it arrives; empty if unknown
    * @param port destination port before NAT
    * @param redirected whether NAT has given it another port
    */

@@ -163,7 +163,7 @@ record SwarmView(Cidr gateway) {
   }
 
   /** {@code network}: an address alone, with a prefix length, or with any mask. */
-  private static boolean covers(String network, String address) {
+  static boolean covers(String network, String address) {
     String[] parts = network.split("/", 2);
     byte[] base = InetAddress.ofLiteral(parts[0]).getAddress();
     byte[] bytes = InetAddress.ofLiteral(address).getAddress();

@@ -106,6 +106,7 @@ final class ClusterCheckup {
     addLate();
     all.stream().filter(node -> node.id().equals(self)).forEach(this::compareImages);
     all.stream().filter(node -> node.id().equals(self)).forEach(this::checkRules);
+    RestrictedPortCheck.removeExplained(reported);
     findings.addAll(reported);
     findings.sort(Comparator.comparing(Finding::node)); // each node's in the order of its checks
     return new Checkup(answered, List.copyOf(findings));

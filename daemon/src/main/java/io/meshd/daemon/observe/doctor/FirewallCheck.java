@@ -29,7 +29,7 @@ final class FirewallCheck implements Check {
   private static final String TCP = "/tcp";
   private static final String REFUSED = NamespaceClient.REFUSED;
   static final String HOST_MODE_FIX =
-      "check that the task listens on the port, and allow the port in the host's FORWARD chain";
+      "check that the task listens on the port, and allow the port in the host's DOCKER-USER and FORWARD chains";
   private static final Duration LIMIT = Duration.ofSeconds(6);
 
   @Override
@@ -113,8 +113,7 @@ final class FirewallCheck implements Check {
             (port, problem) ->
                 notes.errorOn(
                     node.hostname(),
-                    "published port %d/tcp is not reachable from %s (%s)"
-                        .formatted(port, asker, problem),
+                    unreachableText(port, asker, problem),
                     hostMode.containsKey(port + TCP) ? HOST_MODE_FIX : ingressFix(port, problem)));
     if (notes.isEmpty()) {
       long open = answers.stream().filter(answer -> Boolean.TRUE.equals(answer.answer())).count();
@@ -127,11 +126,15 @@ final class FirewallCheck implements Check {
     }
   }
 
+  static String unreachableText(int port, String asker, String cause) {
+    return "published port %d/tcp is not reachable from %s (%s)".formatted(port, asker, cause);
+  }
+
   private static String ingressFix(int port, String problem) {
     return REFUSED.equals(problem)
-        ? "run `meshctl doctor --local` on that node: its meshd is not running or knows no ready task, or its INPUT chain rejects the port"
-        : ("allow the port in the host firewall: add `tcp dport %d accept` to its"
-                + " INPUT chain; `meshctl doctor --local` on that node names the rule")
+        ? "run `meshctl doctor --local` on that node: its meshd is not running or knows no ready task, or its DOCKER-USER or INPUT chain rejects the port"
+        : ("run `meshctl doctor --local` on that node to look for the rule; unless DOCKER-USER"
+                + " restricts the port, add `tcp dport %d accept` to its INPUT chain")
             .formatted(port);
   }
 

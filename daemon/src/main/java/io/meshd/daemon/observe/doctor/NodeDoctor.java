@@ -27,6 +27,7 @@ public final class NodeDoctor {
           new Named("engine", new EngineCheck()),
           new Named("connections", new ConnectionCheck()),
           new Named("firewall", new FirewallCheck()),
+          new Named("firewall", new RestrictedPortCheck()),
           new Named(
               "firewall",
               (context, notes) -> FirewallRulesCheck.report(context.firewall().review(), notes)),

@@ -5,6 +5,9 @@ import io.meshd.daemon.dns.NameTrial;
 import io.meshd.daemon.dns.NodeNames;
 import io.meshd.daemon.floating.FloatingStatus;
 import io.meshd.daemon.forwarding.PortNames;
+import io.meshd.daemon.host.firewall.DockerUserDenial;
+import io.meshd.daemon.host.firewall.HostFirewall;
+import io.meshd.daemon.host.linux.ListeningPort;
 import io.meshd.daemon.ingress.Ingress;
 import io.meshd.daemon.ingress.IngressPort;
 import io.meshd.daemon.ingress.PortDryRun;
@@ -43,6 +46,7 @@ public final class NodeTrace {
   private final Servers servers;
   private final Function<String, @Nullable Path> taskNamespaces;
   private final List<FloatingStatus> floating;
+  private final HostFirewall firewall;
 
   /** Finds out whether this node's tasks listen. */
   @FunctionalInterface
@@ -62,13 +66,15 @@ public final class NodeTrace {
       Ingress ingress,
       Servers servers,
       Function<String, @Nullable Path> taskNamespaces,
-      List<FloatingStatus> floating) {
+      List<FloatingStatus> floating,
+      HostFirewall firewall) {
     this.dataplane = dataplane;
     this.names = names;
     this.ingress = ingress;
     this.servers = servers;
     this.taskNamespaces = taskNamespaces;
     this.floating = floating;
+    this.firewall = firewall;
   }
 
   /**
@@ -278,6 +284,18 @@ public final class NodeTrace {
             .findFirst()
             .orElse(0),
         standIn == null ? null : new Traces.StandIn(standIn.getHostString(), standIn.getPort()),
-        trial.refusal());
+        trial.refusal(),
+        firewallRule(connect));
+  }
+
+  private Traces.@Nullable FirewallRule firewallRule(Traces.Connect connect) {
+    ListeningPort port = new ListeningPort(connect.protocol(), null, connect.port());
+    try {
+      DockerUserDenial denial =
+          firewall.denials(InetAddress.ofLiteral(connect.client()), List.of(port)).get(port);
+      return denial == null ? null : new Traces.FirewallRule(denial.certain(), denial.text());
+    } catch (IOException | IllegalArgumentException e) {
+      return new Traces.FirewallRule(false, "cannot read DOCKER-USER: " + e.getMessage());
+    }
   }
 }

@@ -229,6 +229,13 @@ final class Tracer {
       traceHostPort(node, name, word, client.contains(":"));
       return;
     }
+    Traces.FirewallRule rule = found.firewall();
+    if (rule != null) {
+      run.hop(node.id(), "firewall", rule.text());
+      if (rule.certain()) {
+        throw TraceRun.end(End.HOST_FIREWALL);
+      }
+    }
     if (found.problem() != null) {
       run.hop(node.id(), "listener", found.problem());
       throw new TraceRun.Stop(

@@ -11,7 +11,8 @@
  * end is the counter that a real packet would have raised.
  *
  * <p>A trace does not see the underlay between the nodes, except for what a path is known to carry,
- * nor the tasks' own routes and firewalls, nor flows that are open already.
+ * nor the tasks' own routes and firewalls, nor flows that are open already. Of the host's firewall
+ * it reads only DOCKER-USER, for ingress ports.
  */
 @NullMarked
 package io.meshd.daemon.observe.trace;

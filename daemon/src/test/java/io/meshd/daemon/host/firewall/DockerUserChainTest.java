@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.meshd.daemon.host.linux.ListeningPort;
 import io.meshd.dataplane.sys.LegacyFilterTable;
 import io.meshd.dataplane.sys.NftTable;
+import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -82,6 +83,31 @@ class DockerUserChainTest {
     String left = node.sh("iptables -S; ip6tables -S; nft list ruleset");
     assertFalse(left.matches("(?is).*mesh.*"), left);
     assertTrue(left.contains("-A DOCKER-USER -j DROP"), left);
+  }
+
+  @Test
+  void tellsWhichClientsARuleDenies() throws Exception {
+    node.sh(
+        "iptables -A DOCKER-USER -i up0 -o docker_gwbridge -p tcp -m conntrack --ctorigdstport 8080 ! -s 198.51.100.128/25 -j DROP");
+    assertEquals(List.of("8080/tcp denied"), denials("198.51.100.2"));
+    assertEquals(List.of(), denials("198.51.100.200"));
+    assertEquals(List.of(), denials(IPV4), "the host itself");
+    assertEquals(List.of("8080/tcp maybe"), denials("203.0.113.9"), "no route");
+
+    node.sh("iptables -I DOCKER-USER -p tcp --sport 1024:40000 -j RETURN");
+    assertEquals(List.of("8080/tcp maybe"), denials("198.51.100.2"));
+    node.sh("iptables -I DOCKER-USER -s 198.51.100.2 -j ACCEPT");
+    assertEquals(List.of(), denials("198.51.100.2"));
+  }
+
+  private List<String> denials(String address) throws Exception {
+    return bridges
+        .firewall()
+        .denials(InetAddress.ofLiteral(address), List.copyOf(PORTS))
+        .entrySet()
+        .stream()
+        .map(port -> port.getKey() + (port.getValue().certain() ? " denied" : " maybe"))
+        .toList();
   }
 
   @Test

@@ -1,0 +1,76 @@
+package io.meshd.daemon.host.firewall;
+
+import io.meshd.daemon.host.linux.ListeningPort;
+import io.meshd.daemon.host.linux.NetworkNamespaces;
+import io.meshd.daemon.host.linux.ToolRun;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rule of DOCKER-USER that keeps a client from an ingress port. The client is assumed to arrive
+ * on the interface of the host's route to it.
+ *
+ * @param certain false if it depends on a match that is not evaluated here, such as an ipset
+ * @param text a sentence that quotes the rule
+ */
+public record DockerUserDenial(boolean certain, String text) {
+  static Map<ListeningPort, DockerUserDenial> find(
+      List<FilterTable> tables, InetAddress client, Collection<ListeningPort> ports)
+      throws IOException {
+    String address = client.getHostAddress();
+    Map<ListeningPort, DockerUserDenial> found = new LinkedHashMap<>();
+    for (FilterTable table : tables) {
+      if (table.iptables().ipv6() != address.contains(":")) {
+        continue;
+      }
+      String device = deviceTo(address, table.iptables().netns());
+      if (device.equals("lo")) {
+        break; // the host's own connections do not pass the chain
+      }
+      var sender = new IptablesWalk.Client(address, SwarmView.of(table));
+      for (ListeningPort port : ports) {
+        var packet =
+            new PacketFilterReview.Packet(
+                DockerUserChain.NAME, device, port.protocol(), port.port(), false);
+        DockerUserDenial denial = of(new IptablesWalk(table, packet, sender), table.iptables());
+        if (denial != null) {
+          found.merge(port, denial, (first, next) -> first.certain ? first : next);
+        }
+      }
+    }
+    return found;
+  }
+
+  private static @Nullable DockerUserDenial of(IptablesWalk walk, Iptables iptables) {
+    String culprit = walk.culprit();
+    if (culprit == null && walk.suspects().isEmpty()) {
+      return null;
+    }
+    boolean certain = culprit != null && !walk.mayPass();
+    return new DockerUserDenial(
+        certain,
+        "DOCKER-USER %s the client by `%s` in %s"
+            .formatted(
+                certain ? "denies" : "may deny",
+                culprit == null ? walk.suspects().getFirst() : culprit,
+                iptables.program()));
+  }
+
+  /** Empty if there is no route, or no program to ask. */
+  private static String deviceTo(String address, @Nullable Path netns) throws IOException {
+    if (!ToolRun.installed("ip")) {
+      return "";
+    }
+    List<String> command = new ArrayList<>(NetworkNamespaces.enter(netns));
+    command.addAll(List.of(ToolRun.find("ip"), "route", "get", address));
+    List<String> words = List.of(ToolRun.run(command, "").out().split("\\s+", -1));
+    return words.contains("dev") ? words.get(words.indexOf("dev") + 1) : "";
+  }
+}
