@@ -18,6 +18,8 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -199,10 +201,19 @@ class StandInTest extends PublishedUdpPort {
     assertEquals(own, seen(Protocol.TCP, OUTSIDER_IPV6, 1));
     await().until(() -> counter(IngressCounter.CONNECTED) == 1);
 
-    ScratchNamespaces.ip(namespaces.node(), "route del local 2001:db8::/32 dev lo");
+    Path retries = Path.of("/proc/sys/net/ipv4/tcp_syn_retries"); // shortens the timeout
+    var _ = Netns.call(namespaces.node(), () -> Files.writeString(retries, "1"));
+    ScratchNamespaces.ip(
+        namespaces.node(), "route add blackhole " + OUTSIDER_IPV6 + " table local");
     connect(Protocol.TCP, OUTSIDER_IPV6);
-    await().atMost(Duration.ofMinutes(1)).until(() -> counter(IngressCounter.ATTEMPT_TIMEOUT) > 0);
-    ScratchNamespaces.ip(namespaces.node(), "route add local 2001:db8::/32 dev lo");
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .untilAsserted(
+            () ->
+                assertNotEquals(
+                    0, counter(IngressCounter.ATTEMPT_TIMEOUT), ingress.counters()::toString));
+    ScratchNamespaces.ip(
+        namespaces.node(), "route del blackhole " + OUTSIDER_IPV6 + " table local");
 
     assertEquals(own, seen(Protocol.TCP, OUTSIDER_IPV6, 1));
   }
