@@ -18,9 +18,10 @@ import org.jspecify.annotations.Nullable;
  * on the interface of the host's route to it.
  *
  * @param certain false if it depends on a match that is not evaluated here, such as an ipset
+ * @param everybody whether it denies every address on that interface
  * @param text a sentence that quotes the rule
  */
-public record DockerUserDenial(boolean certain, String text) {
+public record DockerUserDenial(boolean certain, boolean everybody, String text) {
   static Map<ListeningPort, DockerUserDenial> find(
       List<FilterTable> tables, InetAddress client, Collection<ListeningPort> ports)
       throws IOException {
@@ -35,11 +36,16 @@ public record DockerUserDenial(boolean certain, String text) {
         break; // the host's own connections do not pass the chain
       }
       var sender = new IptablesWalk.Client(address, SwarmView.of(table));
+      var anybody = new IptablesWalk.Client("", sender.view());
       for (ListeningPort port : ports) {
         var packet =
             new PacketFilterReview.Packet(
                 DockerUserChain.NAME, device, port.protocol(), port.port(), false);
-        DockerUserDenial denial = of(new IptablesWalk(table, packet, sender), table.iptables());
+        DockerUserDenial denial =
+            of(
+                new IptablesWalk(table, packet, sender),
+                new IptablesWalk(table, packet, anybody),
+                table.iptables());
         if (denial != null) {
           found.merge(port, denial, (first, next) -> first.certain ? first : next);
         }
@@ -48,7 +54,8 @@ public record DockerUserDenial(boolean certain, String text) {
     return found;
   }
 
-  private static @Nullable DockerUserDenial of(IptablesWalk walk, Iptables iptables) {
+  private static @Nullable DockerUserDenial of(
+      IptablesWalk walk, IptablesWalk ofAnybody, Iptables iptables) {
     String culprit = walk.culprit();
     if (culprit == null && walk.suspects().isEmpty()) {
       return null;
@@ -56,6 +63,7 @@ public record DockerUserDenial(boolean certain, String text) {
     boolean certain = culprit != null && !walk.mayPass();
     return new DockerUserDenial(
         certain,
+        ofAnybody.culprit() != null && !ofAnybody.mayPass(),
         "DOCKER-USER %s the client by `%s` in %s"
             .formatted(
                 certain ? "denies" : "may deny",

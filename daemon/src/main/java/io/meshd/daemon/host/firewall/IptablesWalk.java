@@ -18,7 +18,10 @@ final class IptablesWalk {
   private @Nullable String culprit;
   private boolean mayPass;
 
-  /** The sender of a packet to an ingress port, and how DOCKER-USER sees that packet. */
+  /**
+   * The sender of a packet to an ingress port, and how DOCKER-USER sees that packet. An empty
+   * address stands for any.
+   */
   record Client(String address, SwarmView view) {}
 
   /** In ascending order. */
@@ -110,7 +113,9 @@ final class IptablesWalk {
     return switch (option) {
       case "-m", "--comment" -> Match.YES;
       case "-s", "--ctorigsrc" ->
-          client == null ? Match.MAYBE : Match.of(SwarmView.covers(value, client.address));
+          client == null || client.address.isEmpty()
+              ? Match.MAYBE
+              : Match.of(SwarmView.covers(value, client.address));
       case "--ctdir" -> Match.of(value.equals("ORIGINAL"));
       case "-i" ->
           packet.device().isEmpty()

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 /**
  * Notes the ingress ports that this node's DOCKER-USER closes to the node that probes them in
  * {@link FirewallCheck}. Such a rule is the administrator's decision, so the leader shows the note
- * instead of that node's error.
+ * instead of that node's error. A rule that admits nobody gets a warning.
  */
 final class RestrictedPortCheck implements Check {
   private static final String FIX =
@@ -39,10 +39,14 @@ final class RestrictedPortCheck implements Check {
         .denials(InetAddress.ofLiteral(prober.address()), ports)
         .forEach(
             (port, denial) -> {
-              if (denial.certain()) {
-                notes.note(
-                    FirewallCheck.unreachableText(port.port(), prober.hostname(), denial.text()),
-                    FIX);
+              String text =
+                  FirewallCheck.unreachableText(port.port(), prober.hostname(), denial.text());
+              if (denial.everybody()) {
+                notes.warning(
+                    text,
+                    "that rule denies every address on the interface: admit the port's clients before it");
+              } else if (denial.certain()) {
+                notes.note(text, FIX);
               } else if (context.alone()) {
                 notes.note(
                     "published port %s may be closed to %s (%s)"
@@ -52,12 +56,12 @@ final class RestrictedPortCheck implements Check {
             });
   }
 
-  /** Removes the errors that a note of this check explains from the findings of all nodes. */
+  /** Removes the errors that a finding of this check explains from the findings of all nodes. */
   static void removeExplained(List<Finding> findings) {
     Set<String> explained =
         findings.stream()
             .filter(
-                finding -> finding.result() == Result.NOTE && finding.check().equals("firewall"))
+                finding -> finding.result() != Result.ERROR && finding.check().equals("firewall"))
             .map(RestrictedPortCheck::subject)
             .collect(Collectors.toSet());
     findings.removeIf(

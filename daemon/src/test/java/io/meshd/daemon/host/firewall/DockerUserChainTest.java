@@ -100,6 +100,20 @@ class DockerUserChainTest {
     assertEquals(List.of(), denials("198.51.100.2"));
   }
 
+  @Test
+  void tellsARuleThatAdmitsNobodyFromARestriction() throws Exception {
+    node.sh("iptables -A DOCKER-USER -i up0 -j DROP");
+    assertTrue(firstDenial().everybody());
+
+    node.sh("iptables -I DOCKER-USER -s 203.0.113.0/24 -j RETURN");
+    assertFalse(firstDenial().everybody());
+  }
+
+  private DockerUserDenial firstDenial() throws Exception {
+    InetAddress client = InetAddress.ofLiteral("198.51.100.2");
+    return bridges.firewall().denials(client, List.copyOf(PORTS)).values().iterator().next();
+  }
+
   private List<String> denials(String address) throws Exception {
     return bridges
         .firewall()
