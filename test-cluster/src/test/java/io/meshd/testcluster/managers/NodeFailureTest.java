@@ -174,7 +174,9 @@ class NodeFailureTest {
     await()
         .atMost(TIMEOUT)
         .until(() -> filesWith(task.id(), "n2", "/var/lib/meshd").contains("state.json"));
-    assertTrue(filesWith("PASSWORD=hush", "n2", "/run/meshd").contains("state.tasks"));
+    await()
+        .atMost(TIMEOUT)
+        .until(() -> filesWith("PASSWORD=hush", "n2", "/run/meshd").contains("state.tasks"));
     assertEquals("", filesWith("not-for-n2", "n2", "/var/lib/meshd /run/meshd"));
     for (String node : List.of("n1", "n2")) {
       assertEquals("", filesWith("hush -e not-for-n2 -e 7003\\\"", node, "/var/lib/meshd"));
