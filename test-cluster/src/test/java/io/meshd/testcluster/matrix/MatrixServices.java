@@ -107,7 +107,10 @@ final class MatrixServices {
         "curl -s -m 2 -o /dev/null -w %%{http_code} http://%s:%d/ || true"
             .formatted(Cluster.address(node), SECOND_PORT);
     poll("the open port").until(() -> nodes.cluster().sh("client", request).contains("200"));
-    run("service update -d --label-add io.meshd.port.%d.allow=none web".formatted(SECOND_PORT));
+    // Without a list of its own, the first port would make the doctor warn of a bypass.
+    run(
+        "service update -d --label-add io.meshd.port.%d.allow=none --label-add io.meshd.port.%d.allow=0.0.0.0/0 web"
+            .formatted(SECOND_PORT, WEB_PORT));
     poll("the new allow-list").until(() -> nodes.cluster().sh("client", request).contains("000"));
   }
 

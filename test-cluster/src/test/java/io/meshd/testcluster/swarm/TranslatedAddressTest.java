@@ -118,7 +118,17 @@ class TranslatedAddressTest {
     cluster.createNetwork("net");
     cluster.createNetwork("sealed", "--opt", "encrypted");
     services.startPageServer(
-        "web", "--network", "net", "--network", "sealed", "--mode", "global", "-p", "8080:80");
+        "web",
+        "--network",
+        "net",
+        "--network",
+        "sealed",
+        "--mode",
+        "global",
+        "-p",
+        "8080:80",
+        "--publish-network",
+        "net");
     List<Task> tasks = services.awaitRunning("web", 2);
     for (String device : List.of("eth0", "eth1")) {
       String there = services.address(Task.on("n2", tasks), device);
