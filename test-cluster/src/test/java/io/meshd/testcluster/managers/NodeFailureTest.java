@@ -62,8 +62,9 @@ class NodeFailureTest {
         name,
         List.of("--constraint", ON_N2, "--restart-delay", "0s", "-e", "PASSWORD=hush"),
         command);
+    Task task = services.awaitTask(name);
     cluster.meshctl(List.of("service", "update", "-d", "--constraint-rm", ON_N2, name));
-    return services.awaitTask(name);
+    return task;
   }
 
   private void blockControlPort() {
@@ -174,9 +175,7 @@ class NodeFailureTest {
     await()
         .atMost(TIMEOUT)
         .until(() -> filesWith(task.id(), "n2", "/var/lib/meshd").contains("state.json"));
-    await()
-        .atMost(TIMEOUT)
-        .until(() -> filesWith("PASSWORD=hush", "n2", "/run/meshd").contains("state.tasks"));
+    assertTrue(filesWith("PASSWORD=hush", "n2", "/run/meshd").contains("state.tasks"));
     assertEquals("", filesWith("not-for-n2", "n2", "/var/lib/meshd /run/meshd"));
     for (String node : List.of("n1", "n2")) {
       assertEquals("", filesWith("hush -e not-for-n2 -e 7003\\\"", node, "/var/lib/meshd"));
