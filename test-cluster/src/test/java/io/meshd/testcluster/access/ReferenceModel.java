@@ -15,11 +15,14 @@ import java.math.BigInteger;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** What the documentation promises for an attempt, written as plainly as possible. */
 record ReferenceModel(StackPlan plan, StackRules rules) {
   static final String STAND_INS = "240.0.0.0/4";
-  private static final String BRIDGES = "172.16.0.0/12";
+
+  /** The pools from which the Engine takes the subnets of its bridges. */
+  private static final String BRIDGES = "172.16.0.0/12 or 192.168.0.0/16";
 
   boolean arrives(Attempt attempt) {
     return hasPath(attempt) && isAdmitted(attempt);
@@ -141,8 +144,12 @@ record ReferenceModel(StackPlan plan, StackRules rules) {
     return carrier(attempt).filter(Overlay::encrypted).isPresent();
   }
 
-  /** {@code block}: an address, or one with a prefix length. */
-  static boolean contains(String block, String address) {
+  /** {@code blocks}: addresses with optional prefix lengths, separated by "or". */
+  static boolean contains(String blocks, String address) {
+    return Stream.of(blocks.split(" or ", -1)).anyMatch(block -> isIn(block, address));
+  }
+
+  private static boolean isIn(String block, String address) {
     String[] parts = block.split("/", -1);
     byte[] first = InetAddress.ofLiteral(parts[0]).getAddress();
     byte[] other = InetAddress.ofLiteral(address).getAddress();
