@@ -77,6 +77,11 @@ final class FailureTable {
           OWN_CLIENTS_WAIT,
           CONNECTIONS_WAIT,
           SHARED_SERVICE_FAILS);
+  private static final Excuse MISSED_UPDATE =
+      atFirst(
+          15,
+          "a daemon that resumes forwards before it learns which tasks have stopped meanwhile",
+          OWN_CLIENTS_FAIL);
   private static final Excuse NO_PATH =
       untilHealed("frames are not relayed by a third node", CONNECTIONS_WAIT);
   private static final Excuse RETRANSMISSIONS =
@@ -125,7 +130,7 @@ final class FailureTable {
   private static List<Row> daemons() {
     return List.of(
         new Row("log-blocked", logBlocked(), PAST_DOWN, LEADER).doctor(ofNode("SICK log: ", "log")),
-        new Row("stalled", frozen(), 6, WORKER).except(PAUSE),
+        new Row("stalled", frozen(), 6, WORKER).except(PAUSE, MISSED_UPDATE),
         new Row("frozen", frozen(), PAST_GRACE, LEADER, EBPF_WORKER)
             .doctor(ofNode("SICK nodes: .*meshd does not respond", LINK_CHECKS))
             .except(CANNOT_FORWARD, NOT_YET_NOTICED, DECLARED_DOWN),
