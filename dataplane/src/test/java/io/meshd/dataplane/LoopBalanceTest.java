@@ -84,6 +84,23 @@ class LoopBalanceTest {
     assertEquals(0, entry.counter("dropped.replayed") + other.counter("dropped.replayed"));
   }
 
+  @Test
+  void allOfEightLoopsReceiveEncryptedFlows() throws Exception {
+    for (TestNode each : List.of(entry, other)) {
+      each.loops(8);
+      each.restart();
+      each.encrypt(TestNode.key(1));
+    }
+    connect();
+    await()
+        .until(
+            () -> {
+              exchangeInOrder();
+              return other.dataplane().loopLoads().stream()
+                  .allMatch(load -> load.fromUnderlay() >= DATAGRAMS);
+            });
+  }
+
   /** The fast path leaves all frames to the switch while somebody watches them. */
   @Test
   void loopsShareWhatTheFastPathLeavesToThem() throws Exception {

@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li>{@link #receive} takes a batch of messages, each with the datagrams of one outer flow
- *   <li>{@link #forward} checks the VXLAN header, opens a sealed frame and lets the switch decide
+ *   <li>{@link #forward} checks the VXLAN header, opens a sealed frame, removes padding and lets
+ *       the switch decide
  *   <li>{@link #deliverJoined} joins as many frames for one port as it can, and writes them at once
  *   <li>{@link #deliver} writes any other frame by itself
  * </ol>
@@ -201,6 +202,7 @@ final class FramesIn {
     if (Ecn.matters(ecn) && !decapsulateEcn(vtep, at, frame, frameLength)) {
       return at + length;
     }
+    frameLength = FrameView.unpaddedLength(memory, frame, frameLength);
     ForwardingDecision decision =
         virtualSwitch.fromUnderlay(vtep, vni, sealed, memory, frame, frameLength);
     if (decision.isInjected()) {

@@ -34,10 +34,11 @@ import java.lang.foreign.ValueLayout;
  *   <li>{@link #read} reads a frame into the slab, with its virtio header
  *   <li>{@link #forward} lets the switch decide
  *   <li>{@link #deliver} writes it to ports of this node as it is, offloads still asked for
- *   <li>{@link #encapsulate} sends it to VTEPs, which take no offload requests: cuts it, completes
- *       checksums, and seals it on an encrypted network ({@link SealedFrames}). A frame that the
- *       path does not carry is cut smaller, or its sender is told ({@link #tooBig})
- *   <li>{@link #flush} sends the batch
+ *   <li>{@link #encapsulate} sends it to VTEPs, which take no offload requests: cuts it and
+ *       completes checksums. A frame that the path does not carry is cut smaller, or its sender is
+ *       told ({@link #tooBig})
+ *   <li>{@link #flush} sends the batch, padded ({@link UnderlaySender}) and on encrypted networks
+ *       sealed ({@link SealedFrames})
  * </ol>
  *
  * <p>Frames lie one behind the other in the slab until the batch is sent. One per loop.
@@ -81,6 +82,7 @@ final class FramesOut {
     this.paths = paths;
     this.counters = counters;
     this.sealed = sealed;
+    underlay.sealWith(sealed);
   }
 
   /** Replaces the path table, from the next frame on. */
@@ -171,7 +173,6 @@ final class FramesOut {
   private void encapsulate(ForwardingDecision decision, int slot, long at, int length) {
     FrameView frame = virtualSwitch.frame();
     int limit = limit(decision, frame);
-    underlay.ecn(frame.ecn());
     int gso = VirtioNetHeader.gsoType(slab, at);
     boolean partial = VirtioNetHeader.needsChecksum(slab, at);
     if (frame.isSyn() && MssClamp.apply(frame, partial, limit - EthernetHeader.LENGTH)) {
@@ -301,25 +302,17 @@ final class FramesOut {
 
   private void encapsulatePieces(ForwardingDecision decision, Pieces pieces, int count) {
     int hash = flowHash(decision);
-    if (decision.sealed()) {
-      for (int v = 0; v < decision.vtepCount(); v++) {
-        sealed.sendPieces(decision.vni(), decision.vtep(v), hash, pieces, count, slab);
-      }
-      return;
-    }
     int headersLength = VxlanHeader.LENGTH + pieces.headersLength();
+    int longest = pieces.headersLength() + pieces.payloadLength(0);
     MemorySegment headers = underlay.headers();
     for (int v = 0; v < decision.vtepCount(); v++) {
-      for (int i = 0; i < count; i++) {
-        long header = underlay.prepare(hash);
-        VxlanHeader.initialize(headers, header, decision.vni());
-        pieces.writeHeaders(i, headers, header + VxlanHeader.LENGTH);
-        underlay.add(
-            decision.vtep(v),
-            header,
-            headersLength,
-            slab.address() + pieces.payloadAt(i),
-            pieces.payloadLength(i));
+      if (begin(decision, decision.vtep(v), hash, count, longest)) {
+        for (int i = 0; i < count; i++) {
+          long header = underlay.prepare();
+          VxlanHeader.initialize(headers, header, decision.vni());
+          pieces.writeHeaders(i, headers, header + VxlanHeader.LENGTH);
+          underlay.add(headersLength, slab, pieces.payloadAt(i), pieces.payloadLength(i));
+        }
       }
     }
   }
@@ -353,18 +346,35 @@ final class FramesOut {
 
   private void encapsulateWhole(ForwardingDecision decision, long frameAt, int length) {
     int hash = flowHash(decision);
-    if (decision.sealed()) {
-      for (int v = 0; v < decision.vtepCount(); v++) {
-        sealed.send(decision.vni(), decision.vtep(v), hash, slab, frameAt, length);
-      }
-      return;
-    }
     long at = frameAt - IN_PLACE;
     VxlanHeader.initialize(slab, at, decision.vni());
     for (int v = 0; v < decision.vtepCount(); v++) {
-      underlay.prepare(hash);
-      underlay.add(decision.vtep(v), slab.address() + at, IN_PLACE + length);
+      if (begin(decision, decision.vtep(v), hash, 1, length)) {
+        underlay.prepare();
+        underlay.add(0, slab, at, IN_PLACE + length);
+      }
     }
+  }
+
+  /**
+   * Begins the frame's datagrams to one VTEP; false if it is dropped. It may be padded if its IP
+   * header says where it ends.
+   *
+   * @param longest bytes of its longest piece
+   */
+  private boolean begin(ForwardingDecision decision, int vtep, int hash, int pieces, int longest) {
+    boolean seal = decision.sealed();
+    if (seal && !sealed.hasKey(underlay.lane(hash), decision.vni(), vtep)) {
+      counters.drop(DropReason.NO_KEY);
+      return false;
+    }
+    FrameView frame = virtualSwitch.frame();
+    boolean paddable =
+        !frame.isArp()
+            && frame.length() == EthernetHeader.LENGTH + frame.ipLength()
+            && longest <= paths.largestPadded(vtep, seal);
+    underlay.begin(vtep, hash, frame.ecn(), pieces, seal, paddable);
+    return true;
   }
 
   /**
@@ -392,7 +402,6 @@ final class FramesOut {
   /** Sends the collected batch; the slab is empty afterwards. */
   void flush() {
     underlay.flush();
-    sealed.flushed();
     used = 0;
   }
 

@@ -216,7 +216,11 @@ public final class LoopDataplane implements Dataplane {
         LoopCounters counters = new LoopCounters();
         loops.add(
             new DataLoop(
-                eventLoop, underlay.sender(counters), underlay.receiver(i), shared, counters));
+                eventLoop,
+                underlay.sender(config.loops(), counters),
+                underlay.receiver(i),
+                shared,
+                counters));
       }
       LoopDataplane dataplane =
           new LoopDataplane(

@@ -97,6 +97,12 @@ public final class Sealer implements AutoCloseable {
     byNumber = new LongTable<>(kept);
   }
 
+  /** Whether frames for this node on this network can be sealed. */
+  public boolean hasKey(int vni, int vtep) {
+    Peer peer = byNumber.get(SealTable.peer(vni, vtep));
+    return peer != null && cipher(peer) != null;
+  }
+
   /**
    * Seals a frame in place.
    *

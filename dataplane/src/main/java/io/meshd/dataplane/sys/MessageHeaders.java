@@ -76,10 +76,6 @@ public final class MessageHeaders {
     headers.set(JAVA_LONG, at(index) + IOVEC_COUNT_OFFSET, count);
   }
 
-  public int iovecCount(int index) {
-    return (int) headers.get(JAVA_LONG, at(index) + IOVEC_COUNT_OFFSET);
-  }
-
   /** Sets the IPv4 destination of a message. */
   public void destination(int index, int address, int port) {
     SocketAddress4.write(names, (long) index * SocketAddress4.SIZE, address, port);

@@ -122,6 +122,8 @@ public final class PathProber {
     /** Whether the peer checks offload probes; an older one would count them as drops. */
     boolean checksOffloads;
 
+    boolean acceptsPadding;
+
     // The peer's last offload probe.
     int peerNonce;
     int peerBytes;
@@ -145,13 +147,15 @@ public final class PathProber {
   /**
    * @param socket bound to this node's VTEP and {@link UdpSocket#probing}; the caller closes it
    * @param port VXLAN's UDP port
-   * @param changed called on a loop with a new table whenever a path's MTU has changed
+   * @param acceptsPadding what this node announces to the others
+   * @param changed called on a loop with a new table whenever a path's MTU or flags have changed
    */
   PathProber(
       UdpSocket socket,
       int port,
       Underlay link,
       OuterAddresses addresses,
+      boolean acceptsPadding,
       PathTiming timing,
       Consumer<PathTable> changed,
       FastPath fastPath,
@@ -168,6 +172,7 @@ public final class PathProber {
     this.changed = changed;
     this.counters = counters;
     errors = new ErrorQueue(socket);
+    PathProbe.writeFlags(datagram, 0, acceptsPadding);
   }
 
   /** Sets the VTEPs to probe; known ones keep their state. */
@@ -414,6 +419,7 @@ public final class PathProber {
       if (length + headers != size || !mayAnswer(now)) {
         return false;
       }
+      readFlags(path, m, at, length); // a peer that restarts with other settings probes immediately
       counters.count(TrafficCounter.PATH_ANSWERS, 1);
       readErrors(now);
       send(vtep, PathProbe.ANSWER, size, nonce, PathProbe.LENGTH + 1);
@@ -430,10 +436,18 @@ public final class PathProber {
       return false;
     }
     path.checksOffloads = length > PathProbe.LENGTH;
+    readFlags(path, m, at, length);
     path.search.answered(now);
     path.nonceSize = 0;
     advance(path, now);
     return true;
+  }
+
+  private void readFlags(Path path, MemorySegment m, long at, int length) {
+    if (length > PathProbe.LENGTH && PathProbe.acceptsPadding(m, at) != path.acceptsPadding) {
+      path.acceptsPadding = !path.acceptsPadding;
+      publish();
+    }
   }
 
   private boolean mayAnswer(long now) {
@@ -448,11 +462,13 @@ public final class PathProber {
     Path[] all = paths;
     int[] vteps = new int[all.length];
     int[] mtus = new int[all.length];
+    boolean[] acceptsPadding = new boolean[all.length];
     for (int i = 0; i < all.length; i++) {
       vteps[i] = all[i].vtep;
       mtus[i] = all[i].mtu;
+      acceptsPadding[i] = all[i].acceptsPadding;
     }
-    changed.accept(new PathTable(vteps, mtus, link));
+    changed.accept(new PathTable(vteps, mtus, acceptsPadding, link));
   }
 
   /** MTU and quality of all paths; on any thread. */

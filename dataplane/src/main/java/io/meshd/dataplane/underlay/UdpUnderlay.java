@@ -32,8 +32,10 @@ public final class UdpUnderlay implements AutoCloseable {
   /** The MTU if no device shows the address, as with most loopback addresses. */
   private static final int DEFAULT_MTU = 1500;
 
-  /** Sending sockets of each loop; a power of two. */
-  static final int PORTS = 8;
+  private static final int MIN_PORTS = 2;
+
+  /** With 16 loops, these are as many epochs as a receiving loop keeps ciphers for. */
+  private static final int MAX_PORTS = 4;
 
   /**
    * The sending sockets take the highest free ports. The kernel would choose ports from 32768 to
@@ -72,6 +74,7 @@ public final class UdpUnderlay implements AutoCloseable {
   private final int port;
   private final Underlay link;
   private final OuterAddresses addresses;
+  private final boolean acceptsPadding;
   private int nextSourcePort = HIGHEST_SOURCE_PORT;
   private boolean joining;
 
@@ -90,6 +93,7 @@ public final class UdpUnderlay implements AutoCloseable {
       boolean joining) {
     this.keeper = keeper;
     this.joining = joining;
+    acceptsPadding = joining;
     this.receiving = receiving;
     this.local = local;
     this.port = port;
@@ -102,7 +106,8 @@ public final class UdpUnderlay implements AutoCloseable {
    * Opens the receiving socket, or takes over the one that the process before left.
    *
    * @param keeper holds the receiving socket over a restart, so that datagrams wait in it
-   * @param join the first setting of {@link #joinDatagrams}
+   * @param join whether the node has no eBPF fast path: it then accepts padded frames, and begins
+   *     with {@link #joinDatagrams}
    * @throws IOException with a message for users: address not in this namespace, port taken
    */
   public static UdpUnderlay open(IpAddress local, int port, DescriptorKeeper keeper, boolean join)
@@ -253,10 +258,16 @@ public final class UdpUnderlay implements AutoCloseable {
     beside = !beside;
   }
 
-  /** Opens the sending sockets of one loop; to be called in the namespace of {@link #open}. */
-  public UnderlaySender sender(LoopCounters counters) throws IOException {
-    int[] descriptors = new int[PORTS];
-    for (int i = 0; i < PORTS; i++) {
+  /**
+   * Opens the sending sockets of one loop; to be called in the namespace of {@link #open}. Each
+   * port splits the batches, so there are few. The ports of all loops are consecutive, and so reach
+   * all loops of a receiver that has up to twice as many.
+   *
+   * @param loops the number of this node's loops
+   */
+  public UnderlaySender sender(int loops, LoopCounters counters) throws IOException {
+    int[] descriptors = new int[Math.clamp(loops, MIN_PORTS, MAX_PORTS)];
+    for (int i = 0; i < descriptors.length; i++) {
       UdpSocket socket = socket();
       socket.allowFragments();
       socket.sendBuffer(SEND_BUFFER);
@@ -372,7 +383,8 @@ public final class UdpUnderlay implements AutoCloseable {
     UdpSocket socket = socket();
     socket.probing();
     socket.receiveBuffer(UNREAD_BUFFER);
-    return new PathProber(socket, port, link, addresses, timing, changed, fastPath, counters);
+    return new PathProber(
+        socket, port, link, addresses, acceptsPadding, timing, changed, fastPath, counters);
   }
 
   /** The underlay's interface as it was at the start. */

@@ -1,80 +1,89 @@
 package io.meshd.dataplane.underlay;
 
-import io.meshd.dataplane.switching.DropReason;
 import io.meshd.dataplane.switching.LoopCounters;
-import io.meshd.dataplane.switching.TrafficCounter;
-import io.meshd.dataplane.sys.Errno;
-import io.meshd.dataplane.sys.Iovecs;
-import io.meshd.dataplane.sys.Libc;
-import io.meshd.dataplane.sys.MessageHeaders;
+import io.meshd.dataplane.underlay.MessagePlan.Envelope;
+import io.meshd.dataplane.underlay.MessagePlan.Message;
 import io.meshd.dataplane.vxlan.VxlanOverhead;
+import io.meshd.dataplane.wire.SealedHeader;
+import io.meshd.dataplane.wire.VxlanHeader;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Collects datagrams and sends them with few system calls. Consecutive datagrams of one size to one
- * VTEP, with one ECN field, become one message that the kernel cuts (UDP_SEGMENT); the last one may
- * be smaller. The messages leave together (sendmmsg) on {@link #flush}, without room, or when the
- * source port changes.
+ * Collects VXLAN datagrams and sends them with one system call for each source port, or lane.
  *
- * <p>A datagram is one or two pieces of memory that must not change before the flush. With two
- * pieces, the first is a header in {@link #headers()}. If the device cannot checksum, the kernel
- * refuses to cut with EIO; each datagram is then a message of its own for a minute. If the
- * underlay's MTU has fallen, the error is EINVAL; the datagrams are then sent singly, and
- * fragmented by the kernel until the prober has found the path's new MTU.
+ * <ol>
+ *   <li>{@link #begin} names a frame's receiver and flow, which chooses the lane
+ *   <li>{@link #prepare} and {@link #add} collect each of its datagrams, and {@link MessagePlan}
+ *       gives it a place in a message
+ *   <li>{@link #flush} pads the datagrams with zeros, then seals those of encrypted networks, and
+ *       has {@link MessageWriter} send them
+ * </ol>
  *
  * <p>Owned by one loop.
  */
 public final class UnderlaySender {
-  private static final Logger LOG = LoggerFactory.getLogger(UnderlaySender.class);
-
-  private static final long NOT_CUTTING_NANOS = TimeUnit.MINUTES.toNanos(1);
-
-  /** Most datagrams of one batch. */
-  private static final int CAPACITY = 256;
-
   /** Bytes for one header: VXLAN, Ethernet, and IPv4 and TCP with all options, rounded up. */
   public static final int HEADER_ROOM = 160;
 
+  private static final int CAPACITY = MessagePlan.CAPACITY;
+  private static final int SEALED_BYTES = 512 * 1024;
+
+  private static final MemorySegment ZEROS =
+      Arena.ofAuto().allocate((long) VxlanOverhead.MAX_SEGMENTS * MessagePlan.PADDING_PER_DATAGRAM);
+
   private final int[] sockets;
-  private final int port;
-  private final LoopCounters counters;
+  private final MessagePlan plan = new MessagePlan();
+  private final MessageWriter writer;
   private final MemorySegment headers = Arena.ofAuto().allocate((long) CAPACITY * HEADER_ROOM, 64);
-  private final Iovecs iovecs = new Iovecs(2 * CAPACITY);
-  private final OuterAddresses addresses;
-  private final MessageHeaders messages;
-  private final int[] segmentsOf = new int[CAPACITY];
-  private final int[] firstIovecOf = new int[CAPACITY];
-  private final int[] ecnOf = new int[CAPACITY];
-  private final MessageHeaders single;
 
-  private boolean cutting = true;
-  private long notCuttingSince;
-  private boolean warned;
-  private int socket;
-  private int datagramCount;
-  private int iovecCount;
-  private int messageCount;
-  private int ecn;
+  // By datagram.
+  private final int[] headerLengthOf = new int[CAPACITY];
+  private final MemorySegment[] memoryOf = new MemorySegment[CAPACITY];
+  private final long[] payloadOf = new long[CAPACITY];
+  private final int[] payloadLengthOf = new int[CAPACITY];
 
-  // The last message, to which datagrams may still be added.
-  private int lastVtep;
-  private int lastSegmentSize;
-  private int lastPieces;
-  private int lastSegments;
-  private int lastBytes;
-  private boolean lastOpen;
+  // The current frame.
+  private final Envelope envelope = new Envelope();
+  private int flow;
+  private int piecesLeft;
+  private boolean planned;
+
+  private @Nullable Sealing sealing;
+  private @Nullable MemorySegment sealed;
+  private long sealedUsed;
+
+  /** Encrypts frames once their padding is known. */
+  @FunctionalInterface
+  public interface Sealing {
+    /**
+     * Seals a frame in place.
+     *
+     * @param at where the {@link SealedHeader} goes; the frame and space for the tag follow
+     * @param length bytes of the frame with its padding
+     * @return false if the frame was counted as dropped, and must not be sent
+     */
+    boolean seal(int lane, int vni, int vtep, MemorySegment memory, long at, int length);
+  }
 
   UnderlaySender(int[] sockets, int port, OuterAddresses addresses, LoopCounters counters) {
     this.sockets = sockets;
-    this.port = port;
-    this.addresses = addresses;
-    messages = new MessageHeaders(CAPACITY, addresses.ipv6());
-    single = new MessageHeaders(1, addresses.ipv6());
-    this.counters = counters;
+    writer = new MessageWriter(port, addresses, counters);
+  }
+
+  /** To be called before the first frame of an encrypted network. */
+  public void sealWith(Sealing sealing) {
+    this.sealing = sealing;
+  }
+
+  public int lanes() {
+    return sockets.length;
+  }
+
+  public int lane(int flowHash) {
+    return Math.floorMod(flowHash, sockets.length);
   }
 
   /** Memory for headers, to be written at the offset that {@link #prepare} returns. */
@@ -83,154 +92,132 @@ public final class UnderlaySender {
   }
 
   /**
-   * Makes room for one datagram of this flow; may flush.
+   * Begins a frame for one VTEP.
    *
-   * @return offset in {@link #headers()} of {@link #HEADER_ROOM} bytes for its header
+   * @param ecn the field of the outer IP header
+   * @param pieces the number of its datagrams; all have one length, but the last may be shorter
+   * @param paddable whether its datagrams may be padded, and others to their length
    */
-  public long prepare(int flowHash) {
-    int chosen = sockets[flowHash & sockets.length - 1];
-    if (chosen != socket || datagramCount == CAPACITY) {
-      flush();
-      socket = chosen;
-    }
-    return (long) datagramCount * HEADER_ROOM;
-  }
-
-  /** Sets the ECN field of the outer IP header, for all datagrams that are added from now on. */
-  public void ecn(int ecn) {
-    this.ecn = ecn;
+  public void begin(int vtep, int flowHash, int ecn, int pieces, boolean seal, boolean paddable) {
+    envelope.vtep = vtep;
+    envelope.lane = lane(flowHash);
+    envelope.ecn = ecn;
+    envelope.sealed = seal;
+    envelope.paddable = paddable;
+    flow = flowHash;
+    piecesLeft = pieces;
+    planned = false;
   }
 
   /**
-   * Adds the prepared datagram, in one piece.
+   * Makes space for the frame's next datagram; may flush.
    *
-   * @param vtep key of the VTEP
+   * @return offset in {@link #headers()} of {@link #HEADER_ROOM} bytes for its header
    */
-  public void add(int vtep, long address, int length) {
-    iovecs.set(iovecCount, address, length);
-    add(vtep, length, 1);
+  public long prepare() {
+    if (plan.datagramCount() == CAPACITY) {
+      flush();
+    }
+    return headerAt(plan.datagramCount());
   }
 
-  /** Adds the prepared datagram: its header at the given offset, and its payload. */
-  public void add(int vtep, long headerAt, int headerLength, long payload, int payloadLength) {
-    iovecs.set(iovecCount, headers.address() + headerAt, headerLength);
-    iovecs.set(iovecCount + 1, payload, payloadLength);
-    add(vtep, headerLength + payloadLength, 2);
-  }
-
-  private void add(int vtep, int length, int pieces) {
-    if (lastOpen
-        && vtep == lastVtep
-        && pieces == lastPieces
-        && ecn == ecnOf[messageCount - 1]
-        && length <= lastSegmentSize
-        && lastSegments < VxlanOverhead.MAX_SEGMENTS
-        && lastBytes + length <= VxlanOverhead.LARGEST_BATCH) {
-      lastSegments++;
-      lastBytes += length;
-      lastOpen = length == lastSegmentSize;
+  /**
+   * Adds the prepared datagram, which begins with a plain VXLAN header also if it is to be sealed.
+   *
+   * @param headerLength bytes of it in {@link #headers()}; may be 0
+   * @param memory has the rest, which must not change before the flush
+   */
+  public void add(int headerLength, MemorySegment memory, long payload, int payloadLength) {
+    int datagram = plan.datagramCount();
+    headerLengthOf[datagram] = headerLength;
+    memoryOf[datagram] = memory;
+    payloadOf[datagram] = payload;
+    payloadLengthOf[datagram] = payloadLength;
+    int length = headerLength + payloadLength + (envelope.sealed ? SealedHeader.OVERHEAD : 0);
+    if (planned) {
+      plan.addPiece(length);
     } else {
-      endMessage();
-      lastVtep = vtep;
-      lastSegmentSize = length;
-      lastPieces = pieces;
-      lastSegments = 1;
-      lastBytes = length;
-      lastOpen = cutting;
-      firstIovecOf[messageCount] = iovecCount;
-      ecnOf[messageCount] = ecn;
-      addresses.destination(messages, messageCount, vtep, port);
-      messageCount++;
+      plan.add(envelope, flow, length, piecesLeft);
+      planned = true;
     }
-    iovecCount += pieces;
-    datagramCount++;
-  }
-
-  private void endMessage() {
-    if (messageCount == 0) {
-      return;
-    }
-    int m = messageCount - 1;
-    int first = firstIovecOf[m];
-    segmentsOf[m] = lastSegments;
-    messages.data(m, iovecs.address(first), iovecCount - first);
-    messages.segmentSize(m, lastSegments > 1 ? lastSegmentSize : 0);
-    if (ecnOf[m] != 0) {
-      messages.ecn(m, ecnOf[m]);
-    }
-    lastOpen = false;
+    piecesLeft--;
   }
 
   /** Sends all collected datagrams. Their memory may be reused afterwards. */
   public void flush() {
-    if (datagramCount == 0) {
+    if (plan.datagramCount() == 0) {
       return;
     }
-    if (!cutting && System.nanoTime() - notCuttingSince > NOT_CUTTING_NANOS) {
-      cutting = true; // only one path or a removed device may have refused
-    }
-    endMessage();
-    int sent = 0;
-    while (sent < messageCount) {
-      int result = Libc.sendmmsg(socket, messages.address(sent), messageCount - sent, 0);
-      if (result > 0) {
-        countSent(sent, result);
-        sent += result;
-      } else {
-        handleError(sent, result);
-        sent++;
-      }
-    }
-    datagramCount = 0;
-    iovecCount = 0;
-    messageCount = 0;
-  }
-
-  private void countSent(int first, int count) {
-    counters.count(TrafficCounter.VXLAN_TX_BATCHES, count);
-    for (int m = first; m < first + count; m++) {
-      counters.count(TrafficCounter.VXLAN_TX_DATAGRAMS, segmentsOf[m]);
-    }
-  }
-
-  /** Handles an error of sendmmsg, which is about the first message only. */
-  private void handleError(int message, int result) {
-    boolean mayNotCut =
-        result == -Errno.EIO || result == -Errno.EINVAL || result == -Errno.EMSGSIZE;
-    if (mayNotCut && segmentsOf[message] > 1) {
-      if (cutting && result == -Errno.EIO) {
-        cutting = false;
-        notCuttingSince = System.nanoTime();
-        if (!warned) {
-          warned = true;
-          LOG.warn(
-              "the underlay interface has no checksum offload, so UDP GSO is not used:"
-                  + " datagrams are sent one at a time");
+    try {
+      plan.finish();
+      for (int lane = 0; lane < sockets.length; lane++) {
+        for (int m = 0; m < plan.messageCount(); m++) {
+          Message message = plan.message(m);
+          if (message.envelope.lane == lane && message.count > 0) {
+            write(message);
+          }
         }
+        send(lane);
       }
-      sendSingly(message);
-    } else if (result == -Errno.EAGAIN || result == -Errno.ENOBUFS) {
-      counters.dropTo(messages.source(message), DropReason.UNDERLAY_BUSY, segmentsOf[message]);
-    } else {
-      counters.dropTo(messages.source(message), DropReason.UNDERLAY_ERROR, segmentsOf[message]);
+    } finally { // a batch that fails must not fail the next one
+      writer.clear();
+      plan.clear();
+      plan.grouping(writer.maySegment());
+      planned = false;
     }
   }
 
-  /** Sends a message's datagrams one by one. All of them have the same number of pieces. */
-  private void sendSingly(int message) {
-    int first = firstIovecOf[message];
-    int pieces = Math.max(1, messages.iovecCount(message) / segmentsOf[message]);
-    for (int i = 0; i < segmentsOf[message]; i++) {
-      single.destination(0, messages, message);
-      single.segmentSize(0, 0);
-      single.ecn(0, ecnOf[message]);
-      single.data(0, iovecs.address(first + i * pieces), pieces);
-      if (Libc.sendmmsg(socket, single.address(0), 1, 0) == 1) {
-        counters.count(TrafficCounter.VXLAN_TX_BATCHES, 1);
-        counters.count(TrafficCounter.VXLAN_TX_DATAGRAMS, 1);
+  private void write(Message message) {
+    Envelope to = message.envelope;
+    if (to.sealed && sealedUsed + (long) message.count * message.size > SEALED_BYTES) {
+      send(to.lane);
+    }
+    for (int d = message.first; d != MessagePlan.NONE; d = plan.next(d)) {
+      if (to.sealed) {
+        writeSealed(to, d, plan.padding(message, d));
       } else {
-        counters.dropTo(messages.source(message), DropReason.UNDERLAY_ERROR, 1);
+        writePlain(d, plan.padding(message, d));
       }
     }
+    writer.endMessage(to.vtep, to.ecn, message.size);
+  }
+
+  private void writePlain(int datagram, int padding) {
+    Objects.checkFromIndexSize(0, padding, ZEROS.byteSize()); // the kernel would read beyond them
+    writer.part(headers.address() + headerAt(datagram), headerLengthOf[datagram]);
+    writer.part(memoryOf[datagram].address() + payloadOf[datagram], payloadLengthOf[datagram]);
+    writer.part(ZEROS.address(), padding);
+    writer.endDatagram();
+  }
+
+  /** Seals a copy of the datagram. The sealed header is longer, and overwrites the plain one. */
+  private void writeSealed(Envelope to, int datagram, int padding) {
+    if (sealed == null) {
+      sealed = Arena.ofAuto().allocate(SEALED_BYTES, 64);
+    }
+    MemorySegment copy = sealed;
+    long at = sealedUsed + SealedHeader.LENGTH - VxlanHeader.LENGTH;
+    int header = headerLengthOf[datagram];
+    int payload = payloadLengthOf[datagram];
+    MemorySegment.copy(headers, headerAt(datagram), copy, at, header);
+    MemorySegment.copy(memoryOf[datagram], payloadOf[datagram], copy, at + header, payload);
+    MemorySegment.copy(ZEROS, 0, copy, at + header + payload, padding);
+    int frame = header + payload + padding - VxlanHeader.LENGTH;
+    int vni = VxlanHeader.vni(copy, at);
+    if (Objects.requireNonNull(sealing).seal(to.lane, vni, to.vtep, copy, sealedUsed, frame)) {
+      int length = SealedHeader.LENGTH + frame + SealedHeader.TAG_LENGTH;
+      writer.part(copy.address() + sealedUsed, length);
+      writer.endDatagram();
+      sealedUsed += length;
+    }
+  }
+
+  private void send(int lane) {
+    writer.send(sockets[lane]);
+    sealedUsed = 0;
+  }
+
+  private static long headerAt(int datagram) {
+    return (long) datagram * HEADER_ROOM;
   }
 }

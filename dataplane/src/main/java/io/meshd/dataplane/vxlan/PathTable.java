@@ -1,6 +1,7 @@
 package io.meshd.dataplane.vxlan;
 
 import io.meshd.dataplane.Underlay;
+import io.meshd.dataplane.wire.SealedHeader;
 import java.util.Arrays;
 
 /**
@@ -15,6 +16,7 @@ public final class PathTable {
 
   private final int[] vteps;
   private final int[] frames;
+  private final boolean[] acceptsPadding;
   private final int unknownFrame;
   private final int deviceFrame;
   private final int smallestFrame;
@@ -22,8 +24,10 @@ public final class PathTable {
   /**
    * @param vteps sorted
    * @param mtus path MTUs, in the order of {@code vteps}; 0 if unknown
+   * @param acceptsPadding whether each VTEP has announced that, in the same order
    */
-  public PathTable(int[] vteps, int[] mtus, Underlay underlay) {
+  public PathTable(int[] vteps, int[] mtus, boolean[] acceptsPadding, Underlay underlay) {
+    this.acceptsPadding = acceptsPadding.clone();
     this.vteps = vteps.clone();
     boolean ipv6 = underlay.ipv6();
     deviceFrame = VxlanOverhead.largestFrame(underlay.mtu(), ipv6);
@@ -39,7 +43,7 @@ public final class PathTable {
 
   /** A table in which every path is unknown. */
   public static PathTable unknown(Underlay underlay) {
-    return new PathTable(new int[0], new int[0], underlay);
+    return new PathTable(new int[0], new int[0], new boolean[0], underlay);
   }
 
   /** Size up to which frames to this VTEP are cut, in bytes with the Ethernet header. */
@@ -55,6 +59,23 @@ public final class PathTable {
   public int largestToRefuse(int vtep) {
     int known = known(vtep);
     return known == 0 ? deviceFrame : known;
+  }
+
+  /**
+   * Size up to which frames to this VTEP may be padded; 0 if not at all, as on an unknown path. The
+   * eBPF fast path leaves padded frames to the switch, so that others of their flow overtake them.
+   * Plain frames are therefore padded only for VTEPs that accept it. Sealed ones all go to the
+   * switch.
+   */
+  public int largestPadded(int vtep, boolean sealed) {
+    int i = Arrays.binarySearch(vteps, vtep);
+    if (i < 0 || frames[i] == 0) {
+      return 0;
+    }
+    if (sealed) {
+      return frames[i] - SealedHeader.OVERHEAD;
+    }
+    return acceptsPadding[i] ? frames[i] : 0;
   }
 
   private int known(int vtep) {

@@ -73,6 +73,24 @@ public final class FrameView {
     return Verdict.UNSUPPORTED;
   }
 
+  /** The length of an unchecked frame without what follows its IP packet, if it has one. */
+  public static int unpaddedLength(MemorySegment memory, long at, int length) {
+    if (length <= EthernetHeader.LENGTH + Ipv4Header.MIN_LENGTH) {
+      return length;
+    }
+    long ip = at + EthernetHeader.LENGTH;
+    int packet =
+        switch (EthernetHeader.etherType(memory, at)) {
+          case EthernetHeader.ETHERTYPE_IPV4 -> Ipv4Header.totalLength(memory, ip);
+          case EthernetHeader.ETHERTYPE_IPV6 ->
+              Ipv6Header.LENGTH + Ipv6Header.payloadLength(memory, ip);
+          default -> 0;
+        };
+    return packet < Ipv4Header.MIN_LENGTH
+        ? length
+        : Math.min(length, EthernetHeader.LENGTH + packet);
+  }
+
   private Verdict parseIpv4() {
     int available = length - EthernetHeader.LENGTH;
     long ip = network();

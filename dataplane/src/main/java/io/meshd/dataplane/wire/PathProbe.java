@@ -19,11 +19,12 @@ import java.lang.foreign.MemorySegment;
  * |                        Nonce, 8 bytes                         |
  * |                                                               |
  * +---------------------------------------------------------------+
- * |           In a question: zeros up to the tested size          |
+ * |Flags, optional|  In a question: zeros up to the tested size   |
  * </pre>
  *
- * <p>An answer with one more byte says that its sender checks {@link OffloadProbe}s. An offload
- * question has the nonce of such a probe; the size in its answer is the number of intact bytes.
+ * <p>The flag 0x01 says that the sender accepts padded frames. An answer that has the byte of flags
+ * says that its sender checks {@link OffloadProbe}s. An offload question has the nonce of such a
+ * probe; the size in its answer is the number of intact bytes.
  */
 public final class PathProbe {
   public static final int LENGTH = 16;
@@ -36,6 +37,8 @@ public final class PathProbe {
   private static final int SIZE_OFFSET = 2;
   private static final int MARK_OFFSET = 4;
   private static final int NONCE_OFFSET = 8;
+  private static final int FLAGS_OFFSET = LENGTH;
+  private static final int ACCEPTS_PADDING = 0x01;
   private static final int MARK = 0x6d705031;
 
   private PathProbe() {}
@@ -56,6 +59,15 @@ public final class PathProbe {
     NetworkOrder.put16(m, at + SIZE_OFFSET, size);
     NetworkOrder.put32(m, at + MARK_OFFSET, MARK);
     NetworkOrder.put64(m, at + NONCE_OFFSET, nonce);
+  }
+
+  public static void writeFlags(MemorySegment m, long at, boolean acceptsPadding) {
+    NetworkOrder.put8(m, at + FLAGS_OFFSET, acceptsPadding ? ACCEPTS_PADDING : 0);
+  }
+
+  /** Only for a probe that is longer than {@link #LENGTH}. */
+  public static boolean acceptsPadding(MemorySegment m, long at) {
+    return (NetworkOrder.u8(m, at + FLAGS_OFFSET) & ACCEPTS_PADDING) != 0;
   }
 
   public static int kind(MemorySegment m, long at) {

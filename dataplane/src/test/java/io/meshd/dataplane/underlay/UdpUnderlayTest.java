@@ -26,11 +26,11 @@ class UdpUnderlayTest {
   void sendingSocketsLeavePublishedPortsFree() throws IOException {
     try (UdpUnderlay one = UdpUnderlay.open(LOCAL, 14_789, DescriptorKeeper.NONE, true);
         UdpUnderlay other = UdpUnderlay.open(LOCAL, 14_790, DescriptorKeeper.NONE, true)) {
-      var _ = one.sender(new LoopCounters());
-      var _ = other.sender(new LoopCounters()); // the first ports are taken
+      var _ = one.sender(2, new LoopCounters());
+      var _ = other.sender(2, new LoopCounters()); // the first ports are taken
 
       List<Integer> ports = boundPorts();
-      assertEquals(2 * (1 + UdpUnderlay.PORTS), ports.size(), ports.toString());
+      assertEquals(2 * (1 + 2), ports.size(), ports.toString());
       assertEquals(
           List.of(), ports.stream().filter(port -> port >= 32_768 && port <= 60_999).toList());
     }
