@@ -29,10 +29,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The processors that the data loops may run on, as the kernel shows them (proc_pid_status(5)). */
+/** The CPUs and scheduling policy of a data loop, as the kernel shows them (proc_pid_status(5)). */
 @Timeout(300)
 @Tag("root")
 class LoopAffinityTest {
+  private static final int CPU_FIELD = 39;
+  private static final int POLICY_FIELD = 41;
+  private static final String SCHED_RR = "2";
+  private static final String SCHED_BATCH = "3";
+
   private final TestNamespaces namespaces = new TestNamespaces();
   private TestNode node;
   private String task;
@@ -67,7 +72,7 @@ class LoopAffinityTest {
           .untilAsserted(
               () -> {
                 pingFrom(processor);
-                assertEquals("" + processor, processorOfLoop());
+                assertEquals("" + processor, statOfLoop(CPU_FIELD));
               });
     }
     String all = allowed(Path.of("/proc/self/status"));
@@ -84,16 +89,35 @@ class LoopAffinityTest {
     }
   }
 
+  @Test
+  void loopBatchesConcurrentFlowsAndIsRealtimeAgainWhenIdle() throws Exception {
+    await().until(() -> statOfLoop(POLICY_FIELD), SCHED_RR::equals);
+    AtomicBoolean done = new AtomicBoolean();
+    try (ExecutorService beside = Executors.newSingleThreadExecutor()) {
+      Future<?> traffic = beside.submit(() -> sendUntil(done));
+      try {
+        await()
+            .atMost(Duration.ofMinutes(2))
+            .until(() -> statOfLoop(POLICY_FIELD), SCHED_BATCH::equals);
+      } finally {
+        done.set(true);
+        traffic.get();
+      }
+    }
+    await().atMost(Duration.ofMinutes(2)).until(() -> statOfLoop(POLICY_FIELD), SCHED_RR::equals);
+  }
+
   /**
-   * Sends datagrams without a pause until the loop may run on every processor. Before ordinary
-   * threads, because on a busy machine these send too little to keep the loop busy.
+   * Sends datagrams to eight ports without a pause. Before ordinary threads, because on a busy
+   * machine these send too little to keep the loop busy.
    */
   private @Nullable Void sendUntil(AtomicBoolean free) throws Exception {
-    Scheduling.realtime(true);
+    Scheduling.set(Scheduling.Policy.REALTIME);
     DatagramPacket datagram =
         new DatagramPacket(new byte[1400], 1400, InetAddress.getByName("10.0.1.4"), 9);
     try (DatagramSocket socket = Netns.call(TestNamespaces.path(task), DatagramSocket::new)) {
-      while (!free.get()) {
+      for (int i = 0; !free.get(); i++) {
+        datagram.setPort(9 + i % 8);
         socket.send(datagram);
       }
     }
@@ -137,10 +161,10 @@ class LoopAffinityTest {
     return processors;
   }
 
-  /** The processor that the loop ran on last: field 39 of proc_pid_stat(5). */
-  private String processorOfLoop() throws IOException {
+  /** A field of proc_pid_stat(5). */
+  private String statOfLoop(int field) throws IOException {
     String stat = Files.readString(loopOfTask.resolve("stat"));
-    return stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1)[36];
+    return stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1)[field - 3];
   }
 
   private static Path thread() {

@@ -3,6 +3,7 @@ package io.meshd.daemon.ingress;
 import io.meshd.daemon.host.epoll.Poller;
 import io.meshd.dataplane.loop.EventLoopGuard;
 import io.meshd.dataplane.loop.IdleLoops;
+import io.meshd.dataplane.loop.LoopScheduler;
 import io.netty.channel.IoEventLoop;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.util.concurrent.EventExecutor;
@@ -68,7 +69,7 @@ final class ProxyLoops {
               new Pipes(count)));
     }
     // Starts the threads now, so that a namespace that cannot be entered is reported at once.
-    onEach(_ -> {});
+    onEach(loop -> loop.poller().reportTo(LoopScheduler.ofProxyLoop(loop.executor())));
     sourcePorts = group.next().submit(SourcePorts::ofThisThread).syncUninterruptibly().getNow();
     group.forEach(IdleLoops::letSleep);
   }

@@ -8,9 +8,10 @@
  * with the connect; a stream that fills whole buffers is spliced. Without a ready task the port
  * stays bound but does not listen, so the kernel refuses; for the first seconds without one,
  * clients wait for the next ({@code PortContext}). ProxyHeader tells the task the client's address
- * where the port asks for it. The loops are ordinary threads: realtime ones find fewer events at
- * once and answer a fifth fewer requests. So that they get processor time beside busy tasks, the
- * daemon has a larger share of it (Scheduling.enlargeSessionShare, CPUWeight= of the service).
+ * where the port asks for it. The loops are never realtime (SchedulingPolicy): such ones find fewer
+ * events at once and answer a fifth fewer requests. So that they get processor time beside busy
+ * tasks, the daemon has a larger share of it (Scheduling.enlargeSessionShare, CPUWeight= of the
+ * service).
  *
  * <p>UDP: one UdpServer for each port, with a session for each client and asked address, and a
  * connected socket for each session. Without a ready task the socket is bound to an interface that

@@ -11,8 +11,6 @@ import io.meshd.dataplane.switching.LoopCounters;
 import io.meshd.dataplane.switching.VirtualSwitch;
 import io.meshd.dataplane.sys.CpuSet;
 import io.meshd.dataplane.sys.ProducerCpu;
-import io.meshd.dataplane.sys.RealtimePriority;
-import io.meshd.dataplane.sys.Scheduling;
 import io.meshd.dataplane.tap.TapDevice;
 import io.meshd.dataplane.underlay.PathProber;
 import io.meshd.dataplane.underlay.UnderlayReceiver;
@@ -25,7 +23,6 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,18 +35,12 @@ import org.slf4j.LoggerFactory;
 final class DataLoop {
   private static final Logger LOG = LoggerFactory.getLogger(DataLoop.class);
 
-  /** 25,000 a second. */
-  private static final RealtimePriority.Wakes WAKES =
-      new RealtimePriority.Wakes(250, Duration.ofMillis(10));
-
   private final IoEventLoop eventLoop;
   private final LoopCounters counters;
   private final VirtualSwitch virtualSwitch;
   private final PortWriter ports;
   private final FramesOut framesOut;
-  private final RealtimePriority priority;
-  private final CpuAffinity affinity;
-  private final BusyPause busyPause;
+  private final LoopScheduler scheduler;
   private final @Nullable ProducerCpu producer;
   private final SealedFrames sealed;
   private final Opener opener;
@@ -79,12 +70,8 @@ final class DataLoop {
     this.receiver = receiver;
     this.eventLoop = eventLoop;
     this.counters = counters;
-    CpuSet processors = new CpuSet();
-    affinity = new CpuAffinity(binding(processors));
-    busyPause = new BusyPause(eventLoop);
-    producer = processors.count() > 1 ? producer() : null;
-    priority = new RealtimePriority(this::applyPriority, this::later, WAKES);
-    eventLoop.execute(priority::makeRealtime);
+    scheduler = LoopScheduler.ofDataLoop(eventLoop);
+    producer = new CpuSet().count() > 1 ? producer() : null;
     virtualSwitch = new VirtualSwitch(ForwardingTables.EMPTY, shared.balancer, counters);
     ports = new PortWriter(counters);
     sealed = new SealedFrames(sender, counters);
@@ -105,9 +92,8 @@ final class DataLoop {
     receiving =
         new UnderlayHandle(
             eventLoop,
-            priority,
-            affinity,
-            busyPause,
+            scheduler,
+            counters.concurrency(),
             receiver.descriptor(),
             framesIn,
             producer != null && producer.watchSocket(receiver.descriptor()) == 0 ? producer : null);
@@ -126,7 +112,7 @@ final class DataLoop {
   /** Creates the handle of a TAP's queue, not reading yet. */
   TapHandle tap(TapDevice queue, int slot, @Nullable ProducerCpu watching, Runnable onGone) {
     return new TapHandle(
-        eventLoop, priority, affinity, busyPause, queue, slot, framesOut, watching, onGone);
+        eventLoop, scheduler, counters.concurrency(), queue, slot, framesOut, watching, onGone);
   }
 
   /**
@@ -209,29 +195,6 @@ final class DataLoop {
     }
   }
 
-  private void later(Duration delay, Runnable work) {
-    Future<?> ignored = eventLoop.schedule(work, delay.toNanos(), TimeUnit.NANOSECONDS);
-  }
-
-  private static CpuAffinity.Binding binding(CpuSet processors) {
-    return new CpuAffinity.Binding() {
-      @Override
-      public int current() {
-        return processors.current();
-      }
-
-      @Override
-      public boolean bind(int processor) {
-        return processors.bind(processor);
-      }
-
-      @Override
-      public void release() {
-        processors.release();
-      }
-    };
-  }
-
   /** Returns null if BPF is not permitted; the loop then runs where the kernel puts it. */
   private static @Nullable ProducerCpu producer() {
     try {
@@ -240,12 +203,6 @@ final class DataLoop {
       LOG.debug("data loops cannot follow their tasks' CPUs (needs CAP_BPF): {}", e.getMessage());
       return null;
     }
-  }
-
-  private boolean applyPriority(boolean realtime) {
-    boolean now = Scheduling.realtime(realtime);
-    affinity.realtime(now);
-    return now;
   }
 
   Executor executor() {

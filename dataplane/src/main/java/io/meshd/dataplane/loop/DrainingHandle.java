@@ -1,6 +1,6 @@
 package io.meshd.dataplane.loop;
 
-import io.meshd.dataplane.sys.RealtimePriority;
+import io.meshd.dataplane.switching.ConcurrencyCounter;
 import io.netty.channel.IoEvent;
 import io.netty.channel.IoEventLoop;
 import io.netty.channel.IoRegistration;
@@ -43,9 +43,8 @@ abstract class DrainingHandle implements EpollIoHandle {
   private static final EpollIoOps NEXT_TURN = READABLE.with(EpollIoOps.EPOLLOUT);
 
   private final IoEventLoop eventLoop;
-  private final RealtimePriority priority;
-  private final CpuAffinity affinity;
-  private final BusyPause busyPause;
+  private final LoopScheduler scheduler;
+  private final ConcurrencyCounter concurrency;
   private final FileDescriptor descriptor;
   private @Nullable IoRegistration registration;
   private boolean behind;
@@ -54,14 +53,12 @@ abstract class DrainingHandle implements EpollIoHandle {
 
   DrainingHandle(
       IoEventLoop eventLoop,
-      RealtimePriority priority,
-      CpuAffinity affinity,
-      BusyPause busyPause,
+      LoopScheduler scheduler,
+      ConcurrencyCounter concurrency,
       int descriptor) {
     this.eventLoop = eventLoop;
-    this.priority = priority;
-    this.affinity = affinity;
-    this.busyPause = busyPause;
+    this.scheduler = scheduler;
+    this.concurrency = concurrency;
     this.descriptor = new FileDescriptor(descriptor);
   }
 
@@ -121,33 +118,21 @@ abstract class DrainingHandle implements EpollIoHandle {
     if (registration != null) {
       registration.cancel();
       registration = null;
-      behind(false);
+      behind = false;
     }
   }
 
   @Override
   public final void handle(IoRegistration ignored, IoEvent event) {
-    if (behind) {
-      long from = System.nanoTime();
-      run();
-      priority.worked(from, System.nanoTime());
-      return;
-    }
-    priority.wakeUp();
-    // Read first: answers to the frames delivered now will overwrite it.
-    int processor = producer();
-    long from = System.nanoTime();
-    run();
-    long to = System.nanoTime();
-    priority.worked(from, to);
-    affinity.woken(processor, from, to);
-  }
-
-  private void run() {
     if (registration == null) {
       return;
     }
+    // Read first: answers to the frames delivered now will overwrite it.
+    int cpu = producer();
+    long from = System.nanoTime();
     int found = drainSafely();
+    long to = System.nanoTime();
+    scheduler.turn(from, to, concurrency.endTurn());
     IoRegistration still = registration;
     if (still == null) {
       return; // its device is gone
@@ -155,15 +140,12 @@ abstract class DrainingHandle implements EpollIoHandle {
     boolean more = found >= BUDGET;
     if (more) {
       still.submit(NEXT_TURN);
-      affinity.releaseBusy(System.nanoTime());
-      busyPause.hasMore();
+    } else if (behind) {
+      still.submit(READABLE);
     } else {
-      if (behind) {
-        still.submit(READABLE);
-      }
-      busyPause.found(found);
+      scheduler.wokenFrom(cpu, to);
     }
-    behind(more);
+    behind = more;
   }
 
   /**
@@ -182,17 +164,6 @@ abstract class DrainingHandle implements EpollIoHandle {
       }
       return BUDGET;
     }
-  }
-
-  private void behind(boolean now) {
-    if (now && behind) {
-      priority.staysBehind();
-    } else if (now) {
-      priority.fallsBehind();
-    } else if (behind) {
-      priority.catchesUp();
-    }
-    behind = now;
   }
 
   @Override

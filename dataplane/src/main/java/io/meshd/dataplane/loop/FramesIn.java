@@ -210,6 +210,9 @@ final class FramesIn {
       out.flush();
       return at + length;
     }
+    if (decision.slotCount() > 0) {
+      counters.concurrency().add(virtualSwitch.frame());
+    }
     if (decision.slotCount() == 1
         && !isJoined()
         && mayJoin(decision.slot(0), at + length < end)

@@ -129,7 +129,8 @@ final class FramesOut {
     } else if (decision.answerLength() > 0) {
       VirtioNetHeader.clear(slab, at);
       send(decision, slot, at, decision.answerLength());
-    } else {
+    } else if (decision.slotCount() + decision.vtepCount() > 0) {
+      counters.concurrency().add(virtualSwitch.frame());
       send(decision, slot, at, length);
     }
   }

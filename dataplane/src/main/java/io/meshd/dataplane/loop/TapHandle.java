@@ -1,8 +1,8 @@
 package io.meshd.dataplane.loop;
 
+import io.meshd.dataplane.switching.ConcurrencyCounter;
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.ProducerCpu;
-import io.meshd.dataplane.sys.RealtimePriority;
 import io.meshd.dataplane.tap.TapDevice;
 import io.netty.channel.IoEventLoop;
 import org.jspecify.annotations.Nullable;
@@ -21,15 +21,14 @@ final class TapHandle extends DrainingHandle {
    */
   TapHandle(
       IoEventLoop eventLoop,
-      RealtimePriority priority,
-      CpuAffinity affinity,
-      BusyPause busyPause,
+      LoopScheduler scheduler,
+      ConcurrencyCounter concurrency,
       TapDevice tap,
       int slot,
       FramesOut frames,
       @Nullable ProducerCpu producer,
       Runnable onGone) {
-    super(eventLoop, priority, affinity, busyPause, tap.fd());
+    super(eventLoop, scheduler, concurrency, tap.fd());
     this.tap = tap;
     this.slot = slot;
     this.frames = frames;

@@ -1,7 +1,7 @@
 package io.meshd.dataplane.loop;
 
+import io.meshd.dataplane.switching.ConcurrencyCounter;
 import io.meshd.dataplane.sys.ProducerCpu;
-import io.meshd.dataplane.sys.RealtimePriority;
 import io.meshd.dataplane.underlay.UnderlayReceiver;
 import io.netty.channel.IoEventLoop;
 import org.jspecify.annotations.Nullable;
@@ -13,13 +13,12 @@ final class UnderlayHandle extends DrainingHandle {
 
   UnderlayHandle(
       IoEventLoop eventLoop,
-      RealtimePriority priority,
-      CpuAffinity affinity,
-      BusyPause busyPause,
+      LoopScheduler scheduler,
+      ConcurrencyCounter concurrency,
       int descriptor,
       FramesIn frames,
       @Nullable ProducerCpu producer) {
-    super(eventLoop, priority, affinity, busyPause, descriptor);
+    super(eventLoop, scheduler, concurrency, descriptor);
     this.producer = producer;
     this.frames = frames;
   }

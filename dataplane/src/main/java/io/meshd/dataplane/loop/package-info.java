@@ -4,9 +4,8 @@
  *
  * <p>A loop processes each frame to completion: it reads a batch, lets the switch decide, delivers
  * or encapsulates, and flushes. It never waits and allocates nothing per frame, except a copy of
- * one that it holds (EarlyDatagrams). A loop that keeps up runs before ordinary threads
- * (RealtimePriority). A loop with little to do runs on the processor that its frames come from
- * (CpuAffinity), which a BPF program on the TAPs and the underlay's socket reports.
+ * one that it holds (EarlyDatagrams). SchedulingPolicy says when and where it runs. A BPF program
+ * on the TAPs and the underlay's socket reports which CPU its frames come from.
  *
  * <p>Every loop has a socket on VXLAN's port and a queue of each node port. A flow keeps to one
  * loop in each direction, so it keeps its order, and tables of fragments need no lock.

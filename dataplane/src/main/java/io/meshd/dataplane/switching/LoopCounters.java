@@ -15,6 +15,7 @@ public final class LoopCounters {
   private final long[] drops = new long[REASONS.length];
   private final long[] traffic = new long[TRAFFIC.length];
   private final FrameLog frames = new FrameLog(REASONS.length);
+  private final ConcurrencyCounter concurrency = new ConcurrencyCounter();
 
   /** Counts and records the current frame as dropped. */
   public void drop(DropReason reason) {
@@ -61,6 +62,10 @@ public final class LoopCounters {
 
   public void count(TrafficCounter counter, long amount) {
     traffic[counter.ordinal()] += amount;
+  }
+
+  public ConcurrencyCounter concurrency() {
+    return concurrency;
   }
 
   public long counted(TrafficCounter counter) {

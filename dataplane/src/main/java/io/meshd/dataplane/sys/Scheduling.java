@@ -12,19 +12,31 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Sets how the kernel schedules the calling thread (sched(7)): as an ordinary thread, or before all
- * ordinary ones ({@code SCHED_RR} at its lowest priority; needs CAP_SYS_NICE or RLIMIT_RTPRIO).
- * Threads that it starts are ordinary.
- */
+/** Sets how the kernel schedules the calling thread (sched(7)). */
 public final class Scheduling {
   private static final int CLOCK_THREAD_CPUTIME_ID = 3;
-  private static final int SCHED_OTHER = 0;
-  private static final int SCHED_RR = 2;
   private static final int SCHED_RESET_ON_FORK = 0x40000000;
   private static final String SESSION_NICE = "-5";
 
   private static final Logger LOG = LoggerFactory.getLogger(Scheduling.class);
+
+  /** A scheduling policy of the kernel. */
+  public enum Policy {
+    /** SCHED_OTHER. */
+    ORDINARY(0, 0),
+    /** SCHED_RR, which runs before all ordinary threads. Needs CAP_SYS_NICE or RLIMIT_RTPRIO. */
+    REALTIME(2, 1),
+    /** SCHED_BATCH: an ordinary thread that preempts no other when it wakes up. */
+    BATCH(3, 0);
+
+    private final int number;
+    private final int priority;
+
+    Policy(int number, int priority) {
+      this.number = number;
+      this.priority = priority;
+    }
+  }
 
   private Scheduling() {}
 
@@ -44,7 +56,7 @@ public final class Scheduling {
   }
 
   /** Returns a clock of the CPU time that its calling thread has used, in nanoseconds. */
-  static LongSupplier cpuTime() {
+  public static LongSupplier cpuTime() {
     MemorySegment time = Arena.ofAuto().allocate(2 * Long.BYTES, Long.BYTES);
     return () -> {
       Libc.clockGettime(CLOCK_THREAD_CPUTIME_ID, time);
@@ -52,32 +64,22 @@ public final class Scheduling {
     };
   }
 
-  /** Returns whether the thread is realtime now; without permission it is not. */
-  public static boolean realtime(boolean realtime) {
-    int result = realtime ? first() : ordinary();
-    if (result == 0) {
-      return realtime;
-    }
-    LOG.debug(
-        "cannot change the scheduling priority of thread {} (needs CAP_SYS_NICE): {}",
-        Thread.currentThread().getName(),
-        Libc.strerror(-result));
-    return !realtime;
-  }
-
-  /** Runs the thread before ordinary ones. Returns 0, or {@code -errno} with nothing changed. */
-  public static int first() {
-    return set(SCHED_RR | SCHED_RESET_ON_FORK, 1);
-  }
-
   /** Returns 0, or {@code -errno} with nothing changed. */
-  static int ordinary() {
-    return set(SCHED_OTHER, 0);
-  }
-
-  private static int set(int policy, int priority) {
+  public static int set(Policy policy) {
     try (Arena arena = Arena.ofConfined()) {
-      return Libc.schedSetscheduler(0, policy, arena.allocateFrom(JAVA_INT, priority));
+      int result =
+          Libc.schedSetscheduler(
+              0,
+              policy.number | SCHED_RESET_ON_FORK,
+              arena.allocateFrom(JAVA_INT, policy.priority));
+      if (result < 0) {
+        LOG.debug(
+            "cannot give thread {} the scheduling policy {}: {}",
+            Thread.currentThread().getName(),
+            policy,
+            Libc.strerror(-result));
+      }
+      return result;
     }
   }
 }

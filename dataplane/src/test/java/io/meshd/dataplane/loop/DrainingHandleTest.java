@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.dataplane.switching.ConcurrencyCounter;
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
-import io.meshd.dataplane.sys.RealtimePriority;
 import io.netty.channel.IoEventLoop;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.EpollIoHandler;
@@ -14,7 +14,6 @@ import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntSupplier;
@@ -29,33 +28,12 @@ class DrainingHandleTest {
   private final MultiThreadIoEventLoopGroup group =
       new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
   private final IoEventLoop loop = group.next();
-  private final RealtimePriority priority =
-      new RealtimePriority(
-          _ -> false, DrainingHandleTest::never, new RealtimePriority.Wakes(1, Duration.ZERO));
-  private final CpuAffinity affinity =
-      new CpuAffinity(
-          new CpuAffinity.Binding() {
-            @Override
-            public int current() {
-              return 0;
-            }
-
-            @Override
-            public boolean bind(int processor) {
-              return false;
-            }
-
-            @Override
-            public void release() {}
-          });
-  private final BusyPause busyPause = new BusyPause(loop);
+  private final LoopScheduler scheduler = LoopScheduler.ofDataLoop(loop);
 
   @AfterEach
   void end() {
     group.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
   }
-
-  private static void never(Duration delay, Runnable work) {}
 
   /** An eventfd(2), which is readable until it is read. */
   private static final class Counter extends DrainingHandle {
@@ -70,7 +48,7 @@ class DrainingHandleTest {
     }
 
     private Counter(DrainingHandleTest test, IntSupplier drain, int descriptor) {
-      super(test.loop, test.priority, test.affinity, test.busyPause, descriptor);
+      super(test.loop, test.scheduler, new ConcurrencyCounter(), descriptor);
       this.descriptor = descriptor;
       this.drain = drain;
     }

@@ -1,5 +1,7 @@
 package io.meshd.daemon.host.epoll;
 
+import io.meshd.dataplane.loop.LoopScheduler;
+import io.meshd.dataplane.switching.ConcurrencyCounter;
 import io.meshd.dataplane.sys.EpollEvents;
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
@@ -71,6 +73,8 @@ public final class Poller implements IoHandler {
   private int[] freed = new int[64];
   private int freedCount;
   private int used;
+  private final ConcurrencyCounter concurrency = new ConcurrencyCounter();
+  private @Nullable LoopScheduler scheduler;
 
   private final Deque<Ready> again = new ArrayDeque<>();
 
@@ -92,6 +96,11 @@ public final class Poller implements IoHandler {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  /** Reports each batch of events as a turn from now on. */
+  public void reportTo(LoopScheduler scheduler) {
+    this.scheduler = scheduler;
   }
 
   /** Reserves a slot for {@code ready}, until {@link #release}. */
@@ -165,14 +174,19 @@ public final class Poller implements IoHandler {
     }
     int count = Libc.epollWait(epoll, events.address(), BATCH, timeout);
     sleeping.set(false);
+    long from = System.nanoTime();
     for (int i = 0; i < count; i++) {
       long data = events.data(i);
       Ready ready = data == WAKEUP ? null : slots[(int) (data >>> SIDE_BITS)];
       if (ready != null) {
+        concurrency.add((int) (data >>> SIDE_BITS));
         tell(ready, (int) data & ((1 << SIDE_BITS) - 1), events.mask(i));
       }
     }
     runAgain();
+    if (scheduler != null) {
+      scheduler.turn(from, System.nanoTime(), concurrency.endTurn());
+    }
     return Math.max(count, 0);
   }
 

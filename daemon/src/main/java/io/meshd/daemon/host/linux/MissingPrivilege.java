@@ -76,7 +76,7 @@ public record MissingPrivilege(String what, String cost) {
 
   /** Whether a thread may get real-time priority; tried on a thread that ends at once. */
   private static boolean canRaisePriority() throws InterruptedException {
-    FutureTask<Integer> first = new FutureTask<>(Scheduling::first);
+    FutureTask<Integer> first = new FutureTask<>(() -> Scheduling.set(Scheduling.Policy.REALTIME));
     Thread.ofPlatform().daemon().name("may-go-first").start(first);
     try {
       return first.get() == 0;

@@ -1,0 +1,84 @@
+package io.meshd.dataplane.loop;
+
+import io.meshd.dataplane.loop.SchedulingPolicy.Mode;
+import io.meshd.dataplane.switching.ConcurrencyCounter;
+import io.meshd.dataplane.sys.Scheduling;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+
+/** Applies {@link SchedulingPolicy} to the thread of one loop. Used by that thread only. */
+public final class LoopScheduler {
+  private static final LongAdder DATA_LOOPS_WORKED = new LongAdder();
+
+  private final ScheduledExecutorService loop;
+  private final boolean realtimeWanted;
+  private final SchedulingPolicy policy;
+  private final CpuAffinity affinity = new CpuAffinity();
+  private Mode mode = Mode.LIGHT;
+  private boolean realtime;
+  private boolean timerSet;
+
+  private LoopScheduler(ScheduledExecutorService loop, boolean realtimeWanted, LongAdder worked) {
+    this.loop = loop;
+    this.realtimeWanted = realtimeWanted;
+    int cpus = Runtime.getRuntime().availableProcessors();
+    policy = new SchedulingPolicy(Scheduling.cpuTime(), worked, cpus, System.nanoTime());
+  }
+
+  static LoopScheduler ofDataLoop(ScheduledExecutorService loop) {
+    LoopScheduler scheduler = new LoopScheduler(loop, true, DATA_LOOPS_WORKED);
+    loop.execute(scheduler::apply);
+    return scheduler;
+  }
+
+  public static LoopScheduler ofProxyLoop(ScheduledExecutorService loop) {
+    return new LoopScheduler(loop, false, new LongAdder());
+  }
+
+  /**
+   * Counts a turn of the loop, and changes the mode if the policy says so.
+   *
+   * @param from when the turn began, by {@link System#nanoTime}
+   * @param concurrency from {@link ConcurrencyCounter#endTurn}
+   */
+  public void turn(long from, long to, int concurrency) {
+    policy.turn(from, to, concurrency);
+    update(to);
+  }
+
+  /** Tells which CPU the frames of a turn came from. */
+  void wokenFrom(int cpu, long now) {
+    // An ordinary thread would wait on that CPU until the sender sleeps.
+    if (realtime && mode == Mode.LIGHT) {
+      affinity.woken(cpu, now);
+    }
+  }
+
+  private void update(long now) {
+    Mode wanted = policy.mode(now);
+    if (wanted != mode) {
+      mode = wanted;
+      apply();
+    }
+    // The first frame after the load must not find the loop in BATCH.
+    if (mode == Mode.BATCH && !timerSet) {
+      timerSet = true;
+      var _ = loop.schedule(this::onTimer, SchedulingPolicy.HOLD, TimeUnit.NANOSECONDS);
+    }
+  }
+
+  private void onTimer() {
+    timerSet = false;
+    update(System.nanoTime());
+  }
+
+  private void apply() {
+    affinity.release();
+    realtime =
+        realtimeWanted && mode != Mode.BATCH && Scheduling.set(Scheduling.Policy.REALTIME) == 0;
+    if (!realtime) {
+      Scheduling.set(mode == Mode.BATCH ? Scheduling.Policy.BATCH : Scheduling.Policy.ORDINARY);
+    }
+  }
+}

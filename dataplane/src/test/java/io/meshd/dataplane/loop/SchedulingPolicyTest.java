@@ -1,0 +1,68 @@
+package io.meshd.dataplane.loop;
+
+import static io.meshd.dataplane.loop.SchedulingPolicy.HOLD;
+import static io.meshd.dataplane.loop.SchedulingPolicy.WINDOW;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.meshd.dataplane.loop.SchedulingPolicy.Mode;
+import io.meshd.dataplane.switching.ConcurrencyCounter;
+import java.util.concurrent.atomic.LongAdder;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** One loop of a node with two CPUs, in virtual time. */
+class SchedulingPolicyTest {
+  private static final int TURNS = 200;
+
+  private final LongAdder allWorked = new LongAdder();
+  private final ConcurrencyCounter concurrency = new ConcurrencyCounter();
+  private long now = -WINDOW;
+  private long cpuTime;
+  private final SchedulingPolicy policy = new SchedulingPolicy(() -> cpuTime, allWorked, 2, now);
+
+  /** Runs a window in which each turn finds one frame. Times are in percent of the window. */
+  private Mode window(int flows, int work, int cpu, int otherLoops) {
+    long step = WINDOW / TURNS;
+    allWorked.add(WINDOW * otherLoops / 100);
+    for (int turn = 0; turn < TURNS; turn++) {
+      now += step;
+      cpuTime += step * cpu / 100;
+      concurrency.add(turn % flows);
+      policy.turn(now - step * work / 100, now, concurrency.endTurn());
+    }
+    return policy.mode(now);
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @CsvSource({
+    "a lone client,                     2, 20, 30,   0, LIGHT",
+    "many quiet clients,               64,  5,  9,   0, LIGHT",
+    "light loops that fill a CPU,       2,  5,  9,  35, STREAM",
+    "a stream,                          2, 80, 85,   0, STREAM",
+    "concurrent clients,                3,  8, 10,   0, BATCH",
+    "an overloaded loop,                1, 81, 85,   0, BATCH",
+    "loops that fill all CPUs together, 1, 62, 65, 100, BATCH"
+  })
+  void loadSelectsMode(String load, int flows, int work, int cpu, int otherLoops, Mode expected) {
+    assertEquals(expected, window(flows, work, cpu, otherLoops), load);
+  }
+
+  @Test
+  void batchLastsAsLongAsTheLoad() {
+    for (int i = 0; i < 100; i++) {
+      window(64, 20, 20, 0);
+      assertEquals(Mode.BATCH, policy.mode(now + HOLD - 1));
+    }
+    assertEquals(Mode.LIGHT, policy.mode(now + HOLD));
+  }
+
+  @Test
+  void loopThatWaitsForCpuGetsItsPriorityBack() {
+    assertEquals(Mode.BATCH, window(64, 100, 100, 0));
+    for (int i = 0; i < HOLD / WINDOW; i++) {
+      window(64, 100, 9, 0);
+    }
+    assertEquals(Mode.STREAM, policy.mode(now));
+  }
+}
