@@ -32,8 +32,8 @@ public final class MembershipRequests {
    */
   public static ClusterBootstrap.Plan plan(
       Swarm.InitRequest request, Nodes.NodeDescription description, int listenPort) {
-    AdvertiseAddress control =
-        AdvertiseAddress.resolve("--advertise-addr", request.advertiseAddr(), listenPort);
+    String asked = advertised(request.advertiseAddr(), request.listenAddr());
+    AdvertiseAddress control = AdvertiseAddress.resolve("--advertise-addr", asked, listenPort);
     return new ClusterBootstrap.Plan(
         control.ip(),
         control.port(),
@@ -53,9 +53,10 @@ public final class MembershipRequests {
    */
   public static JoinClient.Applicant applicant(
       Swarm.JoinRequest request, Nodes.NodeDescription description, int listenPort) {
+    String asked = advertised(request.advertiseAddr(), request.listenAddr());
     AdvertiseAddress control =
-        isGiven(request.advertiseAddr())
-            ? AdvertiseAddress.resolve("--advertise-addr", request.advertiseAddr(), listenPort)
+        isGiven(asked)
+            ? AdvertiseAddress.resolve("--advertise-addr", asked, listenPort)
             : new AdvertiseAddress(
                 AdvertiseAddress.towards(request.remoteAddrs()).ip(), listenPort);
     return new JoinClient.Applicant(
@@ -85,8 +86,7 @@ public final class MembershipRequests {
   }
 
   /**
-   * The address that {@code --listen-addr} asks for instead of the configured one. A request may
-   * repeat that, or name one address where meshd listens on all.
+   * The address that {@code --listen-addr} asks for instead of the configured one.
    *
    * @param asked null, blank and 0.0.0.0:2377, which clients send by default, count as not given
    * @return host:port, or null to listen where the configuration says
@@ -100,7 +100,24 @@ public final class MembershipRequests {
       return null;
     }
     InetSocketAddress wanted = AdvertiseAddress.listening("--listen-addr", asked);
-    return wanted.equals(configured) || isOneOfAll(wanted, configured) ? null : text(wanted);
+    return wanted.equals(configured) ? null : text(wanted);
+  }
+
+  /** As {@link #otherListenAddress}, but also null if {@code own} includes that address. */
+  private static @Nullable String unservedAddress(@Nullable String asked, InetSocketAddress own) {
+    String other = otherListenAddress(asked, own);
+    return other == null || isOneOfAll(AdvertiseAddress.listening("--listen-addr", other), own)
+        ? null
+        : other;
+  }
+
+  /** {@code --advertise-addr}, or else a {@code --listen-addr} that names a single address. */
+  private static @Nullable String advertised(@Nullable String advertise, @Nullable String listen) {
+    if (isGiven(advertise) || listen == null || listen.isBlank()) {
+      return advertise;
+    }
+    InetSocketAddress address = AdvertiseAddress.listening("--listen-addr", listen);
+    return address.getAddress().isAnyLocalAddress() ? advertise : text(address);
   }
 
   /**
@@ -125,7 +142,7 @@ public final class MembershipRequests {
    */
   public static @Nullable String restoredListenAddress(String known, InetSocketAddress configured) {
     return AdvertiseAddress.isHere(ControlAddress.parse(known).ip())
-        ? otherListenAddress(known, configured)
+        ? unservedAddress(known, configured)
         : null;
   }
 
@@ -136,7 +153,7 @@ public final class MembershipRequests {
    * @throws ApiException 400 naming the flag
    */
   public static void requireListening(@Nullable String asked, InetSocketAddress own) {
-    if (otherListenAddress(asked, own) != null) {
+    if (unservedAddress(asked, own) != null) {
       throw new ApiException(
           400,
           "--listen-addr %s: --force-new-cluster keeps listening on %s; omit the flag"

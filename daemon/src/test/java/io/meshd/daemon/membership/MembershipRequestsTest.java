@@ -5,8 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.meshd.api.Nodes;
 import io.meshd.api.Swarm;
 import io.meshd.daemon.backup.Backup;
+import io.meshd.daemon.control.TestManager;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.ClusterState;
 import java.net.InetAddress;
@@ -32,9 +34,9 @@ class MembershipRequestsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "127.0.0.1:2377, 0.0.0.0,",
-    "lo, 0.0.0.0,",
-    "127.0.0.1, ::,",
+    "127.0.0.1:2377, 0.0.0.0, 127.0.0.1:2377",
+    "lo, 0.0.0.0, 127.0.0.1:2377",
+    "127.0.0.1, ::, 127.0.0.1:2377",
     "127.0.0.1:2378, 0.0.0.0, 127.0.0.1:2378",
     "0.0.0.0:2378, 0.0.0.0, 0.0.0.0:2378",
     "[::]:2378, 0.0.0.0, [::]:2378",
@@ -70,6 +72,24 @@ class MembershipRequestsTest {
   })
   void restoredManagerListensWhereNodesKnowIt(String known, @Nullable String other) {
     assertEquals(other, MembershipRequests.restoredListenAddress(known, OWN));
+  }
+
+  @Test
+  void advertisesItsOnlyListenAddressByDefault() {
+    Nodes.NodeDescription node = TestManager.description("n1");
+    Swarm.InitRequest init =
+        new Swarm.InitRequest("lo", "", null, 0, List.of(), 24, false, null, false, "active");
+    assertEquals("127.0.0.1", MembershipRequests.plan(init, node, 2377).advertiseAddress());
+    Swarm.JoinRequest join =
+        new Swarm.JoinRequest("lo", "", null, List.of("192.0.2.1"), "token", null);
+    assertEquals("127.0.0.1", MembershipRequests.applicant(join, node, 2377).advertiseAddress());
+  }
+
+  @Test
+  void recoveredManagerKeepsListeningOnAllAddresses() {
+    InetSocketAddress all = new InetSocketAddress(2377);
+    assertNull(MembershipRequests.restoredListenAddress("127.0.0.1:2377", all));
+    assertDoesNotThrow(() -> MembershipRequests.requireListening("127.0.0.1:2377", all));
   }
 
   @Test
