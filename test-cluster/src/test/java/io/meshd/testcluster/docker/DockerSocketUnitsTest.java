@@ -34,21 +34,14 @@ class DockerSocketUnitsTest {
   private static final String DOCKERD = "systemctl show --value -p MainPID docker";
 
   private final Cluster cluster = Cluster.up(DockerSocketUnitsTest.class, "--nodes", "1", "--bare");
-  private final Path traefik = Cluster.folder().resolve("target/traefik/bin/traefik");
+  private String traefik;
 
   @BeforeAll
   void install() throws IOException {
-    if (!Files.exists(traefik)) {
-      String create =
-          "command -v micromamba >/dev/null || { echo 'this test needs micromamba on the PATH, to"
-              + " install Traefik from conda-forge' >&2; exit 1; };"
-              + " micromamba create -q -y -p \"$0\" -c conda-forge traefik";
-      String prefix = Cluster.folder().resolve("target/traefik").toString();
-      Cluster.runToEnd(new ProcessBuilder("sh", "-c", create, prefix)).orFail();
-    }
+    traefik = cluster.script("lib/conda-unpack", "traefik=3").orFail() + "/bin/traefik";
     cluster.script("lib/machine", "up", "m").orFail();
     copy(cluster.script("../daemon/package/assemble"), "meshd.deb");
-    copy(cluster.script("lib/docker-image", "traefik", traefik.toString()), "traefik.tar");
+    copy(cluster.script("lib/docker-image", "traefik", traefik), "traefik.tar");
     run("systemctl unmask docker containerd && systemctl start docker");
     run("docker load -i /root/traefik.tar && dpkg -i /root/meshd.deb");
     run("useradd -G docker alice && useradd bob");
