@@ -106,17 +106,23 @@ public final class DocPages {
 
   /** The commands of all sessions of a page, in order. */
   static List<Step> steps(String page) {
+    return blocks(page).stream()
+        .filter(block -> block.kind().equals(SESSION))
+        .flatMap(block -> steps(block).stream())
+        .toList();
+  }
+
+  /** The commands of a block that begins with a prompt. */
+  static List<Step> steps(Block block) {
     List<Step> steps = new ArrayList<>();
-    for (Block block : blocks(page)) {
-      for (int i = 0; block.kind().equals(SESSION) && i < block.lines().size(); i++) {
-        String line = block.lines().get(i);
-        Matcher prompt = PROMPT.matcher(line);
-        if (prompt.matches()) {
-          String place = page + ":" + (block.line() + 1 + i);
-          steps.add(new Step(place, prompt.group(1), prompt.group(2), new ArrayList<>()));
-        } else if (!line.isBlank() || !steps.getLast().answer().isEmpty()) {
-          steps.getLast().answer().add(line.strip());
-        }
+    for (int i = 0; i < block.lines().size(); i++) {
+      String line = block.lines().get(i);
+      Matcher prompt = PROMPT.matcher(line);
+      if (prompt.matches()) {
+        String place = block.page() + ":" + (block.line() + 1 + i);
+        steps.add(new Step(place, prompt.group(1), prompt.group(2), new ArrayList<>()));
+      } else if (!line.isBlank() || !steps.getLast().answer().isEmpty()) {
+        steps.getLast().answer().add(line.strip());
       }
     }
     return steps;

@@ -28,6 +28,8 @@ class DocumentationTest {
 
   private static final String TRAFFIC = "TrafficTest: has open connections to show";
 
+  private static final String RECIPES = "RecipesTest: has the images";
+
   private static final String OWN_NETWORK =
       "no test: pasta would use the machine's own network; RootlessTest runs the same daemon";
 
@@ -68,6 +70,11 @@ class DocumentationTest {
           Map.entry(
               "alice$ test-cluster/up --rootless",
               "RootlessTest: runs as a user without privileges"),
+          Map.entry("n1# docker stack deploy -c proxy.yml", RECIPES),
+          Map.entry("n1# head -c 24 /dev/urandom", RECIPES),
+          Map.entry("n1# docker stack deploy -c dns.yml", RECIPES),
+          Map.entry(
+              "n1# systemctl enable --now wg-quick", "no test: tried by hand with wireguard-go"),
           Map.entry("mkdir -p ~/meshd", OWN_NETWORK),
           Map.entry("export MESHD_HOST=", OWN_NETWORK));
 
