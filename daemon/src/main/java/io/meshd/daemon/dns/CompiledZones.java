@@ -2,6 +2,7 @@ package io.meshd.daemon.dns;
 
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.KeptNetworks;
+import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.view.NetworkParts;
 import io.meshd.daemon.state.view.OwnTasks;
@@ -20,9 +21,7 @@ final class CompiledZones {
   private final OwnTasks own;
   private final KeptNetworks removed = new KeptNetworks();
   private final NetworkParts parts = new NetworkParts();
-  private final Map<String, Compiled> compiled = new HashMap<>();
-
-  private record Compiled(ClusterState from, Zone zone) {}
+  private final Map<String, NetworkZone> compiled = new HashMap<>();
 
   CompiledZones(String nodeId) {
     this.own = new OwnTasks(nodeId);
@@ -44,15 +43,9 @@ final class CompiledZones {
     compiled.keySet().retainAll(networkIds);
     Map<String, Zone> zones = new TreeMap<>();
     for (String id : networkIds) {
-      ClusterState part = parts.of(state, id);
-      Compiled last = compiled.get(id);
-      if (last == null || !last.from.hasSameRecords(part)) {
-        last =
-            new Compiled(
-                part, ZoneCompiler.zone(part, Objects.requireNonNull(state.networks().get(id))));
-        compiled.put(id, last);
-      }
-      zones.put(id, last.zone);
+      NetworkRecord network = Objects.requireNonNull(state.networks().get(id));
+      NetworkZone zone = compiled.computeIfAbsent(id, _ -> new NetworkZone());
+      zones.put(id, zone.of(parts.of(state, id), network));
     }
     return zones;
   }

@@ -10,7 +10,6 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.dataplane.sys.Failures;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -110,13 +109,7 @@ final class ServiceNames {
     return names;
   }
 
-  void addTo(Zone.Builder zone) {
-    for (ServiceRecord service : state.services().values()) {
-      Failures.isolate("service " + service.name(), () -> add(service, zone));
-    }
-  }
-
-  private void add(ServiceRecord service, Zone.Builder zone) {
+  void addTo(Zone.Builder zone, ServiceRecord service) {
     Set<String> names = names(service, ServiceSpecs.networks(service.spec()));
     names.addAll(earlierNames.getOrDefault(service.id(), Set.of()));
     if (!names.isEmpty()) {

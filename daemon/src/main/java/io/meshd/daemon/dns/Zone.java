@@ -4,6 +4,7 @@ import io.meshd.ipam.Cidr;
 import io.meshd.ipam.Cidr6;
 import io.meshd.ipam.DualStackSubnet;
 import io.meshd.ipam.Ipv6;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -116,7 +117,6 @@ public final class Zone {
       Builder builder = lastResort;
       if (builder == null) {
         builder = new Builder(network, subnets);
-        builder.ipv6Mapping = ipv6Mapping;
         lastResort = builder;
       }
       return builder;
@@ -151,16 +151,37 @@ public final class Zone {
     }
 
     public Zone build() {
-      Map<DomainName, NameRecords> names =
-          HashMap.newHashMap(others.size() + 2 * (generatedNames.size() + chosenNames.size()));
-      names.putAll(others);
-      generatedNames.forEach((name, addresses) -> putBoth(names, name, records(addresses)));
-      chosenNames.forEach((name, addresses) -> putBoth(names, name, records(addresses)));
+      return build(List.of(part()));
+    }
+
+    /** A zone with this builder's subnets, and only the names of these parts. */
+    Zone build(List<ZonePart> parts) {
+      List<ZonePart> lastResorts = new ArrayList<>();
+      for (ZonePart part : parts) {
+        if (part.lastResort() != null) {
+          lastResorts.add(part.lastResort());
+        }
+      }
       return new Zone(
           subnets.stream().map(Cidr::parse).toList(),
-          names,
+          ZonePart.merge(parts),
           ipv6Mapping,
-          lastResort == null ? null : lastResort.build());
+          lastResorts.isEmpty() ? null : build(lastResorts));
+    }
+
+    /** The collected names. Add no others afterwards. */
+    ZonePart part() {
+      return new ZonePart(
+          others,
+          parsed(generatedNames),
+          parsed(chosenNames),
+          lastResort == null ? null : lastResort.part());
+    }
+
+    private Map<DomainName, NameRecords> parsed(Map<String, Set<Integer>> byName) {
+      Map<DomainName, NameRecords> names = HashMap.newHashMap(2 * byName.size());
+      byName.forEach((name, addresses) -> putBoth(names, name, records(addresses)));
+      return names;
     }
 
     private static NameRecords records(Set<Integer> addresses) {

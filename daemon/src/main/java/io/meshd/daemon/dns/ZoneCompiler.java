@@ -4,45 +4,30 @@ import io.meshd.api.Services.TaskSpec;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
-import io.meshd.daemon.state.Ipv4Subnet;
-import io.meshd.daemon.state.Ipv6Subnet;
 import io.meshd.daemon.state.NetworkRecord;
-import io.meshd.daemon.state.NodeRecord;
-import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskTemplates;
-import io.meshd.daemon.state.view.NamedBackends;
-import io.meshd.dataplane.sys.Failures;
-import io.meshd.ipam.Cidr6;
-import io.meshd.ipam.DualStackSubnet;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Compiles the DNS names that one node serves from the cluster's state: the zones of all networks
  * that it has tasks or endpoints on, and the clients that may ask there. Pure.
  */
 final class ZoneCompiler {
-  private static final int SHORT_ID = 12;
 
   private final ClusterState state;
   private final String nodeId;
   private final Map<String, Path> sandboxes;
-
-  /** The zones that are being compiled, by network ID. */
-  private final Map<String, Zone.Builder> builders = new HashMap<>();
 
   /** Names of endpoints on this node, by client key. */
   private final Map<String, String> endpointNames = new HashMap<>();
@@ -78,24 +63,6 @@ final class ZoneCompiler {
   static List<NetworkNames> compile(
       ClusterState state, String nodeId, CompiledZones zones, Map<String, Path> sandboxes) {
     return new ZoneCompiler(zones.withRemoved(state), nodeId, sandboxes).compile(zones);
-  }
-
-  /**
-   * Compiles the zone of one network.
-   *
-   * @param part of the state, with everything on that network
-   */
-  static Zone zone(ClusterState part, NetworkRecord network) {
-    ZoneCompiler compiler = new ZoneCompiler(part, "", Map.of());
-    Zone.Builder builder = builder(network);
-    compiler.builders.put(network.id(), builder);
-    ServiceNames services = new ServiceNames(part, network.id());
-    compiler.endpoints(services);
-    compiler.tasks(services);
-    if (!network.ingress()) {
-      services.addTo(builder);
-    }
-    return builder.build();
   }
 
   private List<NetworkNames> compile(CompiledZones compiled) {
@@ -151,6 +118,9 @@ final class ZoneCompiler {
    * Docker has joined first, which can be another one after each start.
    */
   private List<Attachment> inDockerOrder(List<Attachment> all) {
+    if (all.size() == 1) {
+      return all;
+    }
     return all.stream()
         .sorted(Comparator.comparing(this::isInternal).thenComparing(this::networkName))
         .toList();
@@ -172,13 +142,19 @@ final class ZoneCompiler {
    * zone's network come last.
    */
   private static List<Zone> zonesOf(List<Attachment> order, Map<String, Zone> zones) {
-    Set<Zone> seen = new LinkedHashSet<>();
-    order.forEach(a -> seen.add(zones.get(a.networkId())));
-    List<Zone> ordered = new ArrayList<>(seen.stream().filter(Objects::nonNull).toList());
-    List.copyOf(ordered).stream()
-        .map(Zone::lastResort)
-        .filter(Objects::nonNull)
-        .forEach(ordered::add);
+    List<Zone> ordered = new ArrayList<>();
+    for (Attachment attachment : order) {
+      Zone zone = zones.get(attachment.networkId());
+      if (zone != null && !ordered.contains(zone)) {
+        ordered.add(zone);
+      }
+    }
+    for (Zone zone : List.copyOf(ordered)) {
+      Zone lastResort = zone.lastResort();
+      if (lastResort != null) {
+        ordered.add(lastResort);
+      }
+    }
     return List.copyOf(ordered);
   }
 
@@ -224,141 +200,7 @@ final class ZoneCompiler {
     return networks;
   }
 
-  private static Zone.Builder builder(NetworkRecord network) {
-    Zone.Builder builder =
-        new Zone.Builder(
-            network.name(), network.subnets().stream().map(Ipv4Subnet::subnet).toList());
-    Ipv6Subnet ipv6 = network.ipv6();
-    DualStackSubnet pairs = network.pairs();
-    return ipv6 == null || pairs == null
-        ? builder
-        : builder.ipv6(Cidr6.parse(ipv6.subnet()), pairs);
-  }
-
-  /**
-   * Null if this node serves no names there: networks that it does not have, and {@code ingress}.
-   */
-  private Zone.@Nullable Builder builderWithNames(String networkId) {
-    Zone.Builder builder = builders.get(networkId);
-    return builder == null || network(networkId).ingress() ? null : builder;
-  }
-
   private NetworkRecord network(String id) {
     return Objects.requireNonNull(state.networks().get(id));
-  }
-
-  private void endpoints(ServiceNames services) {
-    for (EndpointRecord endpoint : state.endpoints().values()) {
-      Failures.isolate("endpoint " + endpoint.name(), () -> endpoint(endpoint, services));
-    }
-  }
-
-  private void endpoint(EndpointRecord endpoint, ServiceNames services) {
-    Attachment attachment = endpoint.attachment();
-    Zone.Builder names = builderWithNames(attachment.networkId());
-    if (names == null) {
-      return;
-    }
-    int address = ReverseNames.ipv4(attachment.address());
-    EndpointRecord.Container container = endpoint.container();
-    if (container != null) {
-      container(endpoint, container, names, address);
-      return;
-    }
-    if (isUp(endpoint.nodeId())) {
-      names.name(endpoint.name(), List.of(address));
-      if (endpoint.serviceId() != null) {
-        services.add(endpoint, endpoint.serviceId());
-      }
-    }
-    names.pointer(address, endpoint.name());
-  }
-
-  /** Names a container as Docker does; containers with the same name share it. */
-  private void container(
-      EndpointRecord endpoint,
-      EndpointRecord.Container container,
-      Zone.Builder names,
-      int address) {
-    if (container.id().isEmpty()) {
-      return;
-    }
-    if (isUp(endpoint.nodeId())) {
-      names.name(endpoint.name(), List.of(address));
-      container.aliases().forEach(alias -> names.name(alias, List.of(address)));
-      names.taskName(shortId(container.id()), address);
-    }
-    names.pointer(address, endpoint.name());
-  }
-
-  private static String shortId(String id) {
-    return id.substring(0, Math.min(SHORT_ID, id.length()));
-  }
-
-  private void tasks(ServiceNames services) {
-    NamedBackends named = new NamedBackends(state);
-    for (TaskRecord task : state.tasks().values()) {
-      if (!task.nodeId().isEmpty() && !task.status().state().terminal()) {
-        Failures.isolate("service " + task.serviceName(), () -> task(task, services, named));
-      }
-    }
-  }
-
-  private void task(TaskRecord task, ServiceNames services, NamedBackends named) {
-    for (Attachment attachment : task.attachments()) {
-      Zone.Builder names = builderWithNames(attachment.networkId());
-      if (names == null) {
-        continue;
-      }
-      int address = ReverseNames.ipv4(attachment.address());
-      for (String name : taskNames(task)) {
-        names.taskName(name, address);
-      }
-      names.pointer(address, task.name());
-    }
-    if (!isUp(task.nodeId())) {
-      return;
-    }
-    if (named.include(task)) {
-      services.add(task);
-    } else if (task.running()) {
-      services.addStarting(task);
-    }
-  }
-
-  /** The task's name, its hostnames, and its ID, full and as {@code ps} shows it. */
-  private Set<String> taskNames(TaskRecord task) {
-    Set<String> names = new LinkedHashSet<>();
-    names.add(task.name());
-    names.add(shortId(task.id()));
-    names.add(task.id());
-    String hostname = hostname(task);
-    if (hostname != null && !hostname.isEmpty()) {
-      names.add(hostname);
-    }
-    String containerId = task.status().containerId();
-    if (containerId != null) {
-      names.add(shortId(containerId)); // Docker's hostname of a container without another
-    }
-    return names;
-  }
-
-  /** The task's hostname with its template filled in, or null if none is set. */
-  private @Nullable String hostname(TaskRecord task) {
-    String hostname = task.spec().containerSpec().hostname();
-    if (hostname == null || !hostname.contains("{{")) {
-      return hostname;
-    }
-    try {
-      return new TaskTemplates(task, state).fill(task.spec()).containerSpec().hostname();
-    } catch (IllegalArgumentException e) {
-      return null; // the task's node rejects it for this
-    }
-  }
-
-  /** Tasks on a dead node count as gone, even before they are replaced. */
-  private boolean isUp(String node) {
-    NodeRecord record = state.nodes().get(node);
-    return record != null && record.status() != NodeState.DOWN;
   }
 }

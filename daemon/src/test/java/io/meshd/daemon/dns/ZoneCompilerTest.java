@@ -3,6 +3,7 @@ package io.meshd.daemon.dns;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Networks;
@@ -419,5 +420,24 @@ class ZoneCompilerTest {
     Answer more = new TestQuery("rr", DnsRecordType.A, 4096).ask(client);
     assertTrue(more.truncated());
     assertEquals((1232 - 12 - 8 - 11) / 16, more.addresses().size());
+  }
+
+  @Test
+  void changeOfOneServiceKeepsNamesOfOthersAndUpdatesSharedAlias() {
+    CompiledZones zones = new CompiledZones("n1");
+    NameRecords web = find(zones, "web");
+    service("more", "dnsrr", List.of(new NetworkAttachmentConfig("neta", List.of("many"), null)));
+    cluster.tasks("more", "n2", "moretask");
+    assertEquals(2, ((NameRecords.Addresses) find(zones, "many")).addresses().length);
+    cluster.report(TaskState.RUNNING, "moretask");
+    assertEquals(3, ((NameRecords.Addresses) find(zones, "many")).addresses().length);
+    cluster.report(TaskState.FAILED, "rrtask1aaaaaaaaaaaaaaaaaa");
+    assertEquals(2, ((NameRecords.Addresses) find(zones, "many")).addresses().length);
+    assertSame(web, find(zones, "web"));
+  }
+
+  private NameRecords find(CompiledZones zones, String name) {
+    Zone zone = Objects.requireNonNull(zones.of(cluster.state(), Set.of("neta")).get("neta"));
+    return Objects.requireNonNull(zone.find(Objects.requireNonNull(DomainName.parse(name))));
   }
 }
