@@ -50,19 +50,22 @@ final class ReplyPaths {
       ClusterState state)
       throws IOException {
     NetworkRecord network = state.networks().get(attachment.networkId());
-    if (network == null) {
+    if (network == null || needsNone(id, serviceId)) {
       return;
     }
     Set<ReplyRoutes.Port> preserving = Set.copyOf(ports.ofService(serviceId));
     ReplyRoutes before = placed.get(id);
-    if (before != null && before.ports().isEmpty() && preserving.isEmpty()) {
-      return; // the namespace has no such routes and needs none, as most
-    }
     ReplyRoutes wanted = new ReplyRoutes(device, ways(network, attachment.address()), preserving);
     if (!wanted.equals(before)) {
       onInterfaceOf(attachment, wanted, netns).apply(netns);
       placed.put(id, wanted);
     }
+  }
+
+  /** Whether the namespace has no such routes and needs none, as most. */
+  boolean needsNone(String id, @Nullable String serviceId) {
+    ReplyRoutes before = placed.get(id);
+    return before != null && before.ports().isEmpty() && ports.ofService(serviceId).isEmpty();
   }
 
   /**

@@ -186,7 +186,7 @@ final class TaskPass {
       }
       throw e;
     }
-    if (ended(task.id())) {
+    if (ended(task.id()) || (!checkDevices && isSettled(record))) {
       return;
     }
     Path netns = tasks.netns(task.id());
@@ -212,6 +212,14 @@ final class TaskPass {
           state);
       repliesRouted.add(task.id());
     }
+  }
+
+  /** Whether a pass can do without the task's namespace, which takes system calls to find. */
+  private boolean isSettled(TaskRecord record) {
+    return connected.contains(record.id())
+        && (record.attachments().isEmpty()
+            || (repliesRouted.contains(record.id())
+                && replyPaths.needsNone(record.id(), record.serviceId())));
   }
 
   /** Repairs the node's bridges and the veths of process tasks, if others have changed them. */

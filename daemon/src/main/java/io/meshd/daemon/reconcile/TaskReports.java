@@ -11,10 +11,12 @@ import io.meshd.dataplane.sys.Supervisor;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SequencedMap;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,6 +26,10 @@ import org.slf4j.LoggerFactory;
  * until a leader accepts them. Each report is a change of the cluster's state that all nodes
  * receive, so the steps before RUNNING wait a moment: most tasks run before that is over, and their
  * steps are never sent.
+ *
+ * <p>While many tasks of the node are starting, it reports at each whole second of the clock, so
+ * that the reports of all such nodes become one change. Ends and open ports never wait, and other
+ * nodes learn from gossip that a task runs.
  */
 public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(TaskReports.class);
@@ -31,6 +37,11 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
 
   /** How long a step before RUNNING waits for the next one. */
   private static final Duration STEP = Duration.ofMillis(250);
+
+  /** From so many starting tasks on, reports wait for the next {@link #TICK}. */
+  static final int MANY = 5;
+
+  private static final Duration TICK = Duration.ofSeconds(1);
 
   /** Well below the limit of a request's body. */
   private static final int BATCH_BYTES = 1 << 20;
@@ -49,22 +60,25 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
 
   private final Sink sink;
   private final Duration step;
+  private final Duration tick;
   private final Thread thread;
 
   // Guarded by this.
   private final SequencedMap<String, TaskRecord.Status> waiting = new LinkedHashMap<>();
+  private final Set<String> starting = new HashSet<>();
   private Runnable changed = () -> {};
   private boolean sending;
   private boolean failing;
   private long failingSince;
 
   public TaskReports(Sink sink) {
-    this(sink, STEP);
+    this(sink, STEP, TICK);
   }
 
-  TaskReports(Sink sink, Duration step) {
+  TaskReports(Sink sink, Duration step, Duration tick) {
     this.sink = sink;
     this.step = step;
+    this.tick = tick;
     this.thread = Thread.ofVirtual().name("task-reports").start(Supervisor.restarting(this::run));
   }
 
@@ -72,14 +86,21 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
   public void onStatus(String taskId, TaskStatus status) {
     Runnable tell;
     synchronized (this) {
+      if (status.phase().compareTo(TaskStatus.Phase.RUNNING) < 0) {
+        starting.add(taskId);
+      } else {
+        starting.remove(taskId);
+      }
       waiting.put(taskId, stateOf(status));
       notifyAll();
       tell = changed;
     }
-    tell.run();
+    if (status.phase() != TaskStatus.Phase.PREPARING) {
+      tell.run();
+    }
   }
 
-  /** Sets the action to run at once after each change of a task. */
+  /** Sets the action to run immediately after a change of a task, except within its preparation. */
   synchronized void onChange(Runnable action) {
     changed = action;
   }
@@ -169,8 +190,9 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
     while (waiting.isEmpty()) {
       wait();
     }
-    long until = System.nanoTime() + step.toNanos();
-    for (long left = step.toNanos(); left > 0 && !anyUrgent(); left = until - System.nanoTime()) {
+    long pause = starting.size() < MANY ? step.toNanos() : untilTick().toNanos();
+    long until = System.nanoTime() + pause;
+    for (long left = pause; left > 0 && !anyUrgent(); left = until - System.nanoTime()) {
       TimeUnit.NANOSECONDS.timedWait(this, left);
     }
     List<Command.Report> batch = new ArrayList<>();
@@ -184,12 +206,20 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
     return batch;
   }
 
-  /** Whether others wait for one of the reports: a task runs, has ended, or opens a port. */
+  private Duration untilTick() {
+    return tick.minusMillis(System.currentTimeMillis() % tick.toMillis());
+  }
+
+  /** Whether others wait for a report: a task has ended, opens a port, or runs as one of few. */
   private boolean anyUrgent() {
-    return waiting.values().stream()
-        .anyMatch(
-            status ->
-                status.state().compareTo(TaskState.RUNNING) >= 0 || status.openPorts() != null);
+    for (TaskRecord.Status status : waiting.values()) {
+      if (status.state().terminal()
+          || status.openPorts() != null
+          || (status.state() == TaskState.RUNNING && starting.size() < MANY)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Returns whether the value changed. */
