@@ -132,6 +132,7 @@ final class ContainerTask extends ManagedTask {
       if (stored().phase().compareTo(Phase.STARTING) < 0) {
         prepare();
         awaitLaunch();
+        startIfUntouched();
       }
       while (isActive()) {
         follow();
@@ -184,6 +185,20 @@ final class ContainerTask extends ManagedTask {
     }
   }
 
+  /** Starts the new container without asking for its state, unless it has had an event. */
+  private void startIfUntouched() {
+    synchronized (this) {
+      if (!isActive() || isStopping() || hasEvent) {
+        return;
+      }
+    }
+    try {
+      start(Objects.requireNonNull(stored().containerId()));
+    } catch (IOException e) {
+      LOG.debug("task {}: {}", task().id(), e.toString()); // follow() tries again
+    }
+  }
+
   /** Asks the Engine for the container's state once, acts on it, and waits for the next time. */
   private void follow() throws InterruptedException {
     clearEvent();
@@ -213,11 +228,18 @@ final class ContainerTask extends ManagedTask {
       ended(container);
     } else if (stored().phase() == Phase.STARTING) {
       onProcess(container);
+      if (stored().phase() == Phase.RUNNING) {
+        awaitNews();
+      }
     } else {
       watch(container);
-      while (pause(limits.poll().toMillis()) && !polls.due(stored())) {
-        // nothing has happened to the container
-      }
+      awaitNews();
+    }
+  }
+
+  private void awaitNews() throws InterruptedException {
+    while (pause(limits.poll().toMillis()) && !polls.due(stored())) {
+      // nothing has happened to the container
     }
   }
 

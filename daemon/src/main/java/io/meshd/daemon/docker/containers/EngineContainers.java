@@ -151,9 +151,11 @@ final class EngineContainers {
   private String make(DesiredTask task, Map<String, Object> body) throws IOException {
     String path = "/containers/create?name=" + EngineCalls.encoded(task.name());
     long begin = System.nanoTime();
-    while (true) {
+    for (boolean first = true; ; first = false) {
       try {
-        clearName(task);
+        if (!first) { // most tasks have no earlier container
+          clearName(task);
+        }
         JsonNode created = calls.post(path, body, CREATE_LIMIT);
         // For example about a limit that the kernel does not support.
         created
@@ -168,7 +170,7 @@ final class EngineContainers {
         }
       }
       try {
-        Thread.sleep(RETRY_INTERVAL);
+        Thread.sleep(first ? Duration.ZERO : RETRY_INTERVAL);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new InterruptedIOException("the task is being stopped");

@@ -1,6 +1,7 @@
 package io.meshd.daemon.docker.containers;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import io.meshd.api.Networks;
 import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.docker.engine.NetworkInstances;
@@ -26,6 +27,10 @@ import org.jspecify.annotations.Nullable;
 final class EngineNetworks {
   private final EngineCalls calls;
 
+  // The Engine's networks, and when they were requested. Guarded by Engine.MAKING_NETWORK.
+  private JsonNode listed = MissingNode.getInstance();
+  private long listedNanos = System.nanoTime();
+
   EngineNetworks(EngineCalls calls) {
     this.calls = calls;
   }
@@ -36,10 +41,19 @@ final class EngineNetworks {
    * @return the Engine's name for it
    */
   String ensure(DesiredContainer.Network network) throws IOException {
+    long began = System.nanoTime();
     Engine.MAKING_NETWORK.lock();
     try {
+      // Tasks that wait for the lock together share one request.
+      String made = listedNanos - began > 0 ? find(network, listed) : null;
+      if (made != null) {
+        return made;
+      }
+      long requested = System.nanoTime();
       JsonNode all = calls.get("/networks");
-      String made = find(network, all);
+      listed = all;
+      listedNanos = requested;
+      made = find(network, all);
       if (made != null) {
         return made;
       }

@@ -71,7 +71,7 @@ final class EngineWatch implements AutoCloseable {
     this.hostsFiles = hostsFiles;
     this.missedStarts = new MissedStarts(engine, overlays, cluster);
     this.waiting = waiting;
-    this.events = new EngineEvents(engine, "engine-events", EVENTS, this::present, _ -> soon());
+    this.events = new EngineEvents(engine, "engine-events", EVENTS, this::present, this::onEvent);
   }
 
   void start() {
@@ -82,6 +82,22 @@ final class EngineWatch implements AutoCloseable {
   /** Notes an error that the plugin returned: dockerd may have failed to start a container then. */
   void refused(String reason) {
     missedStarts.refused(reason);
+  }
+
+  /** A task that connects needs no comparison: the cluster has its names, and nothing is gone. */
+  private void onEvent(JsonNode event) {
+    if (!event.path("Action").asText().equals("connect")
+        || !hasOnlyTasks(event.path("Actor").path("ID").asText())) {
+      soon();
+    }
+  }
+
+  private boolean hasOnlyTasks(String networkId) {
+    BoundNetwork network = bindings.network(networkId);
+    return network != null
+        && network.name() != null // which a comparison finds out
+        && bindings.endpoints().stream()
+            .noneMatch(one -> one.taskId() == null && one.networkId().equals(networkId));
   }
 
   private synchronized void soon() {

@@ -88,7 +88,7 @@ class EngineContainersTest {
   void containerThatEngineStillRemovesIsReplaced(@TempDir Path folder) throws IOException {
     List<Map<String, Object>> listed = new CopyOnWriteArrayList<>();
     listed.add(container("earlier", List.of("/web.1.t1"), "removing"));
-    openEngine(folder, listed, exchange -> exchange.respond(201, Map.of("Id", "new")));
+    openEngine(folder, listed, createUnlessTaken(listed));
     assertEquals("new", containers(folder).create(task(""), _ -> {}));
     assertEquals(List.of(), listed);
   }
@@ -102,7 +102,7 @@ class EngineContainersTest {
       String name = id.equals("run5") ? "/web.1.t1" : "/" + id + ".web.1.t1";
       listed.add(container(id, List.of(name), "exited"));
     }
-    openEngine(folder, listed, exchange -> exchange.respond(201, Map.of("Id", "new")));
+    openEngine(folder, listed, createUnlessTaken(listed));
     assertEquals("new", containers(folder).create(task(""), _ -> {}));
     assertEquals(
         List.of(
@@ -186,5 +186,14 @@ class EngineContainersTest {
 
   private void answer(String path, Object document) {
     engine.routes().add(Access.LOCAL, "GET", path, exchange -> exchange.respond(200, document));
+  }
+
+  private static Handler createUnlessTaken(List<Map<String, Object>> listed) {
+    return exchange -> {
+      if (listed.stream().anyMatch(one -> List.of("/web.1.t1").equals(one.get("Names")))) {
+        throw new ApiException(409, "Conflict. The name is already in use by container \"x\".");
+      }
+      exchange.respond(201, Map.of("Id", "new"));
+    };
   }
 }
