@@ -7,8 +7,13 @@ import java.time.Duration;
  * does. Starting tasks would compete for the CPU with the rest of a stack's requests.
  */
 final class CreationBurst {
-  /** A burst is over after this time without a new service. A lone service waits as long. */
+  /** A burst is over after this time without a new service. */
   static final Duration PAUSE = Duration.ofMillis(75);
+
+  /** The same for a service that comes after a {@link #QUIET} time, and so may be the only one. */
+  static final Duration FIRST_PAUSE = Duration.ofMillis(20);
+
+  private static final Duration QUIET = Duration.ofSeconds(1);
 
   /** The longest delay of a decision, which may also have to replace failed tasks. */
   static final Duration LIMIT = Duration.ofSeconds(2);
@@ -17,13 +22,14 @@ final class CreationBurst {
   private long endNanos;
 
   CreationBurst(long nowNanos) {
-    endNanos = nowNanos;
+    endNanos = nowNanos - QUIET.toNanos();
   }
 
   /** Takes the number of services in each version of the state. */
   synchronized void count(int newServices, long nowNanos) {
     if (newServices > services) {
-      endNanos = nowNanos + PAUSE.toNanos();
+      boolean first = newServices == services + 1 && nowNanos - endNanos >= QUIET.toNanos();
+      endNanos = nowNanos + (first ? FIRST_PAUSE : PAUSE).toNanos();
     }
     services = newServices;
   }

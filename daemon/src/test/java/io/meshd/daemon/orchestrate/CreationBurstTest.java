@@ -29,4 +29,15 @@ class CreationBurstTest {
     }
     assertEquals(CreationBurst.LIMIT.toNanos(), now);
   }
+
+  @Test
+  void loneServiceWaitsLessThanThoseThatFollow() {
+    burst.count(1, 0);
+    assertEquals(CreationBurst.FIRST_PAUSE, burst.delay(0, 0));
+    burst.count(2, PAUSE);
+    assertEquals(CreationBurst.PAUSE, burst.delay(PAUSE, PAUSE));
+    long later = Duration.ofMinutes(1).toNanos();
+    burst.count(3, later);
+    assertEquals(CreationBurst.FIRST_PAUSE, burst.delay(later, later));
+  }
 }
