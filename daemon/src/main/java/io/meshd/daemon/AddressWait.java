@@ -116,7 +116,7 @@ record AddressWait(NodeIdentity identity, String reason, String advice) {
   }
 
   /** The identity with a data path on loopback, which opens without the missing address. */
-  NodeIdentity onLoopback() {
+  static NodeIdentity onLoopback(NodeIdentity identity) {
     return new NodeIdentity(
         identity.nodeId(),
         identity.clusterId(),

@@ -25,6 +25,7 @@ import io.meshd.daemon.security.NodeRole;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.ControlAddress;
 import io.meshd.daemon.state.StateListener;
+import io.meshd.dataplane.sys.Failures;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -62,6 +63,8 @@ final class NodeMembership implements AutoCloseable {
       "This manager is waiting for its address. Leaving now erases its copy of the swarm's state,"
           + " which may be the only one, and the other managers keep counting it for their quorum."
           + " See \"meshctl info\" for how to move it, or use `--force` to ignore this message.";
+  private static final String UNFINISHED_LEAVE =
+      "cannot finish an interrupted swarm leave, so its tasks may still run: ";
   private static final String NOT_IN_SWARM = "This node is not part of a swarm";
 
   private final MeshdConfig config;
@@ -78,6 +81,9 @@ final class NodeMembership implements AutoCloseable {
   private volatile @Nullable ActiveNode active;
   private volatile @Nullable AddressWait waiting;
   private volatile boolean shuttingDown;
+
+  /** The membership that an earlier daemon was leaving when it crashed. Guarded by this. */
+  private @Nullable NodeIdentity unfinishedLeave;
 
   /**
    * @param swarmSocket for tasks that mount the Docker Engine's
@@ -120,9 +126,39 @@ final class NodeMembership implements AutoCloseable {
     NodeIdentity identity = identities.load();
     if (identity == null) {
       standby.open(NOT_IN_SWARM);
+      findUnfinishedLeave();
     } else {
       resume(asWorkerWithoutLog(identity));
     }
+  }
+
+  /**
+   * The daemon's start must not wait for it: tasks have a grace period, and Docker starts later.
+   */
+  private void findUnfinishedLeave() {
+    try {
+      unfinishedLeave = identities.unfinishedLeave();
+    } catch (IOException e) {
+      LOG.error("{}{}", UNFINISHED_LEAVE, e.getMessage());
+    }
+    if (unfinishedLeave != null) {
+      Thread.ofVirtual()
+          .name("leave")
+          .start(() -> Failures.isolate("swarm leave", this::resumeLeave));
+    }
+  }
+
+  private synchronized void resumeLeave() {
+    if (unfinishedLeave == null) {
+      return;
+    }
+    try {
+      endUnstarted(unfinishedLeave);
+    } catch (IOException e) {
+      throw new ApiException(500, UNFINISHED_LEAVE + e.getMessage());
+    }
+    unfinishedLeave = null;
+    LOG.info("finished the swarm leave that a crash had interrupted");
   }
 
   /** Continues the membership if the awaited address has appeared. */
@@ -274,7 +310,7 @@ final class NodeMembership implements AutoCloseable {
       if (wait.identity().manager() && !force) {
         throw new ApiException(503, PENDING_LEAVE);
       }
-      end(wait);
+      endUnstarted(wait.identity());
       return;
     }
     ActiveNode now = requireActive();
@@ -290,8 +326,8 @@ final class NodeMembership implements AutoCloseable {
 
   /** Ends the membership and deletes its files. */
   void end(ActiveNode now) throws IOException, InterruptedException {
-    // The identity goes first: after a crash from here on, the node is in no cluster.
-    identities.delete();
+    // The identity goes first: after a crash from here on, the next daemon finishes the leave.
+    identities.beginLeave();
     active = null;
     forwarding = null;
     roles.follow("", NodeRole.WORKER);
@@ -304,13 +340,13 @@ final class NodeMembership implements AutoCloseable {
    * Ends a membership that has not started, and removes what earlier daemons made for it. Tells no
    * manager: this machine may be a clone of a node that works.
    */
-  private void end(AddressWait wait) throws IOException {
-    NodeIdentity identity = wait.onLoopback();
+  private void endUnstarted(NodeIdentity stored) throws IOException {
+    NodeIdentity identity = AddressWait.onLoopback(stored);
     NodeForwarding opened = new NodeForwarding(config, identity, ClusterState::empty);
     try (NodeComponents left =
         new NodeComponents(
             config, identity.nodeId(), opened, swarmSocket, _ -> {}, _ -> null, _ -> List.of())) {
-      identities.delete();
+      identities.beginLeave();
       waiting = null;
       opened.leave(left::leave);
     } catch (IOException | RuntimeException e) {
@@ -324,6 +360,7 @@ final class NodeMembership implements AutoCloseable {
     standby.open(NOT_IN_SWARM);
     DurableFiles.deleteFolder(logFolder());
     files().delete();
+    identities.delete();
   }
 
   private void refuseWhileWaiting() {
@@ -343,6 +380,7 @@ final class NodeMembership implements AutoCloseable {
   }
 
   void requireInactive() {
+    resumeLeave(); // or the old tasks would run on in the next swarm
     refuseWhileWaiting();
     if (active != null || entry.pendingJoin() != null) {
       throw new ApiException(503, IN_SWARM);
@@ -371,6 +409,7 @@ final class NodeMembership implements AutoCloseable {
   public synchronized void close() {
     var _ = entry.cancelJoin();
     roles.close();
+    unfinishedLeave = null;
     waiting = null;
     standby.close();
     ActiveNode now = active;

@@ -19,8 +19,11 @@ import org.jspecify.annotations.Nullable;
  * NodeKeyFile}), {@code ca.crt} with the root, and {@code identity.json} with the rest. While the
  * root is being replaced, {@code ca.crt} also has the new one, and the new one signed by the old.
  * {@code identity.json} is written last and deleted first: without it, the node is in no cluster.
+ * While the node leaves, that file is named {@code leaving.json}.
  */
 public final class IdentityStore {
+  private static final String LEAVING = "leaving.json";
+
   private final Path folder;
 
   /** The data keys of the current identity; null while they are locked. */
@@ -214,8 +217,12 @@ public final class IdentityStore {
   }
 
   private NodeIdentity readIdentity(@Nullable PrivateKey ownKey) throws IOException {
+    return readIdentity("identity.json", ownKey);
+  }
+
+  private NodeIdentity readIdentity(String file, @Nullable PrivateKey ownKey) throws IOException {
     Document document =
-        Json.MAPPER.readValue(Files.readAllBytes(folder.resolve("identity.json")), Document.class);
+        Json.MAPPER.readValue(Files.readAllBytes(folder.resolve(file)), Document.class);
     lockable = document.role.equals(NodeRole.MANAGER.word());
     return new NodeIdentity(
         document.nodeId,
@@ -233,10 +240,24 @@ public final class IdentityStore {
         document.listenAddress);
   }
 
+  /** Takes the node out of its cluster. Until {@link #delete}, the leave is unfinished. */
+  public synchronized void beginLeave() throws IOException {
+    begin();
+    if (Files.exists(folder.resolve("identity.json"))) {
+      DurableFiles.rename(folder.resolve("identity.json"), LEAVING);
+    }
+  }
+
+  /** The identity, without its key, of a leave that has not finished; null if there is none. */
+  public synchronized @Nullable NodeIdentity unfinishedLeave() throws IOException {
+    return Files.exists(folder.resolve(LEAVING)) ? readIdentity(LEAVING, null) : null;
+  }
+
   /** Deletes the identity, when the node has left its cluster. */
   public synchronized void delete() throws IOException {
     begin();
-    for (String name : List.of("identity.json", "node.pem", PreviousCertificate.FILE, "ca.crt")) {
+    for (String name :
+        List.of("identity.json", LEAVING, "node.pem", PreviousCertificate.FILE, "ca.crt")) {
       DurableFiles.delete(folder.resolve(name));
     }
   }

@@ -86,6 +86,15 @@ public final class DurableFiles {
         });
   }
 
+  /** Renames a file within its directory, and waits until the new name is on the disk. */
+  public static void rename(Path file, String name) throws IOException {
+    DiskThreads.run(
+        () -> {
+          Files.move(file, file.resolveSibling(name), StandardCopyOption.ATOMIC_MOVE);
+          sync(folderOf(file));
+        });
+  }
+
   /** Deletes a folder with everything in it; without effect if it is missing. */
   public static void deleteFolder(Path folder) throws IOException {
     DiskThreads.run(() -> deleteTree(folder));
