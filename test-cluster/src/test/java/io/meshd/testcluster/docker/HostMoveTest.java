@@ -81,10 +81,10 @@ class HostMoveTest {
     compose(" -H unix:///run/meshd/meshd.sock ", "up -d");
     assertEquals(app, compose(ENGINE, "ps -q"), "Compose keeps its container");
 
-    docker("n1", "stop proxy tool cache");
+    docker("n1", "stop side proxy tool cache");
     compose(ENGINE, "stop");
     move.rollBack();
-    docker("n1", "start proxy tool idle cache");
+    docker("n1", "start proxy tool idle cache side");
     docker("n2", "start " + app);
     awaitReachable(app);
   }
@@ -116,6 +116,7 @@ class HostMoveTest {
     docker("n1", "run -d --name idle --restart unless-stopped --network front" + SLEEP);
     docker("n1", "stop idle");
     docker("n1", "run -d --name cache --restart always --network front" + SLEEP);
+    docker("n1", "run -d --name side --restart always --network container:proxy" + SLEEP);
     Path stack = cluster.state().resolve("stack.yml");
     String image = docker("n1", "image inspect -f {{.Id}} busybox"); // so that no registry is asked
     Files.writeString(
@@ -132,7 +133,7 @@ class HostMoveTest {
               assertTrue(docker("n1", "exec proxy ping -c 1 -W 2 shop").contains("(10.7.0.77)"));
               assertTrue(
                   docker("n2", "exec " + app + " ping -c 1 -W 2 gate").contains("(10.7.0.66)"));
-              docker("n1", "exec proxy ping -c 1 -W 2 back_api");
+              docker("n1", "exec side ping -c 1 -W 2 back_api");
             });
   }
 }

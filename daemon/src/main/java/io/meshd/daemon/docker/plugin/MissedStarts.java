@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,6 +38,7 @@ final class MissedStarts implements AutoCloseable {
       List.of("plugin \"meshd\" not found", "plugins/meshd.sock: connect: ");
 
   private static final Set<String> POLICIES = Set.of("always", "unless-stopped", "on-failure");
+  private static final String SHARED = "container:";
   private static final int MAX_ATTEMPTS = 3;
   private static final Duration START_LIMIT = Duration.ofMinutes(1);
   private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
@@ -129,12 +131,17 @@ final class MissedStarts implements AutoCloseable {
   }
 
   private List<JsonNode> missed() throws IOException {
+    return exited(engine, MissedStarts::isMissed);
+  }
+
+  private static List<JsonNode> exited(Engine engine, Predicate<JsonNode> wanted)
+      throws IOException {
     String query =
         "/containers/json?all=true&filters=" + Engine.query(Map.of("status", List.of("exited")));
     List<JsonNode> missed = new ArrayList<>();
     for (JsonNode listed : engine.document(query)) {
       JsonNode container = engine.find("/containers/" + listed.path("Id").asText() + "/json");
-      if (container != null && isMissed(container)) {
+      if (container != null && wanted.test(container)) {
         missed.add(container);
       }
     }
@@ -158,6 +165,7 @@ final class MissedStarts implements AutoCloseable {
             container.path("HostConfig").path("RestartPolicy").path("Name").asText());
   }
 
+  /** Starts a container, and then the sidecars that could not start without it. */
   static void start(Engine engine, JsonNode container) throws IOException {
     String name = container.path("Name").asText().replace("/", "");
     String path = "/containers/" + container.path("Id").asText() + "/start";
@@ -166,7 +174,24 @@ final class MissedStarts implements AutoCloseable {
       LOG.info("started container {}, which was waiting for an address on a meshd network", name);
     } catch (ApiException e) {
       LOG.warn("cannot start container {}: {}", name, e.text());
+      return;
     }
+    for (JsonNode sidecar : exited(engine, other -> waitsFor(other, container))) {
+      start(engine, sidecar);
+    }
+  }
+
+  /** Whether a container failed to join a namespace of another, because that was not running. */
+  private static boolean waitsFor(JsonNode sidecar, JsonNode owner) {
+    return failedWith(sidecar, error -> error.contains("running"))
+        && Stream.of("NetworkMode", "PidMode", "IpcMode")
+            .map(key -> sidecar.path("HostConfig").path(key).asText())
+            .filter(mode -> mode.startsWith(SHARED))
+            .map(mode -> mode.substring(SHARED.length()))
+            .anyMatch(
+                reference ->
+                    owner.path("Id").asText().startsWith(reference)
+                        || owner.path("Name").asText().equals("/" + reference));
   }
 
   @Override

@@ -109,6 +109,10 @@ class MissedStartsTest {
   }
 
   private void exited(String id, String policy, String error) {
+    exited(id, policy, error, "net");
+  }
+
+  private void exited(String id, String policy, String error, String mode) {
     containers.put(
         id,
         Map.of(
@@ -119,7 +123,7 @@ class MissedStartsTest {
             "State",
             Map.of("Status", "exited", "Error", error),
             "HostConfig",
-            Map.of("RestartPolicy", Map.of("Name", policy))));
+            Map.of("NetworkMode", mode, "RestartPolicy", Map.of("Name", policy))));
   }
 
   @Test
@@ -154,5 +158,20 @@ class MissedStartsTest {
     exited("ended", "always", NO_ADDRESS);
     elected = 0;
     await().atMost(Duration.ofMinutes(1)).until(() -> started.equals(List.of("ended")));
+  }
+
+  @Test
+  void startsSidecarsThatFailedWithoutTheirContainer() {
+    String error = "cannot join network namespace of a non running container";
+    elected = 0;
+    exited("app", "always", NO_ADDRESS);
+    exited("side", "always", error, "container:app");
+    exited("nested", "always", error, "container:side");
+    exited("stopped", "always", "", "container:app");
+    exited("unrelated", "always", error, "container:other");
+    states.onState(ClusterState.empty());
+    missed.repeat();
+    await().atMost(Duration.ofMinutes(1)).until(() -> started.contains("nested"));
+    assertEquals(List.of("app", "side", "nested"), started);
   }
 }
