@@ -64,6 +64,12 @@ final class ImportPlan {
       steps.add(
           new ImportStep.Present(
               "network", name, "exists in every swarm", ingressNotes(network, existing)));
+    } else if (driver.isEmpty()) {
+      steps.add(
+          new ImportStep.LeftOut(
+              "network",
+              name,
+              "the Docker Swarm has never allocated it: create it again if you need it"));
     } else if (!driver.equals(OVERLAY) && !driver.equals(CARRIED) && !isNodeLocal(network)) {
       steps.add(
           new ImportStep.LeftOut(

@@ -225,4 +225,13 @@ final class ImportPlanTest {
             + " import it",
         assertThrows(Failure.class, () -> SwarmCopy.parse(FILE, later)).text());
   }
+
+  @Test
+  void networkThatSwarmNeverAllocatedIsLeftOutForThatReason() throws IOException {
+    SwarmCopy swarm = saved();
+    swarm.networks().forEach(network -> ((ObjectNode) network).put("Driver", ""));
+    assertEquals(
+        "network back: left out, the Docker Swarm has never allocated it: create it again if you need it",
+        lines(new ImportPlan(swarm, ClusterObjects.ofNewSwarm(swarm))).getFirst());
+  }
 }
