@@ -123,6 +123,9 @@ final class AttachRoutes {
       }
       JsonNode request = tree(body);
       JsonNode endpoint = JsonBody.field(request, "EndpointConfig");
+      if (network != null) {
+        networks.checkAddresses(network, endpoint);
+      }
       if ((network != null || (isCopied(endpoint) && isOfPlugin(reference)))
           && removeOwn(endpoint)) {
         body = Json.bytes(request);
@@ -250,6 +253,7 @@ final class AttachRoutes {
         String network = networks.clusterNetwork(reference, true);
         if (network != null) {
           JsonNode endpoint = object.path(reference);
+          networks.checkAddresses(network, endpoint);
           changed |= removeOwn(endpoint);
           if (!reference.equals(network)) {
             object.set(network, object.remove(reference));

@@ -6,6 +6,7 @@ import io.meshd.daemon.control.SwarmControl;
 import io.meshd.daemon.docker.engine.Engine;
 import io.meshd.daemon.docker.engine.NetworkInstances;
 import io.meshd.daemon.docker.engine.UserContainer;
+import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeLocalNetwork;
@@ -65,6 +66,18 @@ final class ContainerNetworks {
       }
     }
     return null;
+  }
+
+  /** Refuses {@code --ip6} on an overlay. The Engine's own error would blame a missing subnet. */
+  void checkAddresses(String network, JsonNode endpoint) {
+    if (!endpoint.at("/IPAMConfig/IPv6Address").asText("").isEmpty()
+        && control.state().networks().values().stream()
+            .anyMatch(one -> one.name().equals(network) && one.ipv6() != null)) {
+      throw new ApiException(
+          400,
+          "the IPv6 address on network %s follows from the IPv4 address: use --ip instead of --ip6"
+              .formatted(network));
+    }
   }
 
   private static boolean names(String reference, String id, String name) {

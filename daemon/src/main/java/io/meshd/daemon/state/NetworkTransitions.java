@@ -280,7 +280,7 @@ final class NetworkTransitions {
     for (EndpointRecord endpoint : Draft.sorted(draft.endpoints)) {
       if (endpoint.attachment().networkId().equals(id)) {
         if (network.swarm() == null || !SwarmTransitions.nodeIsDown(draft, endpoint)) {
-          throw inUse(id, "endpoint " + endpoint.id());
+          throw inUse(id, "endpoint " + endpoint.id() + containerOf(draft, endpoint));
         }
         draft.endpoints = draft.endpoints.minus(endpoint.id());
       }
@@ -321,6 +321,13 @@ final class NetworkTransitions {
     draft.networks = draft.networks.minus(id);
     draft.forgetNetwork(id);
     return id;
+  }
+
+  private static String containerOf(Draft draft, EndpointRecord endpoint) {
+    NodeRecord node = draft.nodes.get(endpoint.nodeId());
+    return node == null || endpoint.container() == null || endpoint.name().isEmpty()
+        ? ""
+        : " (container %s on node %s)".formatted(endpoint.name(), node.hostname());
   }
 
   static boolean isAttached(TaskRecord task, String networkId) {

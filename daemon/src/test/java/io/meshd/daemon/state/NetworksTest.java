@@ -330,7 +330,8 @@ class NetworksTest {
     // An attached namespace may have the name of a container.
     cluster.done(new Command.AttachEndpoint(AT, "e", "n1", "open", null, "web", "/n", null));
     assertEquals(
-        "network b is in use by endpoint c1", cluster.refusal(new Command.RemoveNetwork(AT, "b")));
+        "network b is in use by endpoint c1 (container web on node host1)",
+        cluster.refusal(new Command.RemoveNetwork(AT, "b")));
     cluster.done(new Command.DetachEndpoint(AT, "c1"));
     cluster.done(new Command.AttachContainer(AT, "c4", "n2", "open", "10.0.2.77"));
   }

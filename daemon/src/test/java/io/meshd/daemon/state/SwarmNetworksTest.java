@@ -88,7 +88,8 @@ class SwarmNetworksTest {
     assertNull(cluster.state().endpoints().get("c1"));
     assertNotNull(cluster.state().endpoints().get("c2"));
     assertEquals(
-        "network a is in use by endpoint c2", cluster.refusal(new Command.RemoveNetwork(AT, "a")));
+        "network a is in use by endpoint c2 (container c2 on node host2)",
+        cluster.refusal(new Command.RemoveNetwork(AT, "a")));
     // Endpoints of a node that is down do not keep the network.
     cluster.status(2, NodeRecord.NodeState.DOWN);
     cluster.done(new Command.RemoveNetwork(AT, "a"));
