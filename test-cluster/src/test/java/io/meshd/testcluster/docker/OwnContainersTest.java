@@ -45,7 +45,10 @@ class OwnContainersTest {
     docker("run -d --name proxy" + SLEEP);
     docker("network connect front proxy");
     docker("run -d --name db --network front --ip 10.7.0.77 --network-alias data" + SLEEP);
-    docker("stop db");
+    String likeId = docker("network inspect -f {{.Id}} bridge").substring(0, 8);
+    cluster.createNetwork(likeId, "--attachable", "--subnet", "10.6.0.0/24");
+    docker("run -d --name hex --ip 10.6.0.66 --network-alias short --network " + likeId + SLEEP);
+    docker("stop db hex");
 
     docker("swarm leave --force");
     assertEquals(
@@ -60,6 +63,9 @@ class OwnContainersTest {
     CommandWait.await("a start through the Engine's own socket")
         .until(() -> cluster.engine("n1", "start", "db"), CommandResult::ok);
     assertOn("db", "10.7.0.77", "data");
+    cluster.createNetwork(likeId, "--attachable", "--subnet", "10.6.0.0/24");
+    docker("start hex");
+    assertOn("hex", "10.6.0.66", "short");
   }
 
   @Test
@@ -75,5 +81,15 @@ class OwnContainersTest {
     assertFalse(attempt("network connect --ip6 fd00::1 late early").ok());
     docker("start early");
     assertOn("early", "10.8.0.88", "second");
+    CommandWait.await("an error that names the container")
+        .until(() -> attempt("network rm late").err().contains("(container early on node n1)"));
+  }
+
+  @Test
+  void refusalOfChosenIpv6AddressNamesTheAlternative() {
+    cluster.createNetwork(
+        "six", "--attachable", "--ipv6", "--subnet", "10.9.0.0/24", "--subnet", "fd00:9::/64");
+    String refusal = attempt("create --network six --ip6 fd00:9::9" + SLEEP).err();
+    assertTrue(refusal.contains("use --ip instead of --ip6"), refusal);
   }
 }

@@ -47,16 +47,41 @@ record LeaveCleanup(Engine engine) {
 
   private void remove(JsonNode network) throws IOException {
     String name = network.path("Name").asText();
+    if (isPrefixOfId(name)) {
+      forgetIdEarly(name);
+    }
     new NetworkInstances(engine).remove(network);
     for (UserContainer container : UserContainer.on(engine, List.of(name))) {
       if (container.isRunning()) { // between two restarts, when it had no interface to disconnect
         disconnect(container, name);
       } else if (container.networkId(name).equals(network.path("Id").asText())) {
-        attempt(
-            "keep container %s on network %s".formatted(container.name(), name),
-            () -> container.connectByName(name));
+        keep(container, name);
       }
     }
+  }
+
+  /** Whether the Engine would take the name, such as "db", for a short ID once it is free. */
+  private boolean isPrefixOfId(String name) throws IOException {
+    return engine
+        .document(Paths.NETWORKS)
+        .valueStream()
+        .anyMatch(network -> network.path("Id").asText().startsWith(name));
+  }
+
+  /** Connects stopped containers by name while the network exists, which takes two steps. */
+  private void forgetIdEarly(String name) throws IOException {
+    for (UserContainer container : UserContainer.on(engine, List.of(name))) {
+      if (!container.isRunning()) {
+        disconnect(container, name);
+        keep(container, name);
+      }
+    }
+  }
+
+  private static void keep(UserContainer container, String network) {
+    attempt(
+        "keep container %s on network %s".formatted(container.name(), network),
+        () -> container.connectByName(network));
   }
 
   private static void disconnect(UserContainer container, String network) {
