@@ -10,6 +10,8 @@ enum ControlFailure {
   REFUSED,
   /** One end did not accept the other's certificate. */
   CERTIFICATE,
+  /** The machine has left, and joined again under a new ID. */
+  OTHER_NODE,
   SILENT;
 
   private static final Pattern CERTIFICATE_ERROR =
@@ -20,6 +22,9 @@ enum ControlFailure {
    * @param hung whether the request timed out although the port accepts connections
    */
   static ControlFailure of(String error, boolean hung) {
+    if (error.contains("but found node")) {
+      return OTHER_NODE;
+    }
     if (CERTIFICATE_ERROR.matcher(error).find()) {
       return CERTIFICATE;
     }
@@ -34,6 +39,7 @@ enum ControlFailure {
         switch (this) {
           case HUNG -> "is open, but its meshd does not respond";
           case CERTIFICATE -> "is open, but the TLS handshake fails";
+          case OTHER_NODE -> "belongs to another node";
           case REFUSED, SILENT -> "does not respond";
         };
     return "TCP %s of %s %s".formatted(node.controlAddress(), node.hostname(), observed);
@@ -50,6 +56,9 @@ enum ControlFailure {
               .formatted(node.manager() ? " and not locked (`meshctl swarm unlock`)" : "");
       case CERTIFICATE ->
           "compare the clocks of both nodes; `meshctl doctor --local` checks a node's certificate";
+      case OTHER_NODE ->
+          "if that machine has joined again, %sremove its old entry: `meshctl node rm %s`"
+              .formatted(node.manager() ? "demote and " : "", node.id());
       case SILENT ->
           "allow TCP %d from %s to %s, and check that the node is up"
               .formatted(ControlCheck.portOf(node), from, node.address());
