@@ -129,7 +129,7 @@ class LoopAffinityTest {
       ProducerCpu.open().close();
     } catch (IOException e) {
       System.out.println("SKIPPED LoopAffinityTest: " + e.getMessage());
-      Assumptions.abort(e.getMessage());
+      Assumptions.abort(e.toString());
     }
   }
 
