@@ -98,6 +98,31 @@ class FlowCacheTest {
     Transfer.check(kernel, task, "10.0.1.3", 100_000_000);
   }
 
+  /** Only frames that pass the veth's queue count as sent by its host end. */
+  @Test
+  void segmentsWaitInTheVethOnlyIfTheUnderlayCoalescesNone() throws Exception {
+    TestNamespaces.in(kernel, "ethtool", "-K", "vx0", "tso", "off");
+    Transfer.check(kernel, task, "10.0.1.3", 500_000);
+    assertEquals(0, queuedInVeths(), "a coalesced packet may follow");
+    Transfer.check(kernel, task, "10.0.1.3", 50_000_000);
+    assertTrue(queuedInVeths() > 0);
+
+    TestNamespaces.in(kernel, "ethtool", "-K", "vx0", "tso", "on");
+    Transfer.check(kernel, task, "10.0.1.3", 500_000);
+    long before = queuedInVeths();
+    TestNamespaces.in(kernel, "ethtool", "-K", "vx0", "tso", "off");
+    Transfer.check(kernel, task, "10.0.1.3", 500_000);
+    assertEquals(before, queuedInVeths());
+  }
+
+  private long queuedInVeths() {
+    return TestNamespaces.in(
+            node.namespace, "sh", "-c", "cat /sys/class/net/mfcv*/statistics/tx_packets")
+        .lines()
+        .mapToLong(Long::parseLong)
+        .sum();
+  }
+
   /** The kernel has VXLAN's port, and joins segments before the programs or the switch see them. */
   @Test
   void switchGetsItsDatagramsWhileTheKernelHasThePort() throws Exception {

@@ -155,6 +155,9 @@ final class Fields {
     /** Number of its group in {@link GrantTable}, in the machine's byte order. */
     static final Field GROUP = Field.wordAt(32);
 
+    /** Number of TCP segments in a row that the underlay has not coalesced for this receiver. */
+    static final Field SINGLES = Field.wordAt(36);
+
     /** The MAC address that a {@link #NODE_DEVICE} or {@link #OWN_NODE} stands for. */
     static final int OTHER_MAC = 40;
 

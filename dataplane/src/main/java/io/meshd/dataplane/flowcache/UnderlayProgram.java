@@ -53,6 +53,12 @@ final class UnderlayProgram extends FlowProgram {
   /** Nanoseconds for which a segment may wait in a veth; several ticks of the coarse clock. */
   private static final int JOINING_NANOS = 50_000_000;
 
+  /** So many {@link Endpoint#SINGLES} show that the underlay coalesces nothing. */
+  private static final int LONG_RUN = 1024;
+
+  /** In place of that number: the underlay coalesced a packet in the middle of such a run. */
+  private static final int MIXED = LONG_RUN + 1;
+
   private static final int THIS_NAMESPACE = -1;
   private static final int LOOPBACK = Wire.order(0x7f00_0001);
 
@@ -186,6 +192,9 @@ final class UnderlayProgram extends FlowProgram {
    * segments of a flow (GRO). That pays for single TCP segments that more data follows, and others
    * must not overtake them. All else goes past the veth, which is faster: it would cut a large
    * packet, and drop one that exceeds the receiver's MTU.
+   *
+   * <p>So a packet that the underlay has coalesced would overtake the segments in the veth. The
+   * veth is therefore used only after a {@link #LONG_RUN}, and never again once that has misled.
    */
   private void chooseDelivery() {
     a.set(ARG3, HEADERS)
@@ -197,16 +206,30 @@ final class UnderlayProgram extends FlowProgram {
         .jumpIf(HEADERS, Is.DIFFERENT, 0, SWITCH)
         .jump("directly")
         .label("is TCP")
-        .jumpIf(HEADERS, Is.DIFFERENT, 0, "chosen")
+        .load(ARG2, RECEIVER, Endpoint.SINGLES)
+        .jumpIf(ARG2, Is.EQUAL, MIXED, "directly")
         .load(ARG4, RECEIVER, Endpoint.JOINING)
         .load(ARG5, STACK, NOW)
-        .jumpIf(ARG1, Is.ANY_OF, Wire.order16(PSH), "nothing follows")
+        .jumpIf(HEADERS, Is.EQUAL, 0, "single")
+        .jumpIf(ARG2, Is.EQUAL, 0, "directly")
+        .store(RECEIVER, Endpoint.SINGLES, 0)
+        .plus(ARG4, JOINING_NANOS)
+        .jumpIf(ARG5, Is.NOT_LESS, ARG4, "directly")
+        .store(RECEIVER, Endpoint.SINGLES, MIXED)
+        .jump("directly")
+        .label("single")
+        .jumpIf(ARG1, Is.ANY_OF, Wire.order16(PSH), "follow the others")
         .load(ARG1, PACKET, Packet.LENGTH)
-        .jumpIf(ARG1, Is.EQUAL, ARG3, "nothing follows")
+        .jumpIf(ARG1, Is.EQUAL, ARG3, "follow the others")
+        .jumpIf(ARG2, Is.EQUAL, LONG_RUN, "join")
+        .plus(ARG2, 1)
+        .store(RECEIVER, Endpoint.SINGLES, ARG2)
+        .jump("follow the others")
+        .label("join")
         .jumpIf(ARG4, Is.EQUAL, ARG5, "chosen") // a write invalidates the caches of other CPUs
         .store(RECEIVER, Endpoint.JOINING, ARG5)
         .jump("chosen")
-        .label("nothing follows")
+        .label("follow the others")
         .plus(ARG4, JOINING_NANOS)
         .jumpIf(ARG5, Is.LESS, ARG4, "chosen")
         .label("directly")
