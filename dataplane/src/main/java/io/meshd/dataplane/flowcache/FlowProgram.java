@@ -28,6 +28,9 @@ abstract class FlowProgram extends FrameProgram {
   /** {@link FlowKey}. */
   private static final int FLOW_KEY = -216;
 
+  /** The address that replaces one of the frame's, or 0. */
+  private static final Field NEW_ADDRESS = Field.wordAt(-228);
+
   /** The MAC address that belongs to {@link #NEW_ADDRESS}. */
   static final int NEW_MAC = -224;
 
@@ -82,6 +85,18 @@ abstract class FlowProgram extends FrameProgram {
   FlowProgram(int endpoints, int paths, int flows, int shared) {
     super(endpoints, paths, shared);
     this.flows = flows;
+  }
+
+  /**
+   * Says that the frame keeps its addresses. Before Linux 6.3, the verifier refuses to read
+   * unwritten memory, and does not see that {@link #readdress} then reads only the first of these
+   * fields.
+   */
+  void clearNewAddress() {
+    a.store(STACK, NEW_ADDRESS, 0)
+        .store(STACK, Field.longAt(NEW_MAC), 0)
+        .store(STACK, Field.longAt(NEW_IPV6), 0)
+        .store(STACK, Field.longAt(NEW_IPV6 + Long.BYTES), 0);
   }
 
   /**

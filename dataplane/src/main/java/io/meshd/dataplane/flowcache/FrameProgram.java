@@ -73,9 +73,6 @@ abstract class FrameProgram {
 
   static final Field NOW = Field.longAt(-192);
 
-  /** The address that replaces one of the frame's, or 0; {@link FlowProgram} finds it. */
-  static final Field NEW_ADDRESS = Field.wordAt(-228);
-
   /** Bytes of the largest frame that a SYN's MSS option invites; 0 if the packet is no SYN. */
   static final Field INVITED = Field.wordAt(-284);
 
@@ -141,7 +138,7 @@ abstract class FrameProgram {
    * @param at where the frame begins in the packet
    */
   void checkFrame(int at) {
-    a.store(STACK, NEW_ADDRESS, 0).store(STACK, TCP_FLAGS, 0).store(STACK, INVITED, 0);
+    a.store(STACK, TCP_FLAGS, 0).store(STACK, INVITED, 0);
     // The kernel lets no program read memory that it has not written on every way there.
     int ipv4End = IP + Ipv4.LENGTH + LEAST_TRANSPORT;
     a.store(STACK, Field.wordAt(ipv4End), 0)

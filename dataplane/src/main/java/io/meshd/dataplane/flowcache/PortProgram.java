@@ -71,6 +71,7 @@ final class PortProgram extends FlowProgram {
     PortProgram program = new PortProgram(endpoints, paths, flows, shared);
     program.findPort(ports);
     program.checkLease();
+    program.clearNewAddress();
     program.checkFrame(0);
     program.checkSender();
     PolicyProgram policy = new PolicyProgram(program, grants);

@@ -77,6 +77,7 @@ final class UnderlayProgram extends FlowProgram {
     UnderlayProgram program = new UnderlayProgram(endpoints, paths, flows, shared);
     program.checkOuter();
     program.checkLease();
+    program.clearNewAddress();
     program.checkFrame(INNER);
     program.checkSender();
     new PolicyProgram(program, grants).checkReceived();
