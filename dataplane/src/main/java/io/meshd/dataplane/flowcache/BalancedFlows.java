@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
+import java.util.SplittableRandom;
 
 /**
  * Lets the kernel carry flows through virtual IPs. A BPF map has two entries for each flow, one for
@@ -22,11 +23,14 @@ import java.time.Duration;
  *
  * <p>The switch's flow table still decides when a flow is idle, and what happens when its backend
  * is gone. So the switch gets each connection's SYN, first ACK, FIN and RST, and every ten seconds
- * another frame, with which it renews the entry. After a change of the tables it gets all frames of
- * a flow until it has renewed the entry. While no daemon runs, entries hold until the lease ends.
+ * another frame, with which it renews the entry. After a change of a flow's backend it gets all its
+ * frames until it has renewed the entry. While no daemon runs, entries hold until the lease ends.
  */
 final class BalancedFlows implements LoadBalancer.FlowCopies, AutoCloseable {
   private static final Duration LIFETIME = Duration.ofSeconds(10);
+
+  /** Makes it unlikely that the marks of an earlier daemon, whose copies are gone, look valid. */
+  private final int firstMark = new SplittableRandom().nextInt();
 
   private final int map;
   private final SharedState shared;
@@ -57,8 +61,12 @@ final class BalancedFlows implements LoadBalancer.FlowCopies, AutoCloseable {
   }
 
   @Override
-  public int mark() {
-    return 1 + (shared.generation() & 0x7f);
+  public int mark(BalancedFlow flow) {
+    return 1 + ((firstMark + shared.generation(slot(flow))) & 0x7f);
+  }
+
+  private static int slot(BalancedFlow flow) {
+    return BackendGenerations.slot(flow.vni(), flow.vip(), flow.backend());
   }
 
   /** Adds a flow whose next request goes to the switch, which has yet to see it established. */
@@ -75,7 +83,7 @@ final class BalancedFlows implements LoadBalancer.FlowCopies, AutoCloseable {
   private synchronized void put(
       BalancedFlow flow, long backendMac, long virtualMac, long requestsUntil) {
     long now = System.nanoTime();
-    value.set(JAVA_INT, Flow.GENERATION.offset(), shared.generation());
+    value.set(JAVA_INT, Flow.SLOT.offset(), slot(flow));
     value.set(JAVA_LONG, Flow.SEEN.offset(), now);
     value.set(JAVA_LONG, Flow.UNTIL.offset(), now + LIFETIME.toNanos());
     reply(flow, key);
@@ -133,6 +141,22 @@ final class BalancedFlows implements LoadBalancer.FlowCopies, AutoCloseable {
   private void address(int ip, long mac) {
     value.set(JAVA_INT, Flow.ADDRESS.offset(), Wire.order(ip));
     Wire.writeMac(value, Flow.MAC, mac);
+    value.set(JAVA_LONG, Flow.CHECKSUM.offset(), checksum());
+  }
+
+  /**
+   * Ties the value's addresses to its key and its backend's generation. The kernel reuses the
+   * memory of a replaced or removed entry immediately, so a program on another CPU may read parts
+   * of another flow's value. It therefore checks what it has read, in {@link FlowProgram}.
+   */
+  private long checksum() {
+    long sum = Integer.toUnsignedLong(shared.generation(value.get(JAVA_INT, Flow.SLOT.offset())));
+    for (int at = 0; at < FlowKey.BYTES; at += Integer.BYTES) {
+      sum = sum * SharedState.HASH_FACTOR + Integer.toUnsignedLong(key.get(JAVA_INT, at));
+    }
+    long address = Integer.toUnsignedLong(value.get(JAVA_INT, Flow.ADDRESS.offset()));
+    sum = sum * SharedState.HASH_FACTOR + address;
+    return sum * SharedState.HASH_FACTOR + value.get(JAVA_LONG, Flow.MAC);
   }
 
   @Override

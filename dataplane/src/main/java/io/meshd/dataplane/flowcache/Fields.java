@@ -219,8 +219,11 @@ final class Fields {
     /** Time of CLOCK_MONOTONIC after which the switch is to see a frame again. */
     static final Field UNTIL = Field.longAt(0);
 
-    /** {@link SharedState#GENERATION} when the switch has seen the last one. */
-    static final Field GENERATION = Field.wordAt(8);
+    /** See {@link BalancedFlows#checksum}. */
+    static final Field CHECKSUM = Field.longAt(32);
+
+    /** Which of the {@link SharedState#GENERATIONS} belongs to the flow's backend. */
+    static final Field SLOT = Field.wordAt(8);
 
     /** Over IPv6, the endpoint with this MAC address has the IPv6 address. */
     static final Field ADDRESS = Field.wordAt(12);
@@ -230,7 +233,7 @@ final class Fields {
     /** Time of CLOCK_MONOTONIC of the last frame, noted four times a second. */
     static final Field SEEN = Field.longAt(24);
 
-    static final int BYTES = 32;
+    static final int BYTES = 40;
 
     private Flow() {}
   }

@@ -384,7 +384,7 @@ public final class FlowCache implements AutoCloseable {
       next = safety.restrict(next, nextRoutes, loaded, devices);
     }
     loaded.endpoints.forgetOthers(next);
-    loaded.shared.nextGeneration();
+    loaded.generations.forgetOthers(spec);
   }
 
   /** Has the kernel use the last spec; to be called when the switch does. */
@@ -395,7 +395,7 @@ public final class FlowCache implements AutoCloseable {
     }
     loaded.grants.learn();
     loaded.endpoints.learn(next);
-    loaded.shared.nextGeneration(); // a loop may have copied a flow by the old tables
+    loaded.generations.learn();
     Map<String, Integer> vnis = new HashMap<>();
     for (ForwardingSpec.Network network : spec.networks()) {
       if (wanted && EndpointTable.mayUseKernel(network)) {

@@ -208,17 +208,9 @@ abstract class FlowProgram extends FrameProgram {
         .plus(ARG1, UNTIL_NEXT_NOTE)
         .jumpIf(ARG2, Is.LESS, ARG1, noted)
         .store(RESULT, Flow.SEEN, ARG2)
-        .label(noted)
-        .load(ARG1, RESULT, Flow.GENERATION)
-        .shared(ARG2, shared)
-        .load(ARG2, ARG2, SharedState.GENERATION)
-        .jumpIf(ARG1, Is.DIFFERENT, ARG2, SWITCH)
-        .load(ARG1, RESULT, Flow.ADDRESS)
-        .store(STACK, NEW_ADDRESS, ARG1)
-        .load(ARG1, RESULT, Field.longAt(Flow.MAC))
-        .store(STACK, Field.longAt(NEW_MAC), ARG1)
-        .load(ARG1, STACK, Ethernet.TYPE.in(FRAME))
-        .jumpIf(ARG1, Is.DIFFERENT, Ethernet.IPV6, found);
+        .label(noted);
+    readFlow();
+    a.load(ARG1, STACK, Ethernet.TYPE.in(FRAME)).jumpIf(ARG1, Is.DIFFERENT, Ethernet.IPV6, found);
     find(NEW_MAC, RESULT);
     a.load(ARG1, RESULT, Endpoint.IPV6_HIGH)
         .jumpIf(ARG1, Is.EQUAL, 0, SWITCH)
@@ -226,6 +218,33 @@ abstract class FlowProgram extends FrameProgram {
         .load(ARG1, RESULT, Endpoint.IPV6_LOW)
         .store(STACK, Field.longAt(NEW_IPV6 + Long.BYTES), ARG1)
         .label(found);
+  }
+
+  /**
+   * Copies the addresses of the entry in RESULT, and checks {@link Flow#CHECKSUM} on the copies.
+   */
+  private void readFlow() {
+    a.load(ARG1, RESULT, Flow.SLOT)
+        .and(ARG1, (1 << SharedState.SLOT_BITS) - 1)
+        .shiftLeft(ARG1, 2)
+        .shared(ARG2, shared)
+        .plus(ARG2, SharedState.GENERATIONS)
+        .plus(ARG2, ARG1)
+        .load(ARG2, ARG2, Field.wordAt(0));
+    for (int at = 0; at < FlowKey.BYTES; at += Integer.BYTES) {
+      addToChecksum(STACK, Field.wordAt(FLOW_KEY + at));
+    }
+    addToChecksum(RESULT, Flow.ADDRESS);
+    a.store(STACK, NEW_ADDRESS, ARG1);
+    addToChecksum(RESULT, Field.longAt(Flow.MAC));
+    a.store(STACK, Field.longAt(NEW_MAC), ARG1)
+        .load(ARG1, RESULT, Flow.CHECKSUM)
+        .jumpIf(ARG1, Is.DIFFERENT, ARG2, SWITCH);
+  }
+
+  /** Loads a field into ARG1, and adds it to the checksum in ARG2. */
+  private void addToChecksum(Register structure, Field field) {
+    a.load(ARG1, structure, field).times(ARG2, SharedState.HASH_FACTOR).plus(ARG2, ARG1);
   }
 
   /** Writes the new address, if there is one, into a frame that begins with the packet. */

@@ -29,6 +29,7 @@ final class Programs implements AutoCloseable {
   final PathLimits paths;
   final BalancedFlows flows;
   final GrantTable grants;
+  final BackendGenerations generations;
 
   /** Sees what an endpoint sends, at the host end of its veth. */
   final int fromPort;
@@ -45,6 +46,7 @@ final class Programs implements AutoCloseable {
    */
   Programs(int flowCapacity) throws IOException {
     shared = SharedState.open();
+    generations = new BackendGenerations(shared);
     try {
       endpoints = new EndpointTable();
     } catch (IOException e) {

@@ -21,11 +21,11 @@ import java.util.List;
  *
  * <pre>
  * 0 lease (8) | 8 underlay's device (4) | 12 own address (4) | 16 VXLAN port (2)
- * | 18 socket's port (2) | 20 largest frame (4) | 24 generation (4) | 28 probe sent (4)
+ * | 18 socket's port (2) | 20 largest frame (4) | 24 unused (4) | 28 probe sent (4)
  * | 32 attended (8)
  * 64 counters: 8 for each processor | then the number of flows with each hash (4)
  * | then a mark for each TCP port (1) | then a socket's port for each lane (2)
- * | then the directions of flows
+ * | then the directions of flows | then the generations of backends (4)
  * </pre>
  */
 final class SharedState implements AutoCloseable {
@@ -41,9 +41,6 @@ final class SharedState implements AutoCloseable {
 
   /** Bytes of a frame that all paths carry; {@link PathLimits} has larger ones. */
   static final Field LARGEST_FRAME = Field.wordAt(20);
-
-  /** Changes with the tables: what was copied from the flow table before no longer holds. */
-  static final Field GENERATION = Field.wordAt(24);
 
   /** Set when an offload probe has left by the fast path. */
   static final Field PROBE_SENT = Field.wordAt(28);
@@ -102,7 +99,12 @@ final class SharedState implements AutoCloseable {
   /** Offset of the {@link FlowDirections}. */
   static final int DIRECTIONS = LANE_PORTS + LANES * Short.BYTES;
 
-  private static final int BYTES = DIRECTIONS + FlowDirections.BYTES;
+  /** Offset of the numbers that {@link BackendGenerations} raises. */
+  static final int GENERATIONS = DIRECTIONS + FlowDirections.BYTES;
+
+  static final int SLOT_BITS = 16;
+
+  private static final int BYTES = GENERATIONS + (Integer.BYTES << SLOT_BITS);
   private static final VarHandle INTS = JAVA_INT.varHandle();
 
   private final int map;
@@ -191,12 +193,12 @@ final class SharedState implements AutoCloseable {
     return memory.asSlice(DIRECTIONS, FlowDirections.BYTES);
   }
 
-  int generation() {
-    return memory.get(JAVA_INT, GENERATION.offset());
+  int generation(int slot) {
+    return memory.get(JAVA_INT, GENERATIONS + (long) Integer.BYTES * slot);
   }
 
-  void nextGeneration() {
-    memory.set(JAVA_INT, GENERATION.offset(), generation() + 1);
+  void nextGeneration(int slot) {
+    memory.set(JAVA_INT, GENERATIONS + (long) Integer.BYTES * slot, generation(slot) + 1);
   }
 
   long count(Counter counter) {

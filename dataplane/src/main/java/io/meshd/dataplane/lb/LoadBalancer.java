@@ -83,10 +83,10 @@ public final class LoadBalancer implements AutoCloseable {
     void removed(BalancedFlow flow);
 
     /**
-     * The mark of flows that are copied by the present tables, for {@link FlowTable#mark}. The
-     * switch reports an established flow without it at once.
+     * The mark that the flow has while its copy is valid, for {@link FlowTable#mark}. The switch
+     * reports an established flow without it at once.
      */
-    int mark();
+    int mark(BalancedFlow flow);
 
     /**
      * A backend accepts a connection, and the client does not know it yet. The switch is to see the
@@ -98,8 +98,8 @@ public final class LoadBalancer implements AutoCloseable {
     void accepted(BalancedFlow flow, long backendMac, long virtualMac);
 
     /**
-     * The switch sees a frame of an established flow, the first in this second or since the tables
-     * have changed.
+     * The switch sees a frame of an established flow, the first in this second or since its backend
+     * has changed.
      *
      * @param backendMac what requests get as destination
      * @param virtualMac what replies get as source

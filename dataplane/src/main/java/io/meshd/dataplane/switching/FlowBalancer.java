@@ -619,10 +619,11 @@ final class FlowBalancer {
     boolean due =
         after.isSteady()
             && before != FlowState.SYN_RECEIVED
-            && (balancer.flows().mark(flow, copies.mark()) || now != flow.seenSeconds());
+            && (balancer.flows().mark(flow, copies.mark(flow)) || now != flow.seenSeconds());
     SwitchEntry backend = accepted || due ? network.byIp(flow.backend()) : null;
     SwitchEntry virtual = backend == null ? null : network.byIp(flow.vip());
-    if (backend == null || virtual == null) {
+    ServiceTable service = virtual == null ? null : virtual.service();
+    if (backend == null || virtual == null || service == null || !service.has(flow.backend())) {
       return;
     }
     if (accepted) {

@@ -25,6 +25,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -90,10 +91,16 @@ final class OfflineNode implements AutoCloseable {
               new UnderlayRoutes("lo", LOOPBACK, 1500, vteps, vteps),
               programs.grants);
       programs.endpoints.forgetOthers(entries);
-      programs.shared.nextGeneration();
+      programs.generations.forgetOthers(spec);
+      programs.generations.learn();
       programs.grants.learn();
       programs.endpoints.learn(entries);
     }
+  }
+
+  /** The map of {@link BalancedFlows}. */
+  int flowMap() {
+    return Objects.requireNonNull(programs).flows.map();
   }
 
   Fate fromPort(int slot, byte[] frame) throws IOException {

@@ -85,7 +85,7 @@ class PolicyOracleTest {
   void kernelAndSwitchTogetherAgreeWithReference() throws IOException {
     kernel = true;
     compare();
-    // The switch sees a frame of each flow through a virtual IP after a change of the tables.
+    // The switch sees the first frames of each flow through a virtual IP.
     assertTrue(allowedInKernel > 0.7 * allowedByRule, allowedInKernel + " of " + allowedByRule);
     assertTrue(repliesInKernel > 15, repliesInKernel + " replies");
   }
