@@ -15,6 +15,7 @@ public enum FlowCarrier {
   FOREIGN("by meshd, because one end of the flow has an address outside the network"),
   IPSEC("by meshd, because an IPsec policy covers the traffic between nodes"),
   CORRUPT("by meshd, because packets of the eBPF fast path do not arrive intact at the other node"),
+  UNPROBED("by meshd, until a probe of the eBPF fast path has arrived intact at the other node"),
   ROUTER("by meshd, because one end of the flow routes for other subnets"),
   OLD_INTERFACE(
       "by meshd, because an interface on the node was created before flow-cache was enabled"),

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.dataplane.ForwardingSpec.Balancing;
+import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.time.Duration;
@@ -51,8 +52,19 @@ class FastPathPeersTest {
     task = other.task("task", TASK);
     entry.remote(TASK, "10.99.0.2", false);
     other.remote(NODE, "10.99.0.1", true);
+  }
+
+  /** Gives both nodes their tables, and waits until they have probed each other. */
+  private void start() {
     entry.apply();
     other.apply();
+    await()
+        .until(
+            () -> {
+              entry.dataplane().confirmPaths();
+              other.dataplane().confirmPaths();
+              return entry.hasIntactPeer() && other.hasIntactPeer();
+            });
   }
 
   private TestNode node(String name, String vtep) throws Exception {
@@ -74,6 +86,7 @@ class FastPathPeersTest {
 
   @Test
   void nodeOpensConnectionsWithoutDataPlanes() throws Exception {
+    start();
     entry.service("10.0.1.9", Balancing.DEFAULT, TestNode.backend(TASK));
     entry.apply();
     Transfer.check(node, task, TASK, "10.0.1.9", 1_000_000);
@@ -87,6 +100,7 @@ class FastPathPeersTest {
 
   @Test
   void tasksOfTheIngressNetworkOpenNoConnections() throws Exception {
+    start();
     for (TestNode each : List.of(entry, other)) {
       each.allowNodeFlowsOnly();
       each.apply();
@@ -100,6 +114,7 @@ class FastPathPeersTest {
 
   @Test
   void onlyTheNodesOwnAddressPassesItsPort() throws Exception {
+    start();
     String mac = TestNode.mac(Ipv4Address.parse(NODE)).toString();
     TestNamespaces.ip(task, List.of("neigh add 10.0.1.77 lladdr " + mac + " dev eth0"));
     TestNamespaces.ip(node, List.of("addr add 10.0.1.78/32 dev eth0"));
@@ -122,6 +137,7 @@ class FastPathPeersTest {
 
   @Test
   void nodePortFollowsTheSetting() throws Exception {
+    start();
     try (InProcessKeeper keeper = new InProcessKeeper()) {
       entry.dataplane().detachTap("local");
       entry.keepBy(keeper);
@@ -141,6 +157,7 @@ class FastPathPeersTest {
   @ParameterizedTest
   @ValueSource(strings = {"udp length > 1000 drop", "@th,4000,8 set 0", "@th,528,16 set 1"})
   void fallsBackWhileThePathCorruptsItsPackets(String fault) throws Exception {
+    start();
     nft("add table bridge t; add chain bridge t c { type filter hook forward priority 0; };");
     nft("add rule bridge t c iifname pa " + FAST + " " + fault);
     awaitVerdict(FlowCarrier.CORRUPT);
@@ -158,17 +175,40 @@ class FastPathPeersTest {
    * The checksum of the small probe stays the sum of its pseudo header, as if nobody had to add.
    */
   @Test
-  void fallsBackIfTheDeviceLeavesChecksumsIncomplete() throws Exception {
+  void neverUsesADeviceThatLeavesChecksumsIncomplete() throws Exception {
     int pseudoHeader = (0xc000 + 0x0201 + 0xc000 + 0x0202 + 6 + 220) % 0xffff;
     nft("add table bridge t; add chain bridge t c { type filter hook forward priority 0; };");
     nft(
         "add rule bridge t c iifname pa %s udp length 270 @th,528,16 set %d"
             .formatted(FAST, pseudoHeader));
+    other.apply();
+    assertEquals(FlowCarrier.UNPROBED, carrierByFirstTables());
     awaitVerdict(FlowCarrier.CORRUPT);
+
+    entry.restart();
+    assertEquals(FlowCarrier.UNPROBED, carrierByFirstTables());
+  }
+
+  @Test
+  void probedPeerStaysOnTheFastPathThroughARestart() throws Exception {
+    start();
+
+    entry.restart();
+    assertEquals(FlowCarrier.KERNEL, carrierByFirstTables());
+  }
+
+  private @Nullable FlowCarrier carrierByFirstTables() throws IOException {
+    Dataplane dataplane = entry.dataplane();
+    dataplane.attachEndpoint(new TapAttachment("local", TestNamespaces.path(local), "eth0"));
+    synchronized (dataplane) { // holds up the probes' results
+      entry.apply();
+      return dataplane.carrier("local", Ipv4Address.parse(TASK));
+    }
   }
 
   @Test
   void sendsNothingPastAnIpsecPolicy() throws Exception {
+    start();
     String policy = "src 10.99.0.1 dst 10.99.0.0/24 proto udp dport %d dir out";
     String protect = "xfrm policy add " + policy + " tmpl proto esp mode transport";
     TestNamespaces.ip(entry.namespace, List.of(protect.formatted(53)));

@@ -51,6 +51,10 @@ class FlowCacheTest {
   /** A busy machine may need long for what a test does without a data plane. */
   private static final Duration LEASE = Duration.ofMinutes(5);
 
+  /** Linux's VXLAN answers no probes, and the fast path waits for three of these timeouts. */
+  private static final PathTiming IMPATIENT =
+      new PathTiming(Duration.ofMillis(20), Duration.ofSeconds(20), Duration.ofMinutes(5));
+
   private static final String NEIGHBOUR = "10.0.1.5";
   private static final String REMOTE = KernelVtep.IP;
 
@@ -68,13 +72,23 @@ class FlowCacheTest {
     String ours = namespaces.add("nA");
     kernel = namespaces.add("nK");
     TestNode.join(ours, "10.99.0.1", kernel, KernelVtep.VTEP);
-    node = new TestNode(namespaces, ours, "10.99.0.1", PathTiming.DEFAULT, LEASE);
+    node = new TestNode(namespaces, ours, "10.99.0.1", IMPATIENT, LEASE);
     node.dualStack();
     task = node.task("cA", "10.0.1.3");
     neighbour = node.task("cB", NEIGHBOUR);
     node.remote(REMOTE, KernelVtep.VTEP, false);
     node.apply();
     KernelVtep.make(kernel, "10.0.1.3", "10.99.0.1");
+    awaitFastPath();
+  }
+
+  private void awaitFastPath() {
+    await()
+        .until(
+            () -> {
+              node.apply(); // reads the probes' results without waiting for the periodic check
+              return carrier(REMOTE) == FlowCarrier.KERNEL;
+            });
   }
 
   @AfterEach
@@ -196,6 +210,7 @@ class FlowCacheTest {
       node.restart();
       attachAgain();
       node.apply();
+      awaitFastPath();
       assertTrue(arrives(here, remote) && arrives(remote, here) && arrives(here, beside));
       node.close();
       assertTrue(arrives(here, remote), "to another node");

@@ -270,6 +270,18 @@ final class TestNode implements AutoCloseable {
     dataplane.apply(new ForwardingSpec(List.of(network()), ring == null ? List.of() : ring));
   }
 
+  /** Whether an offload probe has arrived intact, and the tables follow that result. */
+  boolean hasIntactPeer() {
+    Dataplane locked = dataplane;
+    synchronized (locked) {
+      return Files.exists(intactPeers());
+    }
+  }
+
+  private Path intactPeers() {
+    return flowTable.resolveSibling(flowTable.getFileName() + ".peers");
+  }
+
   Dataplane dataplane() {
     return dataplane;
   }
@@ -288,6 +300,7 @@ final class TestNode implements AutoCloseable {
     try {
       Files.deleteIfExists(flowTable);
       Files.deleteIfExists(flowTable.resolveSibling(flowTable.getFileName() + ".replay"));
+      Files.deleteIfExists(intactPeers());
       Path policies = flowTable.resolveSibling(flowTable.getFileName() + ".policy");
       if (Files.exists(policies)) {
         TestNamespaces.run("rm", "-r", policies.toString());

@@ -52,9 +52,10 @@ final class CarrierCheck {
         if (safety.underIpsec()) {
           return FlowCarrier.IPSEC;
         }
-        return safety.corrupt().contains(remote.vtep())
-            ? FlowCarrier.CORRUPT
-            : FlowCarrier.OTHER_ROUTE;
+        if (safety.corrupt().contains(remote.vtep())) {
+          return FlowCarrier.CORRUPT;
+        }
+        return safety.awaitsProbe(remote.vtep()) ? FlowCarrier.UNPROBED : FlowCarrier.OTHER_ROUTE;
       }
     }
     return isLocal(network, other) ? FlowCarrier.OLD_INTERFACE : FlowCarrier.FOREIGN;

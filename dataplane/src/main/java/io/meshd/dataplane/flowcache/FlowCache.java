@@ -16,6 +16,7 @@ import io.meshd.dataplane.sys.DeviceSocket;
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
 import io.meshd.dataplane.sys.TrafficControl;
+import io.meshd.dataplane.vxlan.OffloadCheck;
 import io.meshd.dataplane.vxlan.PathTable;
 import io.meshd.dataplane.wire.OffloadProbe;
 import java.io.IOException;
@@ -107,7 +108,9 @@ public final class FlowCache implements AutoCloseable {
     devices = DeviceSocket.open();
     trafficControl = new TrafficControl(host);
     hooks = new Hooks(host);
-    safety = new PeerSafety(host, local, port);
+    Path flows = wanted ? config.flowTable() : null;
+    Path peers = flows == null ? null : flows.resolveSibling(flows.getFileName() + ".peers");
+    safety = new PeerSafety(host, local, port, new IntactPeers(peers));
   }
 
   /**
@@ -369,8 +372,10 @@ public final class FlowCache implements AutoCloseable {
    * Has the kernel forget what a new spec does not allow; to be called before the switch uses it.
    *
    * @param vteps all VTEPs of the spec
+   * @param results of {@link #probe}
    */
-  public void forgetOthers(ForwardingSpec spec, Set<IpAddress> vteps) {
+  public void forgetOthers(
+      ForwardingSpec spec, Set<IpAddress> vteps, Map<IpAddress, OffloadCheck.Result> results) {
     this.spec = spec;
     Programs loaded = programs;
     if (loaded == null || ports.isEmpty()) {
@@ -379,6 +384,7 @@ public final class FlowCache implements AutoCloseable {
     nextRoutes = findRoutes(vteps);
     loaded.grants.forgetOthers(wanted ? spec : ForwardingSpec.EMPTY);
     if (wanted) {
+      var _ = safety.use(results);
       var _ = safety.readPolicies(vteps);
       next = EndpointTable.compile(spec, this::veth, nextRoutes, loaded.grants);
       next = safety.restrict(next, nextRoutes, loaded, devices);
@@ -480,15 +486,10 @@ public final class FlowCache implements AutoCloseable {
    * Renews the lease, and repairs filters; to be called every second. Without the lease, all frames
    * go by the switch.
    *
-   * @param corrupt the VTEPs at which a {@link #probe} does not arrive intact
-   * @return whether these, routes or IPsec policies have changed, so that the tables must be
-   *     compiled again
+   * @return whether the routes have changed, so that the tables must be compiled again
    */
-  public boolean renew(Set<IpAddress> vteps, Set<IpAddress> corrupt) {
+  public boolean renew(Set<IpAddress> vteps) {
     renew();
-    if (wanted && (safety.use(corrupt) || safety.readPolicies(vteps))) {
-      return true;
-    }
     // An interface that was made anew has lost the program, and has another index.
     boolean gone = routes.device() != 0 && devices.index(routes.name()) != routes.device();
     if (!gone && ++seconds % ROUTES_EVERY != 0) {
@@ -500,6 +501,15 @@ public final class FlowCache implements AutoCloseable {
       LOG.warn("flow-cache: {}", e.getMessage());
     }
     return !findRoutes(vteps).equals(routes);
+  }
+
+  /**
+   * Takes the results of {@link #probe}, and reads the IPsec policies.
+   *
+   * @return whether the tables must be compiled again
+   */
+  public boolean checkPeers(Set<IpAddress> vteps, Map<IpAddress, OffloadCheck.Result> results) {
+    return wanted && (safety.use(results) || safety.readPolicies(vteps));
   }
 
   /**

@@ -3,6 +3,7 @@ package io.meshd.dataplane.flowcache;
 import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.sys.DeviceSocket;
+import io.meshd.dataplane.vxlan.OffloadCheck;
 import io.meshd.dataplane.vxlan.PathTable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -17,7 +18,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the fast path away from other nodes where it would do harm: from all of them under IPsec,
- * and from each one at which its probes do not arrive intact. Callers hold the data plane's lock,
+ * and from each one until its probes arrive there intact. Callers hold the data plane's lock,
  * except for {@link #probe}.
  */
 final class PeerSafety implements AutoCloseable {
@@ -31,11 +32,18 @@ final class PeerSafety implements AutoCloseable {
   /** Keys of the VTEPs that {@link #probes} has entries for. */
   private volatile Set<Integer> probed = Set.of();
 
+  private final IntactPeers intact;
+  private Map<IpAddress, OffloadCheck.Result> results = Map.of();
+
+  /** Those of {@link #probed} that the last {@link #restrict} has left to the fast path. */
+  private Set<Integer> allowed = Set.of();
+
   private Set<IpAddress> corrupt = Set.of();
   private boolean ipsec;
   private String lastError = "";
 
-  PeerSafety(Path host, IpAddress local, int port) {
+  PeerSafety(Path host, IpAddress local, int port, IntactPeers intact) {
+    this.intact = intact;
     this.host = host;
     this.local = local;
     this.port = port;
@@ -61,7 +69,13 @@ final class PeerSafety implements AutoCloseable {
   }
 
   /** Takes the verdicts of the probes, and returns whether the tables must be compiled again. */
-  boolean use(Set<IpAddress> now) {
+  boolean use(Map<IpAddress, OffloadCheck.Result> latest) {
+    results = latest;
+    intact.use(latest);
+    Set<IpAddress> now =
+        latest.keySet().stream()
+            .filter(vtep -> latest.get(vtep) == OffloadCheck.Result.CORRUPT)
+            .collect(Collectors.toSet());
     for (IpAddress vtep : now) {
       if (!corrupt.contains(vtep)) {
         LOG.warn(
@@ -75,14 +89,28 @@ final class PeerSafety implements AutoCloseable {
         LOG.info("flow-cache: the eBPF fast path to {} is no longer disabled", vtep);
       }
     }
-    boolean changed = !now.equals(corrupt);
+
     corrupt = now;
     ProbePort open = probes;
     if (open != null && !open.repair()) {
       close();
       return true;
     }
-    return changed;
+    return !usable(probed).equals(allowed);
+  }
+
+  private Set<Integer> usable(Set<Integer> peers) {
+    return peers.stream()
+        .map(Ipv4Address::new)
+        .filter(
+            peer -> intact.contains(peer) || results.get(peer) == OffloadCheck.Result.UNTESTABLE)
+        .map(Ipv4Address::bits)
+        .collect(Collectors.toSet());
+  }
+
+  /** Whether the fast path would send to this peer if its probes arrived intact. */
+  boolean awaitsProbe(IpAddress peer) {
+    return probed.contains(peer.vtepKey()) && !allowed.contains(peer.vtepKey());
   }
 
   /**
@@ -101,10 +129,8 @@ final class PeerSafety implements AutoCloseable {
             .filter(vtep -> vtep != 0 && !ipsec)
             .collect(Collectors.toSet());
     Map<EndpointTable.Key, EndpointTable.Entry> safe = new HashMap<>(entries);
-    safe.values()
-        .removeIf(
-            entry ->
-                entry.vtep() != 0 && (ipsec || corrupt.contains(new Ipv4Address(entry.vtep()))));
+    allowed = usable(peers);
+    safe.values().removeIf(entry -> entry.vtep() != 0 && !allowed.contains(entry.vtep()));
     try {
       ProbePort open = probes;
       if (open == null && !peers.isEmpty()) {

@@ -142,6 +142,8 @@ public final class LoopDataplane implements Dataplane {
     sealTables = new SealTable.Compiler(config.vtep());
     portExchange =
         new PortExchange(underlay, flowCache, loops.stream().map(DataLoop::receiving).toList());
+    prober.onOffloadResult(
+        () -> Thread.ofVirtual().name("meshd-peer-check").start(this::checkPeers));
     check = PeriodicCheck.startLast(this::everySecond);
   }
 
@@ -416,13 +418,25 @@ public final class LoopDataplane implements Dataplane {
     }
     policies.tick();
     forgetDeletedNamespaces();
+    checkPeers();
     // Before the first tables the kernel goes on with those of the process before.
-    if (applied && flowCache.isUsed() && flowCache.renew(vteps, prober.corruptPaths())) {
+    if (applied && flowCache.isUsed() && flowCache.renew(vteps)) {
       swapTables();
       confirmPaths(); // the interface may have another MTU
     }
     if (applied) {
       portExchange.check();
+    }
+  }
+
+  /** Moves the traffic of peers to or from the fast path, as probes and IPsec policies demand. */
+  private synchronized void checkPeers() {
+    if (closed || !applied) {
+      return;
+    }
+    if (flowCache.isUsed()
+        && flowCache.checkPeers(vteps, prober.offloadResults(System.nanoTime()))) {
+      swapTables();
     }
   }
 
@@ -510,7 +524,7 @@ public final class LoopDataplane implements Dataplane {
     warmUp();
     underlay.add(vteps);
     if (applied) {
-      flowCache.forgetOthers(spec, vteps);
+      flowCache.forgetOthers(spec, vteps, prober.offloadResults(System.nanoTime()));
     }
     tables =
         tables.next(

@@ -29,7 +29,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
@@ -75,6 +77,11 @@ public final class PathProber {
   /** Most probes of a path in one tick; the own interface has refused all but the last. */
   private static final int STEPS_PER_TICK = 8;
 
+  /**
+   * Timeouts without a sign that a new peer checks offload probes, after which it is untestable.
+   */
+  private static final int SILENT_TIMEOUTS = 3;
+
   private final int fd;
   private final int port;
   private final Underlay link;
@@ -97,6 +104,7 @@ public final class PathProber {
   private final MessageHeaders message;
   private final ErrorQueue errors;
   private volatile Path[] paths = new Path[0];
+  private volatile Runnable offloadsChanged = () -> {};
   private int answers;
   private long answersSince;
   private long watchedUntil = System.nanoTime();
@@ -117,7 +125,8 @@ public final class PathProber {
 
     final PathSearch search;
     final PathQualityMeter meter;
-    final OffloadCheck offloads = new OffloadCheck(System.nanoTime());
+    final long since = System.nanoTime();
+    final OffloadCheck offloads = new OffloadCheck(since);
 
     /** Whether the peer checks offload probes; an older one would count them as drops. */
     boolean checksOffloads;
@@ -194,6 +203,10 @@ public final class PathProber {
     if (!Arrays.equals(old, renewed)) {
       publish();
       tick(now);
+    } else {
+      for (Path path : renewed) {
+        checkOffloads(path, now); // the fast path may have got its first entry for this peer
+      }
     }
   }
 
@@ -262,19 +275,29 @@ public final class PathProber {
     return path != null;
   }
 
-  /** The VTEPs at which packets of the eBPF fast path arrive corrupt, or not at all. */
-  public synchronized Set<IpAddress> corruptPaths() {
-    return Arrays.stream(paths)
-        .filter(path -> path.checksOffloads && path.offloads.corrupts())
-        .map(path -> path.address)
-        .collect(Collectors.toSet());
+  /** How packets of the eBPF fast path arrive at each VTEP. */
+  public synchronized Map<IpAddress, OffloadCheck.Result> offloadResults(long now) {
+    long patience = SILENT_TIMEOUTS * timing.answerWithin().toNanos();
+    Map<IpAddress, OffloadCheck.Result> results = new HashMap<>();
+    for (Path path : paths) {
+      boolean untestable = !path.checksOffloads && now - path.since > patience;
+      results.put(
+          path.address, untestable ? OffloadCheck.Result.UNTESTABLE : path.offloads.result());
+    }
+    return results;
+  }
+
+  /** Sets what a loop calls when an answer has changed the {@link #offloadResults}. */
+  public void onOffloadResult(Runnable listener) {
+    offloadsChanged = listener;
   }
 
   /** When {@link #tick} is due next, unless {@link #use} or {@link #hurry} is called before. */
   public synchronized long next(long now) {
     long soonest = now + MIN_QUALITY_PAUSE;
     for (Path path : paths) {
-      long due = path.search.waits() ? now + WAITING_TICK : path.search.next();
+      boolean waits = path.search.waits() || (path.checksOffloads && path.offloads.asksEarly());
+      long due = waits ? now + WAITING_TICK : path.search.next();
       soonest = earlier(soonest, earlier(due, path.meter.next()));
     }
     return soonest;
@@ -411,7 +434,11 @@ public final class PathProber {
       return true;
     }
     if (kind == PathProbe.OFFLOAD_ANSWER) {
+      OffloadCheck.Result before = path.offloads.result();
       path.offloads.answered((int) nonce, size, now);
+      if (path.offloads.result() != before) {
+        offloadsChanged.run();
+      }
       checkOffloads(path, now);
       return true;
     }
@@ -427,6 +454,7 @@ public final class PathProber {
     }
     if (size == qualityProbeSize && kind == PathProbe.ANSWER) {
       path.meter.answered(nonce, now); // ignored if late: that probe counts as lost
+      path.checksOffloads = length > PathProbe.LENGTH;
       return true;
     }
     if (kind != PathProbe.ANSWER

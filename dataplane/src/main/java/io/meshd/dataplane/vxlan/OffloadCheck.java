@@ -5,6 +5,9 @@ package io.meshd.dataplane.vxlan;
  * and, a second later, the question how much of it arrived. Only an answer counts, so a peer that
  * is down changes nothing. The verdict changes after three rounds in a row that contradict it.
  *
+ * <p>The fast path waits for the first verdict. So until then the question is also asked early, and
+ * one complete answer is enough.
+ *
  * <p>Times are those of {@link System#nanoTime}. Not thread-safe.
  */
 public final class OffloadCheck {
@@ -17,6 +20,17 @@ public final class OffloadCheck {
   static final long UNTIL_RETRY = 5_000_000_000L;
 
   static final long INTERVAL = 60_000_000_000L;
+
+  static final long UNTIL_EARLY_QUESTION = 50_000_000L;
+
+  /** What is known about the path. */
+  public enum Result {
+    PENDING,
+    INTACT,
+    CORRUPT,
+    /** The peer answers no offload probes, like Linux's VXLAN. */
+    UNTESTABLE
+  }
 
   /** What is to be sent. */
   public enum Step {
@@ -33,7 +47,8 @@ public final class OffloadCheck {
 
   private boolean asked;
   private int contradictions;
-  private boolean corrupts;
+  private Result result = Result.PENDING;
+  private long earlyDue;
 
   public OffloadCheck(long now) {
     due = now;
@@ -42,6 +57,10 @@ public final class OffloadCheck {
   /** The step that the caller must take now. After {@link Step#PROBE} it calls {@link #probed}. */
   public Step next(long now) {
     if (now - due < 0) {
+      if (asksEarly() && now - earlyDue >= 0) {
+        earlyDue = now + UNTIL_EARLY_QUESTION;
+        return Step.QUESTION;
+      }
       return Step.NOTHING;
     }
     due = now + UNTIL_RETRY;
@@ -55,7 +74,15 @@ public final class OffloadCheck {
     this.bytes = bytes;
     if (bytes > 0) {
       due = now + UNTIL_QUESTION;
+      earlyDue = now + UNTIL_EARLY_QUESTION;
+    } else if (result == Result.PENDING) {
+      due = now;
     }
+  }
+
+  /** Whether {@link #next} should be called several times a second. */
+  public boolean asksEarly() {
+    return result == Result.PENDING && bytes > 0 && !asked;
   }
 
   public int nonce() {
@@ -64,14 +91,14 @@ public final class OffloadCheck {
 
   /** Takes the peer's answer; a late one is ignored. */
   public void answered(int nonce, int intact, long now) {
-    if (!asked || nonce != this.nonce) {
+    boolean failed = intact < bytes;
+    if (nonce != this.nonce || !(asked || (asksEarly() && !failed))) {
       return;
     }
-    boolean failed = intact < bytes;
-    contradictions = failed == corrupts ? 0 : contradictions + 1;
-    if (contradictions == ROUNDS_TO_CHANGE) {
+    contradictions = failed == corrupts() ? 0 : contradictions + 1;
+    if (contradictions == ROUNDS_TO_CHANGE || (result == Result.PENDING && !failed)) {
       contradictions = 0;
-      corrupts = failed;
+      result = failed ? Result.CORRUPT : Result.INTACT;
     }
     asked = false;
     bytes = 0;
@@ -85,7 +112,11 @@ public final class OffloadCheck {
     }
   }
 
-  public boolean corrupts() {
-    return corrupts;
+  boolean corrupts() {
+    return result == Result.CORRUPT;
+  }
+
+  public Result result() {
+    return result;
   }
 }

@@ -43,6 +43,21 @@ class OffloadCheckTest {
   }
 
   @Test
+  void earlyAnswerCountsOnlyIfItIsComplete() {
+    assertEquals(Step.PROBE, check.next(now));
+    check.probed(nonce, BYTES, now);
+    for (int i = 0; i < 5; i++) {
+      now += OffloadCheck.UNTIL_EARLY_QUESTION;
+      assertEquals(Step.QUESTION, check.next(now));
+      check.answered(nonce, BYTES - 1, now);
+      assertEquals(Step.NOTHING, check.next(now));
+    }
+    assertEquals(OffloadCheck.Result.PENDING, check.result());
+    check.answered(nonce, BYTES, now);
+    assertEquals(OffloadCheck.Result.INTACT, check.result());
+  }
+
+  @Test
   void silentOrLatePeerChangesNothing() {
     for (int i = 0; i < 10; i++) {
       probeAndAsk();
