@@ -168,6 +168,21 @@ class FlowCacheTest {
     await().untilAsserted(() -> assertFalse(kernelHasPort()));
   }
 
+  @Test
+  void acceptsNoPlaintextUnderANewIpsecPolicy() throws Exception {
+    await().until(this::kernelHasPort);
+    try (DatagramSocket here = socket(task, "10.0.1.3");
+        DatagramSocket remote = socket(kernel, REMOTE)) {
+      assertTrue(arrives(remote, here));
+      TestNamespaces.ip(
+          node.namespace,
+          List.of(
+              "xfrm policy add dst 10.99.0.1 proto udp dport 4789 dir in tmpl proto esp mode transport"));
+      await().until(() -> carrier(REMOTE) == FlowCarrier.IPSEC);
+      assertFalse(arrivesSoon(remote, here));
+    }
+  }
+
   /** Sends datagrams that the kernel's VXLAN wraps and then cuts. */
   private void fragmentsArrive() throws Exception {
     TestNamespaces.in(kernel, "ip", "link", "set", "u0", "mtu", "1400");

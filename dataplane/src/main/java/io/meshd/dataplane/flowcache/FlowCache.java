@@ -15,6 +15,7 @@ import io.meshd.dataplane.switching.TrafficCounter;
 import io.meshd.dataplane.sys.DeviceSocket;
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
+import io.meshd.dataplane.sys.NetlinkWatch;
 import io.meshd.dataplane.sys.TrafficControl;
 import io.meshd.dataplane.vxlan.OffloadCheck;
 import io.meshd.dataplane.vxlan.PathTable;
@@ -92,6 +93,7 @@ public final class FlowCache implements AutoCloseable {
 
   private final AtomicInteger watchers = new AtomicInteger();
   private int seconds;
+  private @Nullable NetlinkWatch ipsecWatch;
 
   /** Indexes of a port's devices on the host's side. */
   private record Devices(int veth, int tap) {}
@@ -509,7 +511,21 @@ public final class FlowCache implements AutoCloseable {
    * @return whether the tables must be compiled again
    */
   public boolean checkPeers(Set<IpAddress> vteps, Map<IpAddress, OffloadCheck.Result> results) {
-    return wanted && (safety.use(results) || safety.readPolicies(vteps));
+    return wanted && ((isUsed() && safety.use(results)) || safety.readPolicies(vteps));
+  }
+
+  /** Sets what is called, on another thread, when the IPsec policies change. */
+  public void onIpsecChange(Runnable listener) {
+    try {
+      ipsecWatch = wanted ? IpsecPolicies.watch(host, listener) : null;
+    } catch (IOException e) {
+      LOG.info("flow-cache: new IPsec policies are noticed only once a second: {}", e.getMessage());
+    }
+  }
+
+  /** Whether an IPsec policy covers VXLAN between nodes. */
+  public boolean underIpsec() {
+    return safety.underIpsec();
   }
 
   /**
@@ -615,6 +631,9 @@ public final class FlowCache implements AutoCloseable {
   /** Frees this process's part. The kernel goes on until the lease ends or a daemon takes over. */
   @Override
   public void close() {
+    if (ipsecWatch != null) {
+      ipsecWatch.close();
+    }
     if (vxlanPort != null) {
       vxlanPort.close(); // the programs go on giving datagrams to the socket, which is kept
       vxlanPort = null;

@@ -3,6 +3,7 @@ package io.meshd.dataplane.flowcache;
 import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.sys.NetlinkAttributes;
 import io.meshd.dataplane.sys.NetlinkSocket;
+import io.meshd.dataplane.sys.NetlinkWatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -21,6 +22,7 @@ import java.util.Collection;
  */
 final class IpsecPolicies {
   private static final int GET_POLICY = 0x15;
+  private static final int POLICY_GROUP = 4;
   private static final int INFO_BYTES = 168;
   private static final int TEMPLATES = 5;
 
@@ -57,6 +59,11 @@ final class IpsecPolicies {
     } catch (NetlinkSocket.Unsupported e) {
       return false; // a kernel without IPsec
     }
+  }
+
+  /** Calls the listener when a policy is added, changed or removed. */
+  static NetlinkWatch watch(Path host, Runnable listener) throws IOException {
+    return NetlinkWatch.start(host, NetlinkSocket.XFRM, POLICY_GROUP, listener);
   }
 
   private static boolean covers(

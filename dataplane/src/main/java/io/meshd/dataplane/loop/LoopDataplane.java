@@ -229,6 +229,7 @@ public final class LoopDataplane implements Dataplane {
               config, group, underlay, shared, proberCounters, flowCache, List.copyOf(loops));
       loops.getFirst().executor().execute(dataplane.timer);
       dataplane.takeOverTaps();
+      flowCache.onIpsecChange(dataplane::checkPeers);
       return dataplane;
     } catch (IOException e) {
       stop(group);
@@ -434,10 +435,11 @@ public final class LoopDataplane implements Dataplane {
     if (closed || !applied) {
       return;
     }
-    if (flowCache.isUsed()
+    if ((flowCache.isUsed() || underlay.isBeside())
         && flowCache.checkPeers(vteps, prober.offloadResults(System.nanoTime()))) {
       swapTables();
     }
+    portExchange.yieldToIpsec();
   }
 
   /**

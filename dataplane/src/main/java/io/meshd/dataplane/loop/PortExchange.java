@@ -110,10 +110,20 @@ final class PortExchange {
       } else if (used) {
         giveToKernel();
       }
-    } else if (unused > SECONDS_UNUSED) {
+    } else if (unused > SECONDS_UNUSED || flowCache.underIpsec()) {
       takeBack();
     } else {
       flowCache.takePort();
+    }
+  }
+
+  /**
+   * Takes the port back if an IPsec policy covers it. Datagrams that are led to another port do not
+   * match the policy, so the kernel would accept them in plaintext.
+   */
+  void yieldToIpsec() {
+    if (underlay.isBeside() && flowCache.underIpsec()) {
+      takeBack();
     }
   }
 
