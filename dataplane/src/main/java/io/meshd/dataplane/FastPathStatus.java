@@ -10,12 +10,17 @@ import org.jspecify.annotations.Nullable;
  * @param faults what other programs have changed, and meshd has not repaired yet or cannot repair
  * @param corruptPaths nodes whose traffic meshd forwards, because probes do not arrive there intact
  * @param underIpsec whether meshd forwards all traffic between nodes, because IPsec covers it
+ * @param bypassed whether datagrams from other nodes reach meshd without passing its tc filter
+ * @param unavailable why new interfaces do not get the fast path despite the setting; null if they
+ *     do
  */
 public record FastPathStatus(
     @Nullable String underlayDevice,
     List<Fault> faults,
     List<IpAddress> corruptPaths,
-    boolean underIpsec) {
+    boolean underIpsec,
+    boolean bypassed,
+    @Nullable String unavailable) {
   /**
    * A missing filter, or a device that is down.
    *

@@ -6,8 +6,9 @@ public enum FlowCarrier {
   KERNEL_SOON(
       "by the eBPF fast path after the task's first reply, because the flow uses a virtual IP"),
   UNAVAILABLE(
-      "by meshd, because the kernel or missing privileges prevent the eBPF fast path (see"
-          + " the log)"),
+      "by meshd, because the eBPF fast path is unavailable on the node (`meshctl doctor` says why)"),
+  BYPASSED(
+      "by meshd when they arrive from the other node, because they bypass its tc filter (see `meshctl doctor`)"),
   WATCHED("by meshd, because trace --live is running on the node"),
   DETACHED("by meshd, because its tc filter is missing on the interface with this node's address"),
   ENCRYPTED("by meshd, because the network is encrypted"),

@@ -256,7 +256,8 @@ class FlowCacheTest {
   @Test
   void repairsFiltersAndDevicesThatAnotherProgramChanged() throws Exception {
     assertEquals(
-        new FastPathStatus("u0", List.of(), List.of(), false), node.dataplane().fastPath());
+        new FastPathStatus("u0", List.of(), List.of(), false, false, null),
+        node.dataplane().fastPath());
     List<String> veths =
         TestNamespaces.in(node.namespace, "ls", "/sys/class/net")
             .lines()
@@ -292,6 +293,35 @@ class FlowCacheTest {
     node.dataplane().detachTap("cB");
     assertEquals("", underlayFilters());
     assertTrue(TestNamespaces.in(node.namespace, "tc", "qdisc").contains("qdisc ingress"));
+  }
+
+  @Test
+  void reportsThatAnEarlierFilterTakesItsDatagrams() throws Exception {
+    String filter = "tc filter %s dev u0 ingress pref 1 protocol ip u32 ";
+    try (DatagramSocket here = socket(task, "10.0.1.3");
+        DatagramSocket remote = socket(kernel, REMOTE)) {
+      TestNamespaces.in(
+          node.namespace, "sh", "-c", filter.formatted("add") + "match u32 0 0 classid 1:1");
+      await().until(() -> arrives(remote, here) && node.dataplane().fastPath().bypassed());
+      assertEquals(FlowCarrier.BYPASSED, carrier(REMOTE));
+      assertEquals(FlowCarrier.KERNEL, carrier(NEIGHBOUR));
+
+      TestNamespaces.in(node.namespace, "sh", "-c", filter.formatted("del"));
+      await().until(() -> arrives(remote, here) && carrier(REMOTE) == FlowCarrier.KERNEL);
+    }
+  }
+
+  @Test
+  void reportsThatTheUnderlayIsNotEthernet() throws Exception {
+    String at = namespaces.add("vpn");
+    TestNamespaces.ip(
+        at, List.of("tuntap add u0 mode tun", "addr add 10.98.0.1/24 dev u0", "link set u0 up"));
+    try (TestNode vpn = new TestNode(namespaces, at, "10.98.0.1", IMPATIENT, LEASE)) {
+      vpn.task("cV", "10.0.1.7");
+      assertEquals(
+          "no Ethernet interface has the address 10.98.0.1",
+          vpn.dataplane().fastPath().unavailable());
+    }
   }
 
   private String underlayFilters() {

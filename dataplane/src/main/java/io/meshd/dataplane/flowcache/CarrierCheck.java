@@ -14,6 +14,7 @@ final class CarrierCheck {
    * @param entries what the programs know of the spec
    * @param hasVeth whether the port can send past the switch
    * @param other address of an endpoint on the port's network
+   * @param bypassed see {@link BypassDetector}
    */
   static FlowCarrier check(
       ForwardingSpec spec,
@@ -21,7 +22,8 @@ final class CarrierCheck {
       String port,
       boolean hasVeth,
       Ipv4Address other,
-      PeerSafety safety) {
+      PeerSafety safety,
+      boolean bypassed) {
     ForwardingSpec.Network network =
         spec.networks().stream().filter(each -> hasPort(each, port)).findFirst().orElse(null);
     if (network == null || network.gateway().equals(other)) {
@@ -45,7 +47,9 @@ final class CarrierCheck {
                 each ->
                     each.getKey().vni() == network.vni() && each.getValue().ip() == other.bits());
     if (known) {
-      return FlowCarrier.KERNEL;
+      boolean remote =
+          network.remotes().stream().anyMatch(each -> each.address().ip().equals(other));
+      return bypassed && remote ? FlowCarrier.BYPASSED : FlowCarrier.KERNEL;
     }
     for (ForwardingSpec.RemoteEndpoint remote : network.remotes()) {
       if (remote.address().ip().equals(other)) {

@@ -91,6 +91,10 @@ public final class FlowCache implements AutoCloseable {
   /** When a new port was last refused a veth; null after one that was not. */
   private @Nullable Long refusedSince;
 
+  /** The reason for that. */
+  private @Nullable String refusal;
+
+  private final BypassDetector bypass = new BypassDetector();
   private final AtomicInteger watchers = new AtomicInteger();
   private int seconds;
   private @Nullable NetlinkWatch ipsecWatch;
@@ -208,10 +212,12 @@ public final class FlowCache implements AutoCloseable {
         trafficControl.detach(LOOPBACK, UNDERLAY_FILTER);
       }
       refusedSince = null;
+      refusal = null;
       return true;
     } catch (IOException e) {
       refusedSince = System.nanoTime();
-      if (reported.add(String.valueOf(e.getMessage()))) {
+      refusal = String.valueOf(e.getMessage());
+      if (reported.add(refusal)) {
         LOG.warn(
             "flow-cache: the eBPF fast path is unavailable for new interfaces, so meshd"
                 + " forwards their traffic: {}; retrying every 5 minutes",
@@ -289,7 +295,8 @@ public final class FlowCache implements AutoCloseable {
       return FlowCarrier.UNAVAILABLE;
     }
     FlowCarrier carrier =
-        CarrierCheck.check(spec, next, port, ports.containsKey(port), other, safety);
+        CarrierCheck.check(
+            spec, next, port, ports.containsKey(port), other, safety, bypass.isBypassed());
     return carrier == FlowCarrier.KERNEL && watchers.get() > 0 ? FlowCarrier.WATCHED : carrier;
   }
 
@@ -488,10 +495,14 @@ public final class FlowCache implements AutoCloseable {
    * Renews the lease, and repairs filters; to be called every second. Without the lease, all frames
    * go by the switch.
    *
+   * @param received a number that grows when the switch receives datagrams
    * @return whether the routes have changed, so that the tables must be compiled again
    */
-  public boolean renew(Set<IpAddress> vteps) {
+  public boolean renew(Set<IpAddress> vteps, long received) {
     renew();
+    Programs loaded = programs;
+    boolean seesAll = takesDatagrams() && routes.reachable().containsAll(vteps);
+    bypass.round(loaded == null || loaded.shared.datagramSeen() || !seesAll, received);
     // An interface that was made anew has lost the program, and has another index.
     boolean gone = routes.device() != 0 && devices.index(routes.name()) != routes.device();
     if (!gone && ++seconds % ROUTES_EVERY != 0) {
@@ -543,7 +554,9 @@ public final class FlowCache implements AutoCloseable {
         routes.device() == 0 ? null : routes.name(),
         hooks.faults(wantedHooks()),
         safety.corrupt(),
-        safety.underIpsec());
+        safety.underIpsec(),
+        bypass.isBypassed(),
+        refusal);
   }
 
   private List<Hook> wantedHooks() {

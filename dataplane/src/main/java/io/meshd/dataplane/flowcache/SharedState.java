@@ -21,7 +21,7 @@ import java.util.List;
  *
  * <pre>
  * 0 lease (8) | 8 underlay's device (4) | 12 own address (4) | 16 VXLAN port (2)
- * | 18 socket's port (2) | 20 largest frame (4) | 24 unused (4) | 28 probe sent (4)
+ * | 18 socket's port (2) | 20 largest frame (4) | 24 datagram seen (4) | 28 probe sent (4)
  * | 32 attended (8)
  * 64 counters: 8 for each processor | then the number of flows with each hash (4)
  * | then a mark for each TCP port (1) | then a socket's port for each lane (2)
@@ -41,6 +41,9 @@ final class SharedState implements AutoCloseable {
 
   /** Bytes of a frame that all paths carry; {@link PathLimits} has larger ones. */
   static final Field LARGEST_FRAME = Field.wordAt(20);
+
+  /** Set when the underlay's program sees a datagram to VXLAN's port. */
+  static final Field DATAGRAM_SEEN = Field.wordAt(24);
 
   /** Set when an offload probe has left by the fast path. */
   static final Field PROBE_SENT = Field.wordAt(28);
@@ -158,6 +161,11 @@ final class SharedState implements AutoCloseable {
   /** Whether a probe has left since the last call. */
   boolean probeSent() {
     return (int) INTS.getAndSet(memory, (long) PROBE_SENT.offset(), 0) != 0;
+  }
+
+  /** Whether the underlay's program has seen a datagram since the last call. */
+  boolean datagramSeen() {
+    return (int) INTS.getAndSet(memory, (long) DATAGRAM_SEEN.offset(), 0) != 0;
   }
 
   void largestFrame(int bytes) {

@@ -421,13 +421,20 @@ public final class LoopDataplane implements Dataplane {
     forgetDeletedNamespaces();
     checkPeers();
     // Before the first tables the kernel goes on with those of the process before.
-    if (applied && flowCache.isUsed() && flowCache.renew(vteps)) {
+    if (applied && flowCache.isUsed() && flowCache.renew(vteps, received())) {
       swapTables();
       confirmPaths(); // the interface may have another MTU
     }
     if (applied) {
       portExchange.check();
     }
+  }
+
+  private long received() {
+    return proberCounters.counted(TrafficCounter.PATH_ANSWERS)
+        + loops.stream()
+            .mapToLong(loop -> loop.counters().counted(TrafficCounter.VXLAN_RX_DATAGRAMS))
+            .sum();
   }
 
   /** Moves the traffic of peers to or from the fast path, as probes and IPsec policies demand. */

@@ -24,6 +24,12 @@ final class FastPathCheck implements Check {
         notes.error(fault.text() + ": " + fault.port() + " loses its frames", FIX);
       }
     }
+    if (status.unavailable() != null) {
+      notes.warning(
+          "the eBPF fast path is unavailable, so meshd forwards in userspace: "
+              + status.unavailable(),
+          "it needs Linux 5.13, root, and an IPv4 node address on an Ethernet interface; without them, set `flow-cache: off`");
+    }
     for (IpAddress vtep : status.corruptPaths()) {
       notes.warning(
           "TCP packets of the eBPF fast path do not arrive intact at %s: meshd forwards that node's traffic, which is slower"
@@ -36,6 +42,14 @@ final class FastPathCheck implements Check {
       notes.ok("an IPsec policy covers VXLAN, so meshd forwards the traffic between nodes");
     }
     String device = status.underlayDevice();
+    if (device != null && status.bypassed()) {
+      notes.warning(
+          "VXLAN from other nodes bypasses meshd's tc filter on %s: meshd forwards it, which is slower"
+              .formatted(device),
+          ("look for a filter that runs first (`tc filter show dev %1$s ingress`, `bpftool net`), and give it a"
+                  + " preference above 4789 or the verdict `continue`; otherwise check that VXLAN arrives on %1$s, unfragmented")
+              .formatted(device));
+    }
     if (device != null) {
       notes.ok(
           ("%1$s has meshd's tc filter, so `tc qdisc add dev %1$s ingress` fails: use `tc filter"

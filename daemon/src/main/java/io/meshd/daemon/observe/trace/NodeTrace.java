@@ -157,7 +157,7 @@ public final class NodeTrace {
   private @Nullable String carrier(
       String port, Ipv4Address other, boolean balanced, boolean detached) {
     FlowCarrier carrier = dataplane.carrier(port, other);
-    if (carrier == FlowCarrier.KERNEL && detached) {
+    if ((carrier == FlowCarrier.KERNEL || carrier == FlowCarrier.BYPASSED) && detached) {
       carrier = FlowCarrier.DETACHED;
     } else if (carrier == FlowCarrier.KERNEL && balanced) {
       carrier = FlowCarrier.KERNEL_SOON;
