@@ -25,8 +25,6 @@ import io.meshd.dataplane.switching.ForwardingTables;
 import io.meshd.dataplane.switching.LoopCounters;
 import io.meshd.dataplane.switching.PolicyState;
 import io.meshd.dataplane.switching.TrafficCounter;
-import io.meshd.dataplane.sys.Libc;
-import io.meshd.dataplane.sys.Links;
 import io.meshd.dataplane.sys.PeriodicCheck;
 import io.meshd.dataplane.tap.TapDevice;
 import io.meshd.dataplane.underlay.PathProber;
@@ -41,7 +39,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -54,26 +51,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The data plane on event loops. Any thread may make changes, one at a time; a change compiles new
- * tables and waits until every loop uses them. When a TAP disappears, for example with its
- * namespace, its port stays without TAP and the log says so.
- *
- * <p>One long file, because {@link #close} closes in the reverse order what {@link #open} opens.
+ * tables and waits until every loop uses them. {@link PortTaps} has the devices.
  */
 public final class LoopDataplane implements Dataplane {
-  private static final Logger LOG = LoggerFactory.getLogger(LoopDataplane.class);
-
-  /**
-   * Time for the removal of ports in one turn of the periodic checks. With the last port, for which
-   * the kernel may need long, the turn still ends before the next one is due.
-   */
-  private static final long REMOVAL_NANOS = Duration.ofMillis(250).toNanos();
 
   private final MultiThreadIoEventLoopGroup group;
   private final UdpUnderlay underlay;
@@ -84,31 +68,21 @@ public final class LoopDataplane implements Dataplane {
   private final LoopTimer timer;
   private final PortExchange portExchange;
   private final PeriodicCheck check;
-  private final KeptTaps kept;
   private final LoopCapture capture;
   private final FlowCache flowCache;
   private final PolicyState policies;
   private final LoopCounters proberCounters;
 
-  /** The program of {@link TapReaders#loadSteering}; -1 if node ports have one queue. */
-  private final int steering;
-
   // Guarded by this.
-  private final Map<String, AttachedTap> taps = new HashMap<>();
-  private final BitSet slots = new BitSet();
-  private final ChangedFolders namespaceFolders = new ChangedFolders();
+  private final PortTaps taps;
   private final SealTable.Compiler sealTables;
   private ForwardingSpec spec = ForwardingSpec.EMPTY;
 
   /** All VTEPs that the spec sends to. */
   private Set<IpAddress> vteps = Set.of();
 
-  /** Null after a TAP was added, moved or released. */
-  private @Nullable Set<Path> namespaceParents;
-
   private ForwardingTables tables = ForwardingTables.EMPTY;
   private SealTable seals = SealTable.EMPTY;
-  private long lostPorts;
   private boolean warmedUp;
   private boolean applied;
   private boolean closed;
@@ -123,7 +97,7 @@ public final class LoopDataplane implements Dataplane {
       LoopCounters proberCounters,
       FlowCache flowCache,
       List<DataLoop> loops) {
-    kept = new KeptTaps(config.keeper());
+
     this.flowCache = flowCache;
     this.group = group;
     this.underlay = underlay;
@@ -132,7 +106,7 @@ public final class LoopDataplane implements Dataplane {
     prober = shared.prober();
     this.proberCounters = proberCounters;
     this.loops = loops;
-    steering = loops.size() > 1 ? TapReaders.loadSteering() : -1;
+    taps = new PortTaps(new KeptTaps(config.keeper()), loops, flowCache, this, this::swapTables);
     timer = loops.getFirst().timer(shared, loops);
     Path flows = config.flowTable();
     policies =
@@ -241,26 +215,9 @@ public final class LoopDataplane implements Dataplane {
     }
   }
 
-  /** Gives ports the TAPs that they had in the previous process. */
   private synchronized void takeOverTaps() {
-    kept.take()
-        .forEach(
-            (attachment, device) -> {
-              try {
-                String namespace = AttachedTap.namespaceOf(attachment.netns());
-                if (FlowCache.isBesideVeth(device.name())) {
-                  flowCache.connect(attachment.port());
-                }
-                addTap(attachment, namespace, device);
-              } catch (IOException e) {
-                LOG.debug("{}: {}", attachment, e.getMessage());
-                kept.drop(attachment);
-                if (FlowCache.isBesideVeth(device.name())) {
-                  device.deleteOnClose(); // its veth is gone
-                }
-                device.close();
-              }
-            });
+    taps.takeOverTaps();
+    warmUp();
   }
 
   /** Opens the replay windows, in a file beside the flow table; the next process reads both. */
@@ -271,95 +228,23 @@ public final class LoopDataplane implements Dataplane {
   }
 
   @Override
-  public boolean attachTap(TapAttachment asked) throws IOException {
-    return attach(asked, false, false);
+  public synchronized boolean attachTap(TapAttachment asked) throws IOException {
+    return taps.attach(asked, false, false);
   }
 
   @Override
-  public boolean attachEndpoint(TapAttachment endpoint) throws IOException {
-    return attach(endpoint, true, false);
+  public synchronized boolean attachEndpoint(TapAttachment endpoint) throws IOException {
+    return taps.attach(endpoint, true, false);
   }
 
   @Override
   public synchronized boolean attachNodePort(TapAttachment port) throws IOException {
-    AttachedTap old = taps.get(port.port());
-    if (!closed
-        && (old == null
-            || isOutdated(old.device())
-            || !old.serves(port)
-            || !flowCache.isWhole(port.port()))) {
-      detachTap(port.port());
-      Links.delete(port.netns(), port.device());
-    }
-    return attach(port, true, steering >= 0);
+    return taps.attachNodePort(port);
   }
 
-  /** Whether a new node port would get another kind of device. */
-  private boolean isOutdated(TapDevice device) {
-    boolean veth = FlowCache.isBesideVeth(device.name());
-    return (veth ? flowCache.lease().isZero() : flowCache.mayMake())
-        || (steering >= 0 && !device.isMultiQueue());
-  }
-
-  /**
-   * @param mayBeVeth whether the kernel may forward frames of this port
-   * @param multiQueue whether a new TAP gets a queue for each loop
-   * @return whether the device was opened, and not only found in place
-   */
-  private synchronized boolean attach(TapAttachment asked, boolean mayBeVeth, boolean multiQueue)
-      throws IOException {
-    if (closed) {
-      throw new IOException("the data plane is closed");
-    }
-    String namespace = AttachedTap.namespaceOf(asked.netns());
-    AttachedTap old = taps.get(asked.port());
-    if (old != null && old.serves(asked) && flowCache.isWhole(asked.port())) {
-      return false;
-    }
-    TapAttachment beside = mayBeVeth ? flowCache.prepare(asked) : null;
-    TapAttachment place = beside == null ? asked : beside;
-    if (old != null && old.device().isAt(place.netns(), place.device())) {
-      kept.drop(old.attachment());
-      kept.keep(asked, old.device());
-      taps.put(asked.port(), old.movedTo(asked, namespace));
-      namespaceParents = null;
-      boolean newVeth = beside != null && flowCache.connect(asked.port());
-      if (newVeth) {
-        swapTables();
-      }
-      return newVeth;
-    }
-    if (old != null) {
-      release(old);
-    }
-    TapDevice device =
-        multiQueue
-            ? TapDevice.openMultiQueue(place.netns(), place.device(), steering)
-            : kept.open(place);
-    AttachedTap tap = addTap(asked, namespace, device);
-    kept.keep(asked, device);
-    if (beside != null) {
-      flowCache.connect(asked.port());
-    }
-    swapTables();
-    if (applied) {
-      tap.readers().register();
-    }
-    return true;
-  }
-
-  /** Gives a TAP a slot. The tables do not know it yet, and nothing is read from it. */
-  private AttachedTap addTap(TapAttachment asked, String namespace, TapDevice device) {
-    int slot = slots.nextClearBit(0);
-    slots.set(slot);
-    Path netns = FlowCache.isBesideVeth(device.name()) ? flowCache.namespace() : asked.netns();
-    TapReaders readers =
-        new TapReaders(loops, netns, device, slot, () -> gone(asked.port(), device));
-    AttachedTap tap = new AttachedTap(asked, namespace, slot, device, readers);
-    taps.put(asked.port(), tap);
-    namespaceParents = null;
-    warmUp();
-    return tap;
+  @Override
+  public synchronized void detachTap(String port) {
+    taps.detachTap(port);
   }
 
   /**
@@ -367,45 +252,9 @@ public final class LoopDataplane implements Dataplane {
    * node without tasks has only its own TAP.
    */
   private void warmUp() {
-    if (!warmedUp && (taps.size() > 1 || !vteps.isEmpty())) {
+    if (!warmedUp && (taps.count() > 1 || !vteps.isEmpty())) {
       warmedUp = true;
       Thread.ofPlatform().daemon().name("meshd-jit-warmup").start(JitWarmup::run);
-    }
-  }
-
-  @Override
-  public synchronized void detachTap(String port) {
-    AttachedTap tap = taps.get(port);
-    if (tap == null) {
-      flowCache.remove(port);
-    } else {
-      remove(tap);
-    }
-  }
-
-  /** Removes a port's devices. */
-  private void remove(AttachedTap tap) {
-    tap.device().deleteOnClose();
-    flowCache.disconnect(tap.attachment().port());
-    release(tap);
-    flowCache.remove(tap.attachment().port());
-  }
-
-  /** Called on a loop, so another thread does the work. */
-  private void gone(String port, TapDevice device) {
-    Thread.ofVirtual().name("meshd-tap-gone").start(() -> forget(port, device));
-  }
-
-  private synchronized void forget(String port, TapDevice device) {
-    AttachedTap tap = taps.get(port);
-    if (tap != null && tap.device() == device) {
-      LOG.info("device {} of port {} no longer exists", device.name(), port);
-      lostPorts++;
-      if (flowCache.isWhole(port)) {
-        release(tap);
-      } else {
-        remove(tap); // its veth is gone too, and the kernel must forget the port
-      }
     }
   }
 
@@ -418,7 +267,7 @@ public final class LoopDataplane implements Dataplane {
       flowCache.removeOrphans();
     }
     policies.tick();
-    forgetDeletedNamespaces();
+    taps.forgetDeletedNamespaces();
     checkPeers();
     // Before the first tables the kernel goes on with those of the process before.
     if (applied && flowCache.isUsed() && flowCache.renew(vteps, received())) {
@@ -449,62 +298,9 @@ public final class LoopDataplane implements Dataplane {
     portExchange.yieldToIpsec();
   }
 
-  /**
-   * Removes the ports whose namespaces others have deleted. An open TAP descriptor keeps its
-   * namespace alive, so the kernel reports nothing, and only the namespace's file is gone. When
-   * many end at once, some wait for the next turns.
-   */
-  private void forgetDeletedNamespaces() {
-    long start = System.nanoTime();
-    namespaceFolders.look();
-    if (!flowCache.isUsed() && namespaceParents().stream().noneMatch(namespaceFolders::changed)) {
-      return;
-    }
-    for (AttachedTap tap : List.copyOf(taps.values())) {
-      if (removeIfGone(tap) && System.nanoTime() - start >= REMOVAL_NANOS) {
-        namespaceFolders.forget();
-        return;
-      }
-    }
-  }
-
-  /** The folders that have the files of the ports' namespaces. */
-  private Set<Path> namespaceParents() {
-    if (namespaceParents == null) {
-      namespaceParents =
-          taps.values().stream().map(AttachedTap::folder).collect(Collectors.toSet());
-    }
-    return namespaceParents;
-  }
-
-  private boolean removeIfGone(AttachedTap tap) {
-    String port = tap.attachment().port();
-    if (namespaceFolders.changed(tap.folder()) && !tap.namespaceIsThere()) {
-      LOG.info("the network namespace of port {} no longer exists", port);
-    } else if (!flowCache.isWhole(port)) {
-      LOG.info("device {} of port {} no longer exists", tap.attachment().device(), port);
-    } else {
-      return false;
-    }
-    lostPorts++;
-    remove(tap);
-    return true;
-  }
-
-  /** Detaches a TAP, and closes its descriptor when no loop can use its number any more. */
-  private void release(AttachedTap tap) {
-    taps.remove(tap.attachment().port());
-    namespaceParents = null;
-    kept.drop(tap.attachment());
-    tap.readers().unregister();
-    swapTables();
-    slots.clear(tap.slot());
-    tap.close();
-  }
-
   @Override
   public synchronized long lostPorts() {
-    return lostPorts;
+    return taps.lostPorts();
   }
 
   @Override
@@ -525,7 +321,7 @@ public final class LoopDataplane implements Dataplane {
     balancer.use(tables::has);
     if (first) {
       portExchange.begin();
-      taps.values().forEach(tap -> tap.readers().register());
+      taps.startReading();
     }
   }
 
@@ -535,18 +331,9 @@ public final class LoopDataplane implements Dataplane {
     if (applied) {
       flowCache.forgetOthers(spec, vteps, prober.offloadResults(System.nanoTime()));
     }
-    tables =
-        tables.next(
-            spec,
-            port -> {
-              AttachedTap tap = taps.get(port);
-              return tap == null ? ForwardingTables.NO_SLOT : tap.slot();
-            },
-            balancer,
-            policies);
+    tables = tables.next(spec, taps::slotOf, balancer, policies);
     seals = sealTables.compile(spec);
-    @Nullable TapDevice[] devices = new TapDevice[slots.length()];
-    taps.values().forEach(tap -> devices[tap.slot()] = tap.device());
+    @Nullable TapDevice[] devices = taps.devicesBySlot();
     onAllLoops(loop -> loop.useForPorts(tables, seals, devices));
     onAllLoops(loop -> loop.use(tables, seals));
     replayWindows.keepOnly(seals);
@@ -614,8 +401,7 @@ public final class LoopDataplane implements Dataplane {
 
   @Override
   public synchronized ProbeStep tryFromPort(String port, Probe probe) throws IOException {
-    AttachedTap tap = taps.get(port);
-    return trial().fromPort(port, tap == null ? ForwardingTables.NO_SLOT : tap.slot(), probe);
+    return trial().fromPort(port, taps.slotOf(port), probe);
   }
 
   @Override
@@ -635,14 +421,8 @@ public final class LoopDataplane implements Dataplane {
   }
 
   private FrameDryRun trial() {
-    Map<Integer, String> ports = portsOfSlots();
+    Map<Integer, String> ports = taps.portsOfSlots();
     return new FrameDryRun(spec, tables, seals, slot -> ports.getOrDefault(slot, ""));
-  }
-
-  private Map<Integer, String> portsOfSlots() {
-    Map<Integer, String> ports = new HashMap<>();
-    taps.forEach((port, tap) -> ports.put(tap.slot(), port));
-    return ports;
   }
 
   @Override
@@ -681,7 +461,7 @@ public final class LoopDataplane implements Dataplane {
   private synchronized LoopCapture.Names names() {
     Map<Integer, IpAddress> byKey = new HashMap<>();
     vteps.forEach(vtep -> byKey.put(vtep.vtepKey(), vtep));
-    return new LoopCapture.Names(portsOfSlots()::get, key -> vtep(key, byKey));
+    return new LoopCapture.Names(taps.portsOfSlots()::get, key -> vtep(key, byKey));
   }
 
   /** Finds a VTEP by its key. An IPv4 key is the address itself, also outside the tables. */
@@ -730,11 +510,7 @@ public final class LoopDataplane implements Dataplane {
     portExchange.unshare();
     stop(group);
     loops.forEach(DataLoop::close);
-    taps.values().forEach(AttachedTap::close);
-    if (steering >= 0) {
-      Libc.close(steering);
-    }
-    taps.clear();
+    taps.close();
     policies.unshare();
     flowCache.close();
     balancer.close();
