@@ -64,7 +64,7 @@ final class PortExchange {
     shared = true; // also after a failure, which may leave some sockets open
     try {
       List<Integer> ports = Netns.callIo(flowCache.namespace(), () -> underlay.share(this::unread));
-      flowCache.leadAlsoTo(underlay.isBeside() ? ports : List.of());
+      flowCache.redirect().leadAlsoTo(underlay.isBeside() ? ports : List.of());
     } catch (IOException e) {
       LOG.warn("one data loop receives all VXLAN: {}", e.getMessage());
     }
@@ -76,7 +76,7 @@ final class PortExchange {
       return;
     }
     shared = false;
-    flowCache.leadAlsoTo(List.of());
+    flowCache.redirect().leadAlsoTo(List.of());
     try {
       var _ =
           Netns.callIo(
@@ -113,7 +113,7 @@ final class PortExchange {
     } else if (unused > SECONDS_UNUSED || flowCache.underIpsec()) {
       takeBack();
     } else {
-      flowCache.takePort();
+      flowCache.redirect().takePort();
     }
   }
 
@@ -133,7 +133,7 @@ final class PortExchange {
 
   private void giveToKernel() {
     try {
-      flowCache.leadTo(openNext());
+      flowCache.redirect().leadTo(openNext());
     } catch (IOException e) {
       refused = SECONDS_REFUSED;
       underlay.closeNext();
@@ -145,12 +145,12 @@ final class PortExchange {
       return;
     }
     exchange();
-    flowCache.takePort();
+    flowCache.redirect().takePort();
   }
 
   private void takeBack() {
     try {
-      flowCache.releasePort();
+      flowCache.redirect().releasePort();
       var _ = openNext();
     } catch (IOException e) {
       LOG.debug(
@@ -159,7 +159,7 @@ final class PortExchange {
       return;
     }
     unshare();
-    flowCache.leadBack();
+    flowCache.redirect().leadBack();
     exchange();
   }
 }

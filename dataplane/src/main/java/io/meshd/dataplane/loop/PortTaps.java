@@ -2,6 +2,7 @@ package io.meshd.dataplane.loop;
 
 import io.meshd.dataplane.TapAttachment;
 import io.meshd.dataplane.flowcache.FlowCache;
+import io.meshd.dataplane.flowcache.VethPorts;
 import io.meshd.dataplane.switching.ForwardingTables;
 import io.meshd.dataplane.sys.Libc;
 import io.meshd.dataplane.sys.Links;
@@ -80,14 +81,14 @@ final class PortTaps implements AutoCloseable {
             (attachment, device) -> {
               try {
                 String namespace = AttachedTap.namespaceOf(attachment.netns());
-                if (FlowCache.isBesideVeth(device.name())) {
-                  flowCache.connect(attachment.port());
+                if (VethPorts.isBesideVeth(device.name())) {
+                  flowCache.ports().connect(attachment.port());
                 }
                 addTap(attachment, namespace, device);
               } catch (IOException e) {
                 LOG.debug("{}: {}", attachment, e.getMessage());
                 kept.drop(attachment);
-                if (FlowCache.isBesideVeth(device.name())) {
+                if (VethPorts.isBesideVeth(device.name())) {
                   device.deleteOnClose(); // its veth is gone
                 }
                 device.close();
@@ -101,7 +102,7 @@ final class PortTaps implements AutoCloseable {
         && (old == null
             || isOutdated(old.device())
             || !old.serves(port)
-            || !flowCache.isWhole(port.port()))) {
+            || !flowCache.ports().isWhole(port.port()))) {
       detachTap(port.port());
       Links.delete(port.netns(), port.device());
     }
@@ -110,8 +111,8 @@ final class PortTaps implements AutoCloseable {
 
   /** Whether a new node port would get another kind of device. */
   private boolean isOutdated(TapDevice device) {
-    boolean veth = FlowCache.isBesideVeth(device.name());
-    return (veth ? flowCache.lease().isZero() : flowCache.mayMake())
+    boolean veth = VethPorts.isBesideVeth(device.name());
+    return (veth ? flowCache.lease().isZero() : flowCache.ports().mayMake())
         || (steering >= 0 && !device.isMultiQueue());
   }
 
@@ -126,17 +127,17 @@ final class PortTaps implements AutoCloseable {
     }
     String namespace = AttachedTap.namespaceOf(asked.netns());
     AttachedTap old = taps.get(asked.port());
-    if (old != null && old.serves(asked) && flowCache.isWhole(asked.port())) {
+    if (old != null && old.serves(asked) && flowCache.ports().isWhole(asked.port())) {
       return false;
     }
-    TapAttachment beside = mayBeVeth ? flowCache.prepare(asked) : null;
+    TapAttachment beside = mayBeVeth ? flowCache.ports().prepare(asked) : null;
     TapAttachment place = beside == null ? asked : beside;
     if (old != null && old.device().isAt(place.netns(), place.device())) {
       kept.drop(old.attachment());
       kept.keep(asked, old.device());
       taps.put(asked.port(), old.movedTo(asked, namespace));
       namespaceParents = null;
-      boolean newVeth = beside != null && flowCache.connect(asked.port());
+      boolean newVeth = beside != null && flowCache.ports().connect(asked.port());
       if (newVeth) {
         swapTables.run();
       }
@@ -152,7 +153,7 @@ final class PortTaps implements AutoCloseable {
     AttachedTap tap = addTap(asked, namespace, device);
     kept.keep(asked, device);
     if (beside != null) {
-      flowCache.connect(asked.port());
+      flowCache.ports().connect(asked.port());
     }
     swapTables.run();
     if (reading) {
@@ -165,7 +166,7 @@ final class PortTaps implements AutoCloseable {
   private AttachedTap addTap(TapAttachment asked, String namespace, TapDevice device) {
     int slot = slots.nextClearBit(0);
     slots.set(slot);
-    Path netns = FlowCache.isBesideVeth(device.name()) ? flowCache.namespace() : asked.netns();
+    Path netns = VethPorts.isBesideVeth(device.name()) ? flowCache.namespace() : asked.netns();
     TapReaders readers =
         new TapReaders(loops, netns, device, slot, () -> gone(asked.port(), device));
     AttachedTap tap = new AttachedTap(asked, namespace, slot, device, readers);
@@ -186,7 +187,7 @@ final class PortTaps implements AutoCloseable {
   /** Removes a port's devices. */
   private void remove(AttachedTap tap) {
     tap.device().deleteOnClose();
-    flowCache.disconnect(tap.attachment().port());
+    flowCache.ports().disconnect(tap.attachment().port());
     release(tap);
     flowCache.remove(tap.attachment().port());
   }
@@ -208,7 +209,7 @@ final class PortTaps implements AutoCloseable {
     if (tap != null && tap.device() == device) {
       LOG.info("device {} of port {} no longer exists", device.name(), port);
       lostPorts++;
-      if (flowCache.isWhole(port)) {
+      if (flowCache.ports().isWhole(port)) {
         release(tap);
       } else {
         remove(tap); // its veth is gone too, and the kernel must forget the port
@@ -248,7 +249,7 @@ final class PortTaps implements AutoCloseable {
     String port = tap.attachment().port();
     if (namespaceFolders.changed(tap.folder()) && !tap.namespaceIsThere()) {
       LOG.info("the network namespace of port {} no longer exists", port);
-    } else if (!flowCache.isWhole(port)) {
+    } else if (!flowCache.ports().isWhole(port)) {
       LOG.info("device {} of port {} no longer exists", tap.attachment().device(), port);
     } else {
       return false;
