@@ -13,7 +13,8 @@ import io.meshd.dataplane.vxlan.VxlanOverhead;
  *   <li>It never joins a message before the last one of its flow. So flows keep their order if the
  *       messages of a route are sent in the order of their numbers.
  *   <li>The pieces of a frame stay together, so that the receiver can coalesce them.
- *   <li>A datagram that must not be padded only joins the one just before it, of the same flow.
+ *   <li>A frame that must not be padded shares no message. Its receiver may have the eBPF fast
+ *       path, where single datagrams overtake a message that a virtual link delivers unsegmented.
  * </ul>
  *
  * <p>Datagrams and messages are numbered from 0. Owned by one loop.
@@ -41,7 +42,6 @@ final class MessagePlan {
   private int maxSegments = VxlanOverhead.MAX_SEGMENTS;
   private int datagramCount;
   private int messageCount;
-  private int lastFlow;
 
   /** What all datagrams of a message have in common. VTEP and lane are its route. */
   static final class Envelope {
@@ -109,16 +109,15 @@ final class MessagePlan {
     int bucket = ((flow + 127 * envelope.vtep) * 0x9e3779b1) >>> (Integer.SIZE - FLOW_BITS);
     int best = NONE;
     int least = NO_FIT;
-    for (int m = lastMessageOf[bucket]; m < messageCount && least > 0; m++) {
+    for (int m = lastMessageOf[bucket]; envelope.paddable && m < messageCount && least > 0; m++) {
       if (messages[m].envelope.same(envelope)) {
-        int cost = cost(messages[m], flow, length, pieces);
+        int cost = cost(messages[m], length, pieces);
         if (cost < least) {
           least = cost;
           best = m;
         }
       }
     }
-    lastFlow = flow;
     place(best == NONE ? open(envelope) : best, bucket, length);
   }
 
@@ -130,15 +129,11 @@ final class MessagePlan {
   }
 
   /** The padding that a frame adds to a message, or {@link #NO_FIT}. */
-  private int cost(Message message, int flow, int length, int pieces) {
+  private int cost(Message message, int length, int pieces) {
     int size = Math.max(message.size, length);
     int count = message.count + pieces;
     if (pieces > 1 && (length != message.size || !holds(count, count * size))) {
       return NO_FIT;
-    }
-    if (!message.envelope.paddable) {
-      boolean follows = flow == lastFlow && message.last == datagramCount - 1;
-      return follows && message.gaps() == 0 && fitsLast(message, length) ? 0 : NO_FIT;
     }
     int gaps = count * size - message.bytes - pieces * length;
     int inThisBatch = message.count + Math.min(pieces, CAPACITY - datagramCount);

@@ -122,6 +122,15 @@ class UnderlaySenderTest {
   }
 
   @Test
+  void framesForPossibleFastPathLeaveOneByOne() {
+    for (int i = 0; i < 20; i++) {
+      send(0, new Kind(0, false, false), 1, 100, 100);
+    }
+    flushAndCheck();
+    assertEquals(20, messages());
+  }
+
+  @Test
   void streamTakesOneMessagePerFrameAndNoPadding() {
     for (int i = 0; i < 20; i++) {
       send(0, new Kind(0, true, true), 7, 8900, 500);
