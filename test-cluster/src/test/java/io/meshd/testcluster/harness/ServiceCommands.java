@@ -81,7 +81,9 @@ public final class ServiceCommands {
 
   /** Updates a service and waits until new tasks, as many as before, have replaced all others. */
   public List<Task> update(String service, String... options) {
-    List<Task> before = running(service);
+    // A service has converged even if its tasks do not listen yet, so these count too.
+    List<Task> before =
+        all(service).stream().filter(task -> task.state().equals("Running")).toList();
     List<String> line = new ArrayList<>(List.of("service", "update", "-d"));
     line.addAll(List.of(options));
     line.add(service);
@@ -136,8 +138,10 @@ public final class ServiceCommands {
 
   /** Returns the running tasks that listen on all their published ports. */
   public List<Task> running(String service) {
+    // In this order: a task that starts between the two requests must not count as listening.
+    List<Task> tasks = all(service);
     Set<String> opening = opening();
-    return all(service).stream()
+    return tasks.stream()
         .filter(task -> task.state().equals("Running") && !opening.contains(task.id()))
         .toList();
   }

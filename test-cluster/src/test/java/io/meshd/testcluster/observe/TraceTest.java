@@ -53,6 +53,7 @@ class TraceTest {
     services.startIdle("empty", "--network", "traced", "--replicas", "0");
     services.startIdle("asker", "--network", "traced", "--constraint", "node.hostname==n1");
     services.awaitConverged("web", "kept", "asker");
+    services.awaitRunning("web", 2);
     asker = services.running("asker").getFirst();
     // The node that is traced knows both tasks.
     new PortClient(cluster, 8080).awaitPages(List.of("n1"), 10, 2);

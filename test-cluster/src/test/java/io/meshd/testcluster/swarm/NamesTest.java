@@ -58,6 +58,7 @@ class NamesTest {
     services.startIdle("local");
     services.startPageServer("mynginx", "-p", "8080:80");
     services.awaitConverged("testnginx", "rr", "asker", "stranger", "both", "local", "mynginx");
+    services.awaitTask("testnginx");
     for (Task task : services.awaitRunning("asker", 3)) {
       await().until(() -> dig(task, "rr").size() == 3);
       await().until(() -> dig(task, "tasks.testnginx").size() == 1);
