@@ -57,10 +57,17 @@ class ContainerAllowListTest {
         assertEquals(0, answers(cluster, "client", outside));
         assertEquals(0, answers(cluster, "n2", local));
         assertTrue(cluster.counter("n2", "host_ports.dropped.not_allowed") > 0);
-        String drops =
-            cluster.meshctl(words("flows --dropped --service listed --format {{.From}}>{{.To}}"));
-        assertTrue(drops.contains("10.99.0.254>listed *:8085"), drops);
-        assertTrue(drops.contains("10.99.0.254>listed *:8086"), drops);
+        String flows = "flows --dropped --service listed --format {{.From}}>{{.To}}";
+        await("both refusals are listed")
+            .until(
+                () -> {
+                  // n1 may not have listened yet. An answer fails the test immediately.
+                  assertEquals(0, answers(cluster, "client", outside));
+                  return cluster.meshctl(words(flows));
+                },
+                drops ->
+                    drops.contains("10.99.0.254>listed *:8085")
+                        && drops.contains("10.99.0.254>listed *:8086"));
         String trace = cluster.meshctl("n1", "trace", "client", "n2:8085").out();
         assertTrue(trace.contains("is not on the allow-list of 8085/tcp of service listed"), trace);
 

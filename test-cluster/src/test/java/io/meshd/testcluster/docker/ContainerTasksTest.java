@@ -212,9 +212,13 @@ class ContainerTasksTest {
                 .split(" ", -1));
     try {
       assertTrue(run.err().contains("WARNING: " + warning), run.toString());
-      String doctor = cluster.meshctl("n1", "doctor").out();
-      assertTrue(doctor.contains("container loose: " + warning), doctor);
-      assertFalse(doctor.contains("cannot query the name server"), doctor);
+      CommandWait.await("doctor's findings")
+          .untilAsserted(
+              () -> {
+                String doctor = cluster.meshctl("n1", "doctor").out();
+                assertTrue(doctor.contains("container loose: " + warning), doctor);
+                assertFalse(doctor.contains("cannot query the name server"), doctor);
+              });
     } finally {
       docker("n1", "rm", "-f", "loose");
     }

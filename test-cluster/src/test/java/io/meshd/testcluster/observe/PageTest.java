@@ -216,14 +216,14 @@ public class PageTest {
         "while sleep 1; do curl -sm1 web; done");
     awaitValue(text("#service-" + id("web") + " .badges"), "policyallow-list");
     awaitValue(text("#service-" + id("guest") + " .badges"), "");
-    await()
+    // A request also fails by its time limit, so it is repeated until n2 has recorded a refusal.
+    String refusal = "10.99.0.254 web 8080/tcp allow-list of web n2";
+    String table = "document.querySelector('#denied tbody').innerText.replace(/\\s/g, ' ')";
+    await(refusal)
         .until(
             () ->
-                cluster
-                    .sh("client", "curl -sm1 10.99.0.2:8080 || echo refused")
-                    .contains("refused"));
-    String table = "document.querySelector('#denied tbody').innerText.replace(/\\s/g, ' ')";
-    awaitValue(table + ".includes('10.99.0.254 web 8080/tcp allow-list of web n2')", "true");
+                !cluster.run("client", "curl", "-sm1", "10.99.0.2:8080").ok()
+                    && browser.value(table).contains(refusal));
     awaitValue(
         "/guest.1 [0-9.]+ web [0-9.]+ 80.tcp allow-from of web/.test(" + table + ")", "true");
     browser.value("scrollTo({top: 0, behavior: 'instant'})");
