@@ -37,6 +37,7 @@ public final class Logging {
     QueuedAppender lines = new QueuedAppender(encoder, System.err);
     lines.setContext(context);
     lines.setName(APPENDER);
+    lines.addFilter(new RepeatedPollFilter());
     lines.start();
     Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
     root.setLevel(Level.INFO);

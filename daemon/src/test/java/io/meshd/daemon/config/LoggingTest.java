@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.LoggingEvent;
+import ch.qos.logback.core.spi.FilterReply;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -81,6 +82,22 @@ class LoggingTest {
       assertEquals(
           Map.of("log.lost.audit", 0L, "log.lost.other", (long) missing), appender.counters());
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"FollowerRole, WARN, 4", "FollowerRole, ERROR, 120", "LeaderRole, WARN, 120"})
+  void onlyRepeatedFollowerWarningsAreLimitedToOnePerMinute(String role, String level, int lines) {
+    RepeatedPollFilter filter = new RepeatedPollFilter();
+    int passed = 0;
+    for (int second = 0; second < 120; second++) {
+      LoggingEvent event = new LoggingEvent();
+      event.setLoggerName("io.atomix.protocols.raft.roles." + role);
+      event.setLevel(Level.toLevel(level));
+      event.setInstant(Instant.ofEpochSecond(second));
+      event.setMessage("manager %d is unreachable".formatted(second % 2));
+      passed += filter.decide(event) == FilterReply.DENY ? 0 : 1;
+    }
+    assertEquals(lines, passed);
   }
 
   private static String format(@Nullable Throwable error) {

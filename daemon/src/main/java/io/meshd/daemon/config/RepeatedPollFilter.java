@@ -1,0 +1,35 @@
+package io.meshd.daemon.config;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.filter.Filter;
+import ch.qos.logback.core.spi.FilterReply;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Passes each distinct warning of a Raft follower once per minute. Without a quorum, Atomix polls
+ * the other managers about every second, and warns of each one that fails.
+ */
+final class RepeatedPollFilter extends Filter<ILoggingEvent> {
+  private static final String FOLLOWER = "io.atomix.protocols.raft.roles.FollowerRole";
+
+  private final Set<String> logged = new HashSet<>();
+  private long minute;
+
+  @Override
+  public FilterReply decide(ILoggingEvent event) {
+    boolean limited = FOLLOWER.equals(event.getLoggerName()) && Level.WARN.equals(event.getLevel());
+    return limited && isRepeated(event) ? FilterReply.DENY : FilterReply.NEUTRAL;
+  }
+
+  private synchronized boolean isRepeated(ILoggingEvent event) {
+    long current = TimeUnit.MILLISECONDS.toMinutes(event.getTimeStamp());
+    if (current != minute) {
+      minute = current;
+      logged.clear();
+    }
+    return !logged.add(event.getFormattedMessage());
+  }
+}
