@@ -139,8 +139,14 @@ record NodeInspection(
                 .toList(),
             forwarding.plumbing().bridges().firewall(),
             components.reconciler().problem(),
+            this::isLeaderless,
             alone,
             member.identity().locked()));
+  }
+
+  private boolean isLeaderless() {
+    MetricsSnapshot.Log log = member.log();
+    return log != null && !log.status().leaderKnown();
   }
 
   Map<String, Long> counters() {

@@ -339,6 +339,9 @@ class ManagersTest {
         "Error response from daemon: The swarm does not have a leader. It's possible that too few"
             + " managers are online. Make sure more than half of the managers are online.",
         cluster.meshctl("n1", "network", "create", "--driver", "overlay", "frozen").err());
+    awaitTrue(
+        "doctor names the lost quorum",
+        () -> cluster.meshctl("n1", "doctor", "--local").out().contains("lost its quorum"));
     List<String> alive = List.of("n1", "n4", "n5");
     assertServed(alive);
     String id = cluster.meshctl("n1", "info", "--format", "{{.Swarm.NodeID}}").orFail();

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +38,7 @@ import org.jspecify.annotations.Nullable;
  * @param servers of the tasks on this node
  * @param limitedClients clients with too many pending external DNS queries
  * @param reconcileProblem why the node does not match the state, or empty
+ * @param leaderless whether this node is an unlocked manager that knows no leader
  * @param alone whether no other node is examined now
  * @param locked whether this node is a locked manager, which cannot ask other nodes
  */
@@ -60,6 +62,7 @@ public record CheckContext(
     List<LimitedClient> limitedClients,
     HostFirewall firewall,
     String reconcileProblem,
+    BooleanSupplier leaderless,
     boolean alone,
     boolean locked) {
 

@@ -17,6 +17,7 @@ public final class NodeDoctor {
           new Named("vxlan", new PathCheck()),
           new Named("gossip", new GossipCheck()),
           new Named("control", new ControlCheck()),
+          new Named("quorum", new QuorumCheck()),
           new Named("bulk", new BulkCheck()),
           new Named("address", new AddressCheck()),
           new Named("certificate", new CertificateCheck()),
