@@ -60,6 +60,7 @@ final class DiskCheck implements Check {
               NodeRecord self = context.self();
               Notes notes = new Notes(context.hostname(), "disk");
               judge(context.dataDir(), self != null && self.manager(), notes);
+              CorruptFileFindings.report(context.dataDir(), notes);
               return notes.findings();
             });
     Thread.ofPlatform().daemon().name("doctor-disk").start(measurement);

@@ -10,6 +10,7 @@ import io.meshd.api.Checkups.Result;
 import io.meshd.api.Json;
 import io.meshd.api.Services.PortConfig;
 import io.meshd.daemon.control.NodeRequests;
+import io.meshd.daemon.host.disk.DurableFiles;
 import io.meshd.daemon.host.linux.DescriptorLimit;
 import io.meshd.daemon.host.linux.HostSubnets;
 import io.meshd.daemon.host.linux.ListeningSockets;
@@ -32,6 +33,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -51,6 +53,20 @@ class DoctorChecksTest {
       assertNotNull(finding.mend());
     }
     return finding;
+  }
+
+  @Test
+  void listsCorruptFilesThatWereSetAside(@TempDir Path data) throws IOException {
+    Path bridges = Files.createFile(data.resolve("bridges.json"));
+    Path task = Files.createDirectories(data.resolve("tasks/t1"));
+    CorruptFileFindings.report(data, notes);
+    assertEquals(List.of(), notes.findings());
+
+    DurableFiles.setAside(bridges, bridges);
+    DurableFiles.setAside(Files.createFile(task.resolve("task.json")), task);
+    CorruptFileFindings.report(data, notes);
+    assertEquals(Result.NOTE, only().result());
+    assertTrue(only().text().endsWith(": bridges.json.corrupt, tasks/t1.corrupt"), only().text());
   }
 
   /** Programs of the released version read Mend, and so do its nodes. */
