@@ -226,7 +226,7 @@ final class LivenessRule {
               ? judgeSelf(node, state, now)
               : judge(node, state, limit, isolated, now);
       if (verdict.status != node.status()
-          || (verdict.status == NodeState.UNKNOWN
+          || ((verdict.status == NodeState.UNKNOWN || verdict.status == NodeState.DOWN)
               && !Objects.equals(verdict.message, node.statusMessage()))) {
         changes.add(verdict);
       }
@@ -324,10 +324,14 @@ final class LivenessRule {
           alive && record.status() == NodeState.DISCONNECTED && !isKnownAlive(node, now);
       return early ? unchanged : new Verdict(id, NodeState.READY, null);
     }
-    if (record.status() == NodeState.DOWN) {
-      return unchanged;
-    }
     long silence = now - later(since, node.lastCall);
+    if (record.status() == NodeState.DOWN) {
+      // The reason changes at most once: each change restarts the time until the node is lost.
+      boolean outdated =
+          (NO_CONTROL.equals(record.statusMessage()) && !alive && now - node.gossipSince > limit)
+              || (NO_GOSSIP.equals(record.statusMessage()) && silence > limit);
+      return outdated ? new Verdict(id, NodeState.DOWN, FAILURE) : unchanged;
+    }
     if (alive && mayBeLocked(record, state)) {
       node.lastLocked = now;
       // The calls of a manager that is cut off from the leader come by a detour, and less often.

@@ -134,6 +134,23 @@ final class LivenessRuleTest {
   }
 
   @Test
+  void downNodeLosesItsReasonWhenItIsPoweredOff() {
+    set("n2", GossipStatus.ALIVE, false);
+    assertEquals(List.of("16 n2 DOWN"), pass(60));
+    set("n2", GossipStatus.DEAD, false);
+    assertEquals(List.of("17 n2 DOWN"), pass(60));
+    assertEquals("heartbeat failure", node("n2").statusMessage());
+
+    set("n2", GossipStatus.ALIVE, true);
+    assertEquals(List.of("1 n2 READY"), pass(60));
+    set("n2", GossipStatus.DEAD, true);
+    assertEquals(List.of("1 n2 silent", "17 n2 DOWN"), pass(60));
+    set("n2", GossipStatus.DEAD, false);
+    assertEquals(List.of("16 n2 DOWN"), pass(60));
+    assertEquals("heartbeat failure", node("n2").statusMessage());
+  }
+
+  @Test
   void callsKeepSuspectedNodeReady() {
     set("n2", GossipStatus.SUSPECT, true);
     set("n3", GossipStatus.UNKNOWN, true);
