@@ -134,7 +134,15 @@ public class Ipv6NodesTest {
         .untilAsserted(
             () -> {
               CommandResult result = cluster.meshctl("n1", "doctor");
-              assertTrue(result.ok() && result.out().contains("ok: 2 nodes"), result.toString());
+              String out = result.out();
+              if (Boolean.getBoolean("meshd.flowCache")) {
+                // The fast path needs an IPv4 underlay, so each node warns of that.
+                long warnings = out.lines().filter(l -> l.contains("path is unavailable")).count();
+                assertEquals(2, warnings, result.toString());
+                assertTrue(out.contains("0 errors, 2 warnings; 2 nodes"), result.toString());
+              } else {
+                assertTrue(result.ok() && out.contains("ok: 2 nodes"), result.toString());
+              }
             });
   }
 
