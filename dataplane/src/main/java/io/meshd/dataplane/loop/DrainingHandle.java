@@ -31,6 +31,9 @@ abstract class DrainingHandle implements EpollIoHandle {
    */
   static final int BUDGET_BYTES = 256 * 1024;
 
+  /** The result of a turn that {@link #BUDGET_BYTES} has ended. */
+  private static final int BULK = Integer.MAX_VALUE;
+
   /** Turns after which {@link #exchange} goes on; no socket's buffer has so many frames. */
   private static final int MOST_TURNS = 1000;
 
@@ -68,6 +71,11 @@ abstract class DrainingHandle implements EpollIoHandle {
    * @return frames read if nothing is left; otherwise at least {@link #BUDGET}
    */
   abstract int drain();
+
+  /** What {@link #drain} returns if it has used up a budget, and read so many bytes. */
+  static int unfinished(long bytes) {
+    return bytes >= BUDGET_BYTES ? BULK : BUDGET;
+  }
 
   /** The CPU that the last frame to be read came from; -1 if unknown. */
   abstract int producer();
@@ -140,10 +148,14 @@ abstract class DrainingHandle implements EpollIoHandle {
     boolean more = found >= BUDGET;
     if (more) {
       still.submit(NEXT_TURN);
-    } else if (behind) {
-      still.submit(READABLE);
+      scheduler.hasMore(behind && found == BULK, to);
     } else {
-      scheduler.wokenFrom(cpu, to);
+      if (behind) {
+        still.submit(READABLE);
+      } else {
+        scheduler.wokenFrom(cpu, to);
+      }
+      scheduler.drained(found);
     }
     behind = more;
   }

@@ -6,6 +6,7 @@ import io.meshd.dataplane.sys.Scheduling;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.LockSupport;
 
 /** Applies {@link SchedulingPolicy} to the thread of one loop. Used by that thread only. */
 public final class LoopScheduler {
@@ -15,9 +16,12 @@ public final class LoopScheduler {
   private final boolean realtimeWanted;
   private final SchedulingPolicy policy;
   private final CpuAffinity affinity = new CpuAffinity();
+  private final Runnable pause = this::pause;
   private Mode mode = Mode.LIGHT;
   private boolean realtime;
   private boolean timerSet;
+  private boolean pausePlanned;
+  private boolean skipPause;
 
   private LoopScheduler(ScheduledExecutorService loop, boolean realtimeWanted, LongAdder worked) {
     this.loop = loop;
@@ -53,6 +57,35 @@ public final class LoopScheduler {
     if (realtime && mode == Mode.LIGHT) {
       affinity.woken(cpu, now);
     }
+  }
+
+  /** Tells that a turn has read all frames of its descriptor. */
+  void drained(int frames) {
+    if (SchedulingPolicy.pausesAfter(mode, frames) && !pausePlanned) {
+      pausePlanned = true;
+      loop.execute(pause); // after the other descriptors that are ready
+    }
+  }
+
+  /**
+   * Tells that a turn has left frames to read.
+   *
+   * @param backlog as {@link SchedulingPolicy#backlog} defines it
+   */
+  void hasMore(boolean backlog, long now) {
+    skipPause = true;
+    if (backlog) {
+      policy.backlog(now);
+      update(now);
+    }
+  }
+
+  private void pause() {
+    if (!skipPause) {
+      LockSupport.parkNanos(SchedulingPolicy.PAUSE);
+    }
+    pausePlanned = false;
+    skipPause = false;
   }
 
   private void update(long now) {

@@ -9,18 +9,27 @@ import java.util.function.LongSupplier;
  * Decides how a loop that forwards traffic is scheduled; {@link LoopScheduler} applies that.
  *
  * <p>A loop that preempts its senders has the lowest latency, but wakes up for every frame, which
- * costs more than forwarding it. A loop that waits until they sleep finds a batch. So the load of
- * each {@link #WINDOW} selects a mode:
+ * costs more than forwarding it. A loop that waits until they sleep finds a batch. So there are
+ * three modes:
  *
  * <pre>
- * mode    load                                  data loop                     proxy loop
- * LIGHT   all loops use under a third of a CPU  SCHED_RR on the sender's CPU  SCHED_OTHER
- * STREAM  more than that                        SCHED_RR on any CPU           SCHED_OTHER
- * BATCH   concurrent flows, or overload         SCHED_BATCH                   SCHED_BATCH
+ * mode    data loop                                      proxy loop
+ * LIGHT   SCHED_RR on the sender's CPU                   SCHED_OTHER
+ * STREAM  SCHED_RR on any CPU, with a PAUSE after bursts SCHED_OTHER
+ * BATCH   SCHED_BATCH                                    SCHED_BATCH
  * </pre>
  *
- * <p>{@link ConcurrencyCounter} says what is concurrent. A loop is overloaded if it works most of
- * the time, or if all loops do so on all CPUs; as a realtime thread it would starve the tasks.
+ * <p>The load is measured in each {@link #WINDOW}. The first of these that was seen within {@link
+ * #HOLD} selects the mode, which otherwise is LIGHT:
+ *
+ * <ol>
+ *   <li>Overload: BATCH. The loop uses most of a CPU, or all loops most of all CPUs. As a realtime
+ *       thread it would starve the tasks.
+ *   <li>A {@link #backlog} of large frames: STREAM. Bulk senders do not sleep, so a loop that
+ *       waited for them would let a queue grow in front of all other flows.
+ *   <li>Concurrent flows, as {@link ConcurrencyCounter} defines them: BATCH.
+ *   <li>All loops together use more than a third of a CPU: STREAM.
+ * </ol>
  *
  * <p>BATCH is only for a loop that uses a tenth of a CPU. One that uses less has little to save, or
  * is kept waiting by CPU-hungry tasks, and in both cases gets its priority back.
@@ -39,6 +48,9 @@ final class SchedulingPolicy {
   /** How long a mode lasts after the last window that called for it. */
   static final long HOLD = Duration.ofMillis(250).toNanos();
 
+  /** Lets more frames of a stream arrive, as a network card waits before it interrupts. */
+  static final long PAUSE = 100_000;
+
   private static final int CONCURRENT_PER_WINDOW = 50;
   private static final int BATCH_CPU_PERCENT = 10;
   private static final int LIGHT_PERCENT = 33;
@@ -47,8 +59,10 @@ final class SchedulingPolicy {
   private final LongSupplier cpuTime;
   private final LongAdder allWorked;
   private final int cpus;
-  private long streamUntil;
-  private long batchUntil;
+  private long overloadUntil;
+  private long backlogUntil;
+  private long concurrentUntil;
+  private long busyUntil;
 
   // The current window.
   private long start;
@@ -65,17 +79,35 @@ final class SchedulingPolicy {
     this.cpuTime = cpuTime;
     this.allWorked = allWorked;
     this.cpus = cpus;
-    streamUntil = now;
-    batchUntil = now;
+    overloadUntil = now;
+    backlogUntil = now;
+    concurrentUntil = now;
+    busyUntil = now;
     start = now;
     allWorkedBefore = allWorked.sum();
   }
 
   Mode mode(long now) {
-    if (now - batchUntil < 0) {
+    if (now - overloadUntil < 0) {
       return Mode.BATCH;
     }
-    return now - streamUntil < 0 ? Mode.STREAM : Mode.LIGHT;
+    if (now - backlogUntil < 0) {
+      return Mode.STREAM;
+    }
+    if (now - concurrentUntil < 0) {
+      return Mode.BATCH;
+    }
+    return now - busyUntil < 0 ? Mode.STREAM : Mode.LIGHT;
+  }
+
+  /** Frames that come one at a time, as requests and responses do, cause no pause. */
+  static boolean pausesAfter(Mode mode, int frames) {
+    return mode == Mode.STREAM && frames > 1;
+  }
+
+  /** Tells that a descriptor had another turn's worth of bytes after an unfinished turn. */
+  void backlog(long now) {
+    backlogUntil = now + HOLD;
   }
 
   /** Counts one turn, which includes any time for which the thread was preempted. */
@@ -95,13 +127,16 @@ final class SchedulingPolicy {
     long own = worked / percent;
     long all = (allWorkedNow - allWorkedBefore) / percent;
     long cpu = (cpuTimeNow - cpuTimeBefore) / percent;
-    boolean overloaded = Math.max(own, all / cpus) > OVERLOAD_PERCENT;
+    boolean overloaded = Math.max(Math.min(own, cpu), all / cpus) > OVERLOAD_PERCENT;
     boolean manyFlows = concurrent * WINDOW / (now - start) >= CONCURRENT_PER_WINDOW;
     if (Math.max(own, all) > LIGHT_PERCENT) {
-      streamUntil = now + HOLD;
+      busyUntil = now + HOLD;
     }
-    if ((manyFlows || overloaded) && cpu >= BATCH_CPU_PERCENT) {
-      batchUntil = now + HOLD;
+    if (manyFlows && cpu >= BATCH_CPU_PERCENT) {
+      concurrentUntil = now + HOLD;
+    }
+    if (overloaded && cpu >= BATCH_CPU_PERCENT) {
+      overloadUntil = now + HOLD;
     }
     start = now;
     worked = 0;

@@ -58,6 +58,30 @@ class SchedulingPolicyTest {
   }
 
   @Test
+  void backlogOutranksConcurrentFlows() {
+    assertEquals(Mode.BATCH, window(64, 100, 40, 0));
+    policy.backlog(now);
+    assertEquals(Mode.STREAM, policy.mode(now));
+    for (int i = 1; i < HOLD / WINDOW; i++) {
+      assertEquals(Mode.STREAM, window(64, 40, 40, 0));
+    }
+    assertEquals(Mode.BATCH, window(64, 40, 40, 0));
+  }
+
+  @Test
+  void overloadOutranksBacklog() {
+    window(1, 100, 100, 0);
+    policy.backlog(now);
+    assertEquals(Mode.BATCH, policy.mode(now));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"STREAM, 2, true", "STREAM, 1, false", "LIGHT, 2, false", "BATCH, 2, false"})
+  void pausesOnlyAfterBurstOfStream(Mode mode, int frames, boolean pauses) {
+    assertEquals(pauses, SchedulingPolicy.pausesAfter(mode, frames));
+  }
+
+  @Test
   void loopThatWaitsForCpuGetsItsPriorityBack() {
     assertEquals(Mode.BATCH, window(64, 100, 100, 0));
     for (int i = 0; i < HOLD / WINDOW; i++) {
