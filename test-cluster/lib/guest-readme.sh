@@ -22,7 +22,9 @@ upgrade_scenario() {
   step install_previous_release
   step type_cluster_commands
   step check_readme_services
+  step open_connections
   step upgrade_nodes
+  step check_open_connections
   step check_readme_services
   step check_client_address
 }
@@ -157,6 +159,33 @@ check_client_address() {
 logs_client_address() { # NODE
   on client curl -fs -m 120 "http://$(ip_of "$1"):8081/through-$1" &&
     manager service logs --raw shop_web | grep "^$CLIENT_IP .*/through-$1 "
+}
+
+# Two connections through each node, because the service has two tasks.
+open_connections() {
+  local name
+  for name in n{1,2,3}.{1,2}; do
+    hold_request "${name%.*}" >"$RUN/connection.$name" 2>&1 3>&- &
+    eventually grep -x connected "$RUN/connection.$name"
+  done
+  check_readme_services # a node that serves later connections has accepted these
+}
+# hold_request NODE: begins a request, and completes it after the upgrade. Unlike nginx, Python's server has no timeout.
+hold_request() {
+  on client bash -ec '
+    exec 5<>"/dev/tcp/$0/8080"
+    printf "GET / HTTP/1.0\r\n" >&5
+    echo connected
+    until [ -e "$1" ]; do sleep 1; done
+    if read -t 0 -u 5; then echo "the connection ended during the upgrade"; exit 1; fi
+    printf "\r\n" >&5
+    cat <&5' "$(ip_of "$1")" "$RUN/upgraded"
+}
+
+check_open_connections() {
+  local output
+  touch "$RUN/upgraded"
+  for output in "$RUN"/connection.*; do PATIENCE=300 eventually prints '</html>' cat "$output"; done
 }
 
 upgrade_nodes() {
