@@ -19,8 +19,8 @@ import java.util.function.LongSupplier;
  * BATCH   SCHED_BATCH                                    SCHED_BATCH
  * </pre>
  *
- * <p>The load is measured in each {@link #WINDOW}. The first of these that was seen within {@link
- * #HOLD} selects the mode, which otherwise is LIGHT:
+ * <p>The load is measured in each {@link #WINDOW}. The first of these that was seen recently
+ * selects the mode, which otherwise is LIGHT:
  *
  * <ol>
  *   <li>Overload: BATCH. The loop uses most of a CPU, or all loops most of all CPUs. As a realtime
@@ -47,6 +47,9 @@ final class SchedulingPolicy {
 
   /** How long a mode lasts after the last window that called for it. */
   static final long HOLD = Duration.ofMillis(250).toNanos();
+
+  /** Longer, because a realtime loop rarely has a backlog, so it takes a new queue to find one. */
+  static final long BACKLOG_HOLD = Duration.ofSeconds(1).toNanos();
 
   /** Lets more frames of a stream arrive, as a network card waits before it interrupts. */
   static final long PAUSE = 100_000;
@@ -107,7 +110,7 @@ final class SchedulingPolicy {
 
   /** Tells that a descriptor had another turn's worth of bytes after an unfinished turn. */
   void backlog(long now) {
-    backlogUntil = now + HOLD;
+    backlogUntil = now + BACKLOG_HOLD;
   }
 
   /** Counts one turn, which includes any time for which the thread was preempted. */

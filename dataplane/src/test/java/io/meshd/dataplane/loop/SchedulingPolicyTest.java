@@ -62,7 +62,7 @@ class SchedulingPolicyTest {
     assertEquals(Mode.BATCH, window(64, 100, 40, 0));
     policy.backlog(now);
     assertEquals(Mode.STREAM, policy.mode(now));
-    for (int i = 1; i < HOLD / WINDOW; i++) {
+    for (int i = 1; i < SchedulingPolicy.BACKLOG_HOLD / WINDOW; i++) {
       assertEquals(Mode.STREAM, window(64, 40, 40, 0));
     }
     assertEquals(Mode.BATCH, window(64, 40, 40, 0));
