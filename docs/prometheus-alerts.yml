@@ -49,6 +49,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} swarm nodes are down"
+      - alert: MeshdNodesUnknown
+        expr: meshd_cluster_nodes{state="unknown"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} swarm nodes have the status Unknown and get no new tasks"
+          description: "A disk may be full, or a manager locked. `meshctl node inspect` shows the reason."
       - alert: MeshdTasksPending
         expr: meshd_cluster_tasks{state="pending"} > 0
         for: 5m
@@ -120,6 +127,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is failing external DNS queries"
           description: "The node's DNS resolvers are not responding, or tasks that are only on internal networks are querying external names."
+      - alert: MeshdLogLinesLost
+        expr: increase(meshd_lost_log_lines_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "meshd on {{ $labels.instance }} is dropping log lines: {{ $labels.kind }}"
+          description: "Nothing reads meshd's standard error. Check journald on the node."
       - alert: MeshdDescriptors
         expr: process_open_fds{job="meshd"} / process_max_fds{job="meshd"} > 0.8
         for: 5m
