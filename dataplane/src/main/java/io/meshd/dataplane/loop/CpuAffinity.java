@@ -11,7 +11,7 @@ import java.time.Duration;
  * <p>Used by its loop only.
  */
 final class CpuAffinity {
-  /** Wake-ups from one other CPU, and from no third, before the loop moves there. */
+  /** Wake-ups from one other CPU, and from no third, before a bound loop moves there. */
   static final int WAKES_TO_MOVE = 8;
 
   static final long SHORTEST_STAY = Duration.ofMillis(10).toNanos();
@@ -29,11 +29,13 @@ final class CpuAffinity {
     if (cpu == cpus.current()) {
       return; // responses to frames that the loop delivers come from its own CPU
     }
-    if (cpu != candidate) {
+    // Unbound loops that wake each other keep swapping CPUs, so any one will do at first.
+    if (bound && cpu != candidate) {
       candidate = cpu;
       wakes = 1;
     } else if (++wakes >= WAKES_TO_MOVE && (!bound || now - movedAt >= SHORTEST_STAY)) {
       candidate = NONE;
+      wakes = 0;
       if (cpus.bind(cpu)) {
         bound = true;
         movedAt = now;

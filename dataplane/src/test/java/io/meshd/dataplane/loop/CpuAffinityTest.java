@@ -29,6 +29,17 @@ class CpuAffinityTest {
   }
 
   @Test
+  void bindsLoopThatKeepsSwappingCpusWithItsSender() {
+    assumeTrue(cpus.count() > 1, "there is only one CPU");
+    int[] two = IntStream.range(0, 1024).filter(cpus::bind).limit(2).toArray();
+    for (int wake = 1; wake <= WAKES_TO_MOVE; wake++) {
+      cpus.bind(two[1 - wake % 2]);
+      affinity.woken(two[wake % 2], 0);
+    }
+    assertEquals(two[WAKES_TO_MOVE % 2], cpus.current());
+  }
+
+  @Test
   void followsSteadySenderUntilReleased() {
     assumeTrue(cpus.count() > 1, "there is only one CPU");
     int[] two = IntStream.range(0, 1024).filter(cpus::bind).limit(2).toArray();
