@@ -27,7 +27,6 @@ package_of() {
     dockerd | docker-proxy) echo docker.io ;;
     etcd) echo etcd-server ;;
     find) echo findutils ;;
-    gnuplot) echo gnuplot-nox ;;
     htpasswd) echo apache2-utils ;;
     ip) echo iproute2 ;;
     mke2fs) echo e2fsprogs ;;

@@ -37,7 +37,6 @@ final class BalancedSwitch implements AutoCloseable {
   private final MemorySegment memory = Arena.ofAuto().allocate(256, 64);
   private final LoadBalancer balancer;
   private final VirtualSwitch virtualSwitch;
-  private ForwardingTables tables;
 
   /**
    * @param file of the flow table; null keeps the table in the memory of this process
@@ -45,13 +44,9 @@ final class BalancedSwitch implements AutoCloseable {
    */
   BalancedSwitch(int backends, @Nullable Path file, int capacity) throws IOException {
     balancer = LoadBalancer.open(file, capacity, System::nanoTime);
-    tables = ForwardingTables.compile(specWithBackends(backends), Integer::parseInt, balancer);
+    ForwardingTables tables =
+        ForwardingTables.compile(specWithBackends(backends), Integer::parseInt, balancer);
     virtualSwitch = new VirtualSwitch(tables, balancer, new LoopCounters());
-  }
-
-  void use(ForwardingSpec spec) {
-    tables = tables.next(spec, Integer::parseInt, balancer);
-    virtualSwitch.use(tables);
   }
 
   /** Opens the connections {@code from} to {@code to}: each sends a SYN and becomes a new flow. */
@@ -101,7 +96,7 @@ final class BalancedSwitch implements AutoCloseable {
         memory, tcp, InternetChecksum.add(pseudo, memory, tcp, TcpHeader.MIN_LENGTH));
   }
 
-  static ForwardingSpec specWithBackends(int count) {
+  private static ForwardingSpec specWithBackends(int count) {
     List<ForwardingSpec.LocalPort> ports = new ArrayList<>();
     for (int i = 0; i < CLIENTS; i++) {
       ports.add(new ForwardingSpec.LocalPort(Integer.toString(i), address(FIRST_CLIENT + i)));
