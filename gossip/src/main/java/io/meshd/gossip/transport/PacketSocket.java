@@ -24,6 +24,9 @@ final class PacketSocket {
   private static final int MAX_DATAGRAM_BYTES = 1 << 16;
   private static final int SOCKET_BUFFER_BYTES = 1 << 20;
 
+  /** Each turn of the loop serves all streams and timers; Netty would read only one datagram. */
+  private static final int DATAGRAMS_PER_TURN = 64;
+
   // One pooled chunk of 512 KiB holds eight datagrams of any size. Netty's default allocator would
   // allocate native memory for each datagram.
   private static final int PAGE_BYTES = 1 << 13;
@@ -53,7 +56,9 @@ final class PacketSocket {
             .option(ChannelOption.SO_RCVBUF, SOCKET_BUFFER_BYTES)
             .option(ChannelOption.ALLOCATOR, BUFFERS)
             .option(
-                ChannelOption.RECVBUF_ALLOCATOR, new FixedRecvByteBufAllocator(MAX_DATAGRAM_BYTES))
+                ChannelOption.RECVBUF_ALLOCATOR,
+                new FixedRecvByteBufAllocator(MAX_DATAGRAM_BYTES)
+                    .maxMessagesPerRead(DATAGRAMS_PER_TURN))
             .handler(new Handler(receiver))
             .bind(bind)
             .awaitUninterruptibly();
