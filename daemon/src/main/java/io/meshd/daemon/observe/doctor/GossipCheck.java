@@ -5,7 +5,7 @@ import io.meshd.daemon.observe.doctor.CheckContext.Reached;
 import io.meshd.daemon.state.NodeRecord;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -22,6 +22,7 @@ final class GossipCheck implements Check {
   private static final Duration ANSWER = Duration.ofSeconds(2);
   private static final Duration LIMIT = Duration.ofMillis(5500);
   private static final int SERIES = 20;
+  private static final int RETRIES = 2;
   private static final Duration SPACING = Duration.ofMillis(20);
 
   static final String LOSS_FIX =
@@ -31,7 +32,7 @@ final class GossipCheck implements Check {
   public void run(CheckContext context, Notes notes) throws InterruptedException {
     int port = context.gossipPort();
     int answering = 0;
-    List<NodeRecord> silent = new ArrayList<>();
+    Map<NodeRecord, Reached> failed = new LinkedHashMap<>();
     // Results count even if their series does not end in time.
     Map<NodeRecord, List<Reached>> results = new ConcurrentHashMap<>();
     NodeRequests.Question<NodeRecord, List<Reached>> series =
@@ -44,31 +45,41 @@ final class GossipCheck implements Check {
       if (reach.udp() && reach.tcp()) {
         answering++;
         judgeLoss(answer.target(), pings, notes.of("loss"));
-      } else if (reach.udp() || reach.tcp()) {
-        notes.error(
-            "%s does not respond on %s %d, but does on the other protocol"
-                .formatted(CheckContext.label(answer.target()), reach.udp() ? "TCP" : "UDP", port),
-            fix(port));
       } else {
-        silent.add(answer.target());
+        failed.put(answer.target(), reach);
       }
     }
-    Set<NodeRecord> slow = TcpProbe.accepting(silent, _ -> port);
-    for (NodeRecord node : silent) {
-      if (slow.contains(node)) {
-        notes.warning(
-            "TCP %d of %s is open, but its meshd does not respond"
-                .formatted(port, CheckContext.label(node)),
-            CheckContext.SLOW_FIX);
-      } else {
-        notes.error(
-            "%s does not respond on UDP or TCP %d".formatted(CheckContext.label(node), port),
-            fix(port));
-      }
-    }
+    judgeFailures(failed, port, notes);
     if (notes.isEmpty()) {
       notes.ok("UDP and TCP %d of %s respond (%d)".formatted(port, context.peersText(), answering));
     }
+  }
+
+  /** A node whose kernel accepts the connection is busy, and not behind a firewall. */
+  static void judgeFailures(Map<NodeRecord, Reached> failed, int port, Notes notes)
+      throws InterruptedException {
+    List<NodeRecord> withoutStream =
+        failed.entrySet().stream()
+            .filter(entry -> !entry.getValue().tcp())
+            .map(Map.Entry::getKey)
+            .toList();
+    Set<NodeRecord> slow = TcpProbe.accepting(withoutStream, _ -> port);
+    failed.forEach(
+        (node, reach) -> {
+          String label = CheckContext.label(node);
+          if (slow.contains(node)) {
+            notes.warning(
+                "TCP %d of %s is open, but its meshd does not respond".formatted(port, label),
+                CheckContext.SLOW_FIX);
+          } else if (reach.udp() || reach.tcp()) {
+            notes.error(
+                "%s does not respond on %s %d, but does on the other protocol"
+                    .formatted(label, reach.udp() ? "TCP" : "UDP", port),
+                fix(port));
+          } else {
+            notes.error("%s does not respond on UDP or TCP %d".formatted(label, port), fix(port));
+          }
+        });
   }
 
   private static String fix(int port) {
@@ -90,8 +101,11 @@ final class GossipCheck implements Check {
   private static List<Reached> reach(CheckContext context, NodeRecord node, List<Reached> pings)
       throws IOException, InterruptedException {
     ping(context, node, 1, pings);
-    if (!pings.getFirst().udp() || !pings.getFirst().tcp() || context.lostProbesTo(node)) {
+    Reached first = pings.getFirst();
+    if ((first.tcp() && !first.udp()) || context.lostProbesTo(node)) {
       ping(context, node, SERIES, pings);
+    } else if (!first.tcp()) {
+      ping(context, node, RETRIES, pings); // the streams of a series would overload a busy node
     }
     return pings;
   }

@@ -33,7 +33,7 @@ class ControlCheckTest {
         .toList();
   }
 
-  private static NodeRecord onLoopback(int port) {
+  static NodeRecord onLoopback(int port) {
     NodeRecord node = nodes(1).getFirst();
     return new NodeRecord(
         node.id(),
