@@ -37,7 +37,8 @@ import org.pcollections.PMap;
  *   <li>A task that its node has withdrawn counts again only if the node announces it again, so an
  *       old state never revives it.
  *   <li>Whether an endpoint takes connections is what its node announced last. But if the state
- *       wants the task to end, that has priority.
+ *       wants the task to end, that has priority. A new task is ready as soon as either says so
+ *       ({@link Heard#STARTING}), because the same state may end its predecessor.
  *   <li>The state also counts for everything that a node has not announced yet: after a start,
  *       while it is disconnected, and where gossip is blocked.
  * </ul>
@@ -78,6 +79,8 @@ final class LiveState {
   enum Heard {
     /** It saw the task come, or before its start, and still waits for the announcement. */
     AWAITED,
+    /** It saw the task come, and the task is announced, but not yet as ready. */
+    STARTING,
     /** The task is announced, or its node's announcements are not known. */
     PRESENT,
     /** The last complete list of its node lacked the task. */
@@ -106,13 +109,17 @@ final class LiveState {
     if (task.status().state().terminal() || !isOtherNode(task.nodeId())) {
       return null;
     }
+    boolean awaited =
+        before == null ? !(firstState && task.status().started()) : before == Heard.AWAITED;
     if (isAnnounced(task)) {
-      return Heard.PRESENT;
+      return (awaited || before == Heard.STARTING) && isAnnouncedAsUnready(task)
+          ? Heard.STARTING
+          : Heard.PRESENT;
     }
-    if (before == null && !(firstState && task.status().started())) {
+    if (awaited) {
       return Heard.AWAITED;
     }
-    if (before != null && before != Heard.PRESENT) {
+    if (before == Heard.WITHDRAWN) {
       return before;
     }
     // Gossip hides the records of a dead node, which has withdrawn nothing.
@@ -133,6 +140,18 @@ final class LiveState {
       named |= onNetwork != null;
     }
     return named;
+  }
+
+  /** The announcements on a task's networks arrive in any order, so one of them is enough. */
+  private boolean isAnnouncedAsUnready(TaskRecord task) {
+    for (Attachment attachment : task.attachments()) {
+      Map<String, Presence> onNetwork = facts.announced(task.nodeId(), attachment.networkId());
+      Presence presence = onNetwork == null ? null : onNetwork.get(task.id());
+      if (presence != null && presence.answers() == Answers.NOTHING) {
+        return true;
+      }
+    }
+    return false;
   }
 
   PMap<String, EndpointRecord> endpoints() {
@@ -208,8 +227,12 @@ final class LiveState {
       return withAnswers(
           present.with(task.desiredState(), task.status().withOpenPorts(null)), null);
     }
-    // The announcement never comes if gossip is blocked.
-    boolean byState = heard == Heard.AWAITED && announced == null && !preserves(task);
+    // The announcement may be slower than the state, and never comes if gossip is blocked.
+    boolean pending =
+        announced == null
+            ? heard == Heard.AWAITED
+            : heard != Heard.PRESENT && announced.answers() == Answers.NOTHING;
+    boolean byState = pending && !preserves(task);
     return hasAnnouncement && !byState ? withAnswers(present, announced) : present;
   }
 

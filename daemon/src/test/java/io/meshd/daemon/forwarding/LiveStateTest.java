@@ -156,6 +156,34 @@ class LiveStateTest {
     assertEquals(List.of(), withdrawn.attachments());
   }
 
+  /** The same state may end the task's predecessor, which would leave the service without any. */
+  @Test
+  void taskServesWhenItsStateOvertakesTheAnnouncementOfItsReadiness() {
+    PeerFacts unready = facts(Map.of(task, new Presence("10.0.1.4", MAC, Answers.NOTHING, 0)));
+    PeerFacts ready = facts(Map.of(task, new Presence("10.0.1.4", MAC, Answers.NEW_FLOWS, 1)));
+    WholeLiveState node = new WholeLiveState("n1");
+    cluster.status(task, TaskState.STARTING);
+    assertFalse(task(node.next(cluster.state(), unready), task).serving());
+
+    cluster.status(task, TaskState.RUNNING);
+    assertTrue(task(node.next(cluster.state(), unready), task).serving());
+    assertTrue(task(node.next(cluster.state(), ready), task).serving());
+    assertFalse(task(node.next(cluster.state(), unready), task).serving(), "no longer ready");
+  }
+
+  @Test
+  void taskThatWasNeverAnnouncedAsReadyCanBeWithdrawn() {
+    PeerFacts unready = facts(Map.of(task, new Presence("10.0.1.4", MAC, Answers.NOTHING, 0)));
+    WholeLiveState node = new WholeLiveState("n1");
+    cluster.status(task, TaskState.STARTING);
+    var _ = node.next(cluster.state(), unready);
+
+    cluster.status(task, TaskState.RUNNING);
+    TaskRecord withdrawn = task(node.next(cluster.state(), facts(Map.of())), task);
+    assertFalse(withdrawn.serving());
+    assertEquals(List.of(), withdrawn.attachments());
+  }
+
   @Test
   void taskKeepsItsSecondAddressWhileOnlyTheFirstIsAnnounced() {
     String other = cluster.network(2, Map.of());
@@ -178,7 +206,9 @@ class LiveStateTest {
     var _ = node.next(cluster.state(), facts);
 
     cluster.status(both, TaskState.RUNNING);
-    assertEquals(2, task(node.next(cluster.state(), facts), both).attachments().size());
+    TaskRecord running = task(node.next(cluster.state(), facts), both);
+    assertEquals(2, running.attachments().size());
+    assertTrue(running.serving());
   }
 
   @Test
