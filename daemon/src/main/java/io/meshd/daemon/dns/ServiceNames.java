@@ -31,8 +31,8 @@ final class ServiceNames {
   /** Backends on the network that take new connections, by service. */
   private final Map<String, List<ServiceBackend>> backends = new HashMap<>();
 
-  /** Tasks on the network that run, but listen on no published port yet, by service. */
-  private final Map<String, List<ServiceBackend>> starting = new HashMap<>();
+  /** Tasks on the network that count only while no task is ready, by service. */
+  private final Map<String, List<ServiceBackend>> fallbacks = new HashMap<>();
 
   /** Names that only outdated tasks still have for their service, by service. */
   private final Map<String, Set<String>> earlierNames = new HashMap<>();
@@ -70,11 +70,11 @@ final class ServiceNames {
     }
   }
 
-  /** Adds a task that runs, but listens on no published port yet. */
-  void addStarting(TaskRecord task) {
+  /** Adds a task that runs, but listens on no published port yet or is being replaced. */
+  void addFallback(TaskRecord task) {
     for (Attachment attachment : task.attachments()) {
       if (attachment.networkId().equals(networkId)) {
-        add(starting, task.serviceId(), attachment, task.name(), task.nodeId());
+        add(fallbacks, task.serviceId(), attachment, task.name(), task.nodeId());
       }
     }
   }
@@ -137,13 +137,13 @@ final class ServiceNames {
 
   /**
    * The service's backends on the network. If the service has no ready task on any network, its
-   * starting tasks here: the members of a database cluster, for example, look for each other before
-   * they listen for clients.
+   * fallbacks here: the members of a database cluster, for example, look for each other before they
+   * listen for clients.
    */
   private List<ServiceBackend> found(String serviceId) {
     List<ServiceBackend> there = backends.getOrDefault(serviceId, List.of());
     return there.isEmpty() && !ready.contains(serviceId)
-        ? starting.getOrDefault(serviceId, List.of())
+        ? fallbacks.getOrDefault(serviceId, List.of())
         : there;
   }
 

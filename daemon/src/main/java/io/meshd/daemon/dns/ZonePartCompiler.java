@@ -8,6 +8,7 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TaskTemplates;
 import io.meshd.daemon.state.view.NamedBackends;
 import io.meshd.dataplane.sys.Failures;
@@ -48,7 +49,7 @@ final class ZonePartCompiler {
       Failures.isolate("endpoint " + endpoint.name(), () -> endpoint(endpoint));
     }
     for (TaskRecord task : tasks) {
-      Failures.isolate("service " + task.serviceName(), () -> task(task, named));
+      Failures.isolate("service " + task.serviceName(), () -> task(task, tasks, named));
     }
     if (service != null) {
       Failures.isolate("service " + service.name(), () -> services.addTo(names, service));
@@ -89,7 +90,7 @@ final class ZonePartCompiler {
     return id.substring(0, Math.min(SHORT_ID, id.length()));
   }
 
-  private void task(TaskRecord task, NamedBackends named) {
+  private void task(TaskRecord task, List<TaskRecord> ofService, NamedBackends named) {
     for (Attachment attachment : task.attachments()) {
       if (!attachment.networkId().equals(networkId)) {
         continue;
@@ -105,9 +106,20 @@ final class ZonePartCompiler {
     }
     if (named.include(task)) {
       services.add(task);
-    } else if (task.running()) {
-      services.addStarting(task);
+    } else if (task.running() || isBeingReplaced(task, ofService)) {
+      services.addFallback(task);
     }
+  }
+
+  /**
+   * Whether the task drains after a start-first update. This node may learn that before it learns
+   * that the replacement is ready.
+   */
+  private static boolean isBeingReplaced(TaskRecord task, List<TaskRecord> ofService) {
+    return task.draining()
+        && ofService.stream()
+            .anyMatch(
+                other -> other.sharesSlotWith(task) && other.desiredState() == TaskState.RUNNING);
   }
 
   /** The task's name, its hostnames, and its ID, full and as {@code ps} shows it. */

@@ -43,10 +43,7 @@ final class LocalRestart {
   }
 
   private static boolean before(TaskRecord other, TaskRecord record) {
-    return other.serviceId().equals(record.serviceId())
-        && other.slot() == record.slot()
-        && (record.slot() > 0 || other.nodeId().equals(record.nodeId()))
-        && other.createdAt().compareTo(record.createdAt()) < 0;
+    return other.sharesSlotWith(record) && other.createdAt().compareTo(record.createdAt()) < 0;
   }
 
   /** A past run in the form of the task record that a leader would have made of it. */

@@ -161,6 +161,13 @@ public record TaskRecord(
     return serviceName + "." + (slot > 0 ? Long.toString(slot) : nodeId) + "." + id;
   }
 
+  /** Whether both tasks are the same replica of a service, or of a global one on the same node. */
+  public boolean sharesSlotWith(TaskRecord other) {
+    return slot == other.slot
+        && serviceId.equals(other.serviceId)
+        && (slot > 0 || nodeId.equals(other.nodeId));
+  }
+
   /** Whether the task is, or soon will be, on its networks, so that others may send to it. */
   public boolean reachable() {
     return !nodeId.isEmpty()

@@ -180,6 +180,22 @@ class ZoneCompilerTest {
   }
 
   @Test
+  void drainingTaskKeepsTheNameUntilItsReplacementIsKnownToBeReady() {
+    String old = "rrtask1aaaaaaaaaaaaaaaaaa";
+    String replacement = "rrtask3aaaaaaaaaaaaaaaaaa";
+    cluster.done(
+        new Command.SetDesiredState(
+            TestCluster.AT, List.of(old, "rrtask2aaaaaaaaaaaaaaaaaa"), TaskState.SHUTDOWN));
+    assertEquals(List.of(), addresses("rr"));
+
+    cluster.tasks("rr", "n1", replacement);
+    assertEquals(addressesOf(old), addresses("rr"));
+
+    cluster.report(TaskState.RUNNING, replacement);
+    assertEquals(addressesOf(replacement), addresses("rr"));
+  }
+
+  @Test
   void tasksOnRestartingNodeAreUsedOnlyWithoutOthers() {
     cluster.status(2, NodeState.DISCONNECTED);
     assertEquals(2, addresses("rr").size());
