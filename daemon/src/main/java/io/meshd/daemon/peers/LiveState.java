@@ -231,9 +231,16 @@ final class LiveState {
     boolean pending =
         announced == null
             ? heard == Heard.AWAITED
-            : heard != Heard.PRESENT && announced.answers() == Answers.NOTHING;
+            : heard != Heard.PRESENT
+                && announced.answers() == Answers.NOTHING
+                && hasReportedStatus(task);
     boolean byState = pending && !preserves(task);
     return hasAnnouncement && !byState ? withAnswers(present, announced) : present;
+  }
+
+  /** False for a task from an assignment, whose status is always "running". */
+  private boolean hasReportedStatus(TaskRecord task) {
+    return task.version() <= state.version();
   }
 
   private boolean publishes(TaskRecord task) {

@@ -187,6 +187,20 @@ class GossipedAssignmentsTest {
   }
 
   @Test
+  void assignmentDoesNotMakeTaskReady() {
+    Presence ready = run("web", "n1", "web2");
+    peers.hear(
+        "n1",
+        NET,
+        "web2",
+        new Presence(ready.address(), ready.mac(), Answers.NOTHING, 0, ready.assignment()));
+    assertEquals(List.of("web1"), published().stream().map(IngressPort.Backend::taskId).toList());
+
+    peers.hear("n1", NET, "web2", ready);
+    assertWebIs(Map.of("web1", place("web1").address(), "web2", ready.address()));
+  }
+
+  @Test
   void followsUpdateToAnotherTargetPort() {
     cluster.done(cluster.update("web", web(81)));
     Presence next = update();
