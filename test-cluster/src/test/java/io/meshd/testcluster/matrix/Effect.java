@@ -8,6 +8,8 @@ enum Effect {
   OWN_CLIENTS_WAIT,
   /** Such requests are refused, reset or get a wrong response. */
   OWN_CLIENTS_FAIL,
+  /** The sick node's {@code tasks.NAME} has no address, or that of a task that refuses. */
+  OWN_TASK_NAMES_FAIL,
   /** The sick node's port fails while its {@code /healthz/SERVICE} is 200. */
   HEALTH_CHECK_MISLEADS,
   /** New connections fail to a service that has one of its tasks on the sick node. */

@@ -8,6 +8,7 @@ import static io.meshd.testcluster.matrix.Effect.FLOATING_ADDRESS_FAILS;
 import static io.meshd.testcluster.matrix.Effect.HEALTH_CHECK_MISLEADS;
 import static io.meshd.testcluster.matrix.Effect.OWN_CLIENTS_FAIL;
 import static io.meshd.testcluster.matrix.Effect.OWN_CLIENTS_WAIT;
+import static io.meshd.testcluster.matrix.Effect.OWN_TASK_NAMES_FAIL;
 import static io.meshd.testcluster.matrix.Effect.SHARED_SERVICE_FAILS;
 import static io.meshd.testcluster.matrix.Effect.TASKS_REPLACED;
 import static io.meshd.testcluster.matrix.NodeFault.blocked;
@@ -60,6 +61,7 @@ final class FailureTable {
           "the node has no daemon that forwards, or no path to the tasks",
           OWN_CLIENTS_WAIT,
           OWN_CLIENTS_FAIL,
+          OWN_TASK_NAMES_FAIL,
           CONNECTIONS_WAIT,
           CONNECTIONS_END);
   private static final Excuse NOT_YET_NOTICED =
@@ -82,6 +84,11 @@ final class FailureTable {
           15,
           "a daemon that resumes forwards before it learns which tasks have stopped meanwhile",
           OWN_CLIENTS_FAIL);
+  private static final Excuse STALE_NAMES =
+      atFirst(
+          15,
+          "a daemon that resumes serves DNS before it learns of the new tasks",
+          OWN_TASK_NAMES_FAIL);
   private static final Excuse NO_PATH =
       untilHealed("frames are not relayed by a third node", CONNECTIONS_WAIT);
   private static final Excuse RETRANSMISSIONS =
@@ -121,26 +128,27 @@ final class FailureTable {
             .getsNewRules()
             .doctor(ofNode("SICK disk: cannot write", checks)),
         new Row("corrupt-state", corrupt("state.json seen-version /run/meshd/view"), 0, WORKER)
-            .except(PAUSE),
+            .except(PAUSE, STALE_NAMES),
         new Row("corrupt-task", corrupt("tasks/*/task.json bridges.json"), 0, WORKER)
-            .except(PAUSE, TASK_FORGOTTEN),
-        new Row("corrupt-raft-log", corrupt("raft/*.log"), 0, FOLLOWER).except(PAUSE));
+            .except(PAUSE, STALE_NAMES, TASK_FORGOTTEN),
+        new Row("corrupt-raft-log", corrupt("raft/*.log"), 0, FOLLOWER).except(PAUSE, STALE_NAMES));
   }
 
   private static List<Row> daemons() {
     return List.of(
         new Row("log-blocked", logBlocked(), PAST_DOWN, LEADER).doctor(ofNode("SICK log: ", "log")),
-        new Row("stalled", frozen(), 6, WORKER).except(PAUSE, MISSED_UPDATE),
+        new Row("stalled", frozen(), 6, WORKER).except(PAUSE, STALE_NAMES, MISSED_UPDATE),
         new Row("frozen", frozen(), PAST_GRACE, LEADER, EBPF_WORKER)
             .doctor(ofNode("SICK nodes: .*meshd does not respond", LINK_CHECKS))
             .except(CANNOT_FORWARD, NOT_YET_NOTICED, DECLARED_DOWN),
         new Row("killed", killed(), PAST_GRACE, LEADER, WORKER)
             .doctor(ofNode("SICK nodes: .*meshd is running", LINK_CHECKS))
             .except(CANNOT_FORWARD, NOT_YET_NOTICED, DECLARED_DOWN),
-        new Row("restarted", restarted(), 0, LEADER, WORKER, EBPF_WORKER).except(PAUSE),
+        new Row("restarted", restarted(), 0, LEADER, WORKER, EBPF_WORKER)
+            .except(PAUSE, STALE_NAMES),
         new Row("locked", locked(), PAST_GRACE, FOLLOWER)
             .doctor(ofNode("SICK nodes: .*locked", "nodes|control"))
-            .except(PAUSE));
+            .except(PAUSE, STALE_NAMES));
   }
 
   private static List<Row> ports() {

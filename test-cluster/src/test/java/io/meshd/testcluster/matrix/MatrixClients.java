@@ -6,6 +6,7 @@ import static io.meshd.testcluster.matrix.Effect.CONNECTIONS_WAIT;
 import static io.meshd.testcluster.matrix.Effect.HEALTHY_TRAFFIC_FAILS;
 import static io.meshd.testcluster.matrix.Effect.OWN_CLIENTS_FAIL;
 import static io.meshd.testcluster.matrix.Effect.OWN_CLIENTS_WAIT;
+import static io.meshd.testcluster.matrix.Effect.OWN_TASK_NAMES_FAIL;
 import static io.meshd.testcluster.matrix.Effect.SHARED_SERVICE_FAILS;
 import static io.meshd.testcluster.matrix.MatrixServices.SHARED_PORT;
 import static io.meshd.testcluster.matrix.MatrixServices.WEB_PORT;
@@ -31,6 +32,7 @@ import java.util.stream.Stream;
 final class MatrixClients implements Closeable {
   private static final Meaning HEALTHY = new Meaning(HEALTHY_TRAFFIC_FAILS, HEALTHY_TRAFFIC_FAILS);
   private static final Meaning OWN = new Meaning(OWN_CLIENTS_WAIT, OWN_CLIENTS_FAIL);
+  private static final Meaning OWN_NAMES = new Meaning(OWN_CLIENTS_WAIT, OWN_TASK_NAMES_FAIL);
   private static final Meaning OWN_HEALTH = new Meaning(OWN_CLIENTS_WAIT, OWN_CLIENTS_WAIT);
   private static final Meaning SHARED = new Meaning(SHARED_SERVICE_FAILS, SHARED_SERVICE_FAILS);
   private static final Meaning OPEN = new Meaning(CONNECTIONS_WAIT, CONNECTIONS_END);
@@ -73,7 +75,12 @@ final class MatrixClients implements Closeable {
     Meaning web = own ? OWN : HEALTHY;
     add(node + " port", web).start(outside, false, () -> getOnce(address, WEB_PORT, "/"));
     add(node + " VIP", web).start(overlay, false, () -> getOnce(webVip, 80, "/"));
-    add(node + " DNS", web).start(overlay, false, this::useNames);
+    add(node + " DNS", web).start(overlay, false, this::resolveService);
+    add(node + " task names", own ? OWN_NAMES : HEALTHY)
+        .start(
+            overlay,
+            false,
+            () -> getOnce(NameLookup.resolve(MatrixServices.RESOLVER, "tasks.web"), 80, "/"));
     add(node + " healthz", own ? OWN_HEALTH : HEALTHY)
         .start(outside, false, () -> getOnce(address, MatrixCluster.HEALTH_PORT, "/healthz/web"));
     if (!own) {
@@ -83,12 +90,11 @@ final class MatrixClients implements Closeable {
     }
   }
 
-  private void useNames() throws IOException {
+  private void resolveService() throws IOException {
     String address = NameLookup.resolve(MatrixServices.RESOLVER, "web");
     if (!address.equals(webVip)) {
       throw new IOException("web resolves to " + address);
     }
-    getOnce(NameLookup.resolve(MatrixServices.RESOLVER, "tasks.web"), 80, "/");
   }
 
   private void connectToEveryTask(
