@@ -239,7 +239,8 @@ public class ExistingSwarmTest {
     assertTrue(
         portRefusal.matches(
             ".*port 4789/udp is already in use by the VXLAN device vxlan0 in the network namespace"
-                + " /run/docker/netns/.*: take this node out of its Docker Swarm.*--data-path-port"),
+                + " /run/docker/netns/.*: take this node out of its Docker Swarm"
+                + ".* and restart Docker, .*--data-path-port"),
         portRefusal);
     assertTrue(hasVxlanPort("n2"));
   }
@@ -393,7 +394,7 @@ public class ExistingSwarmTest {
   @Test
   @Order(7)
   void vxlanDeviceOfFormerDockerSwarmIsDeleted() {
-    var _ = docker("n1", "swarm", "leave", "--force"); // fails if an earlier test has done it
+    endDockerSwarm("n1");
     cluster.meshctl("n1", "swarm", "leave", "--force").orFail();
     cluster.sh(
         "n1",
@@ -421,8 +422,8 @@ public class ExistingSwarmTest {
     assumeTrue(moves > 0, "needs -Dmeshd.moves=N or -Dmeshd.long=true");
     Files.delete(cluster.state().resolve("flags")); // meshd gets Docker's ports
     for (String node : NODES.reversed()) {
+      endDockerSwarm(node);
       // These fail where an earlier test has done the same.
-      var _ = docker(node, "swarm", "leave", "--force");
       var _ = cluster.meshctl(node, "plugin", "rm");
       var _ = cluster.meshctl(node, "swarm", "leave", "--force");
       cluster.stop(node);
@@ -438,6 +439,15 @@ public class ExistingSwarmTest {
       Files.readAllLines(cluster.state().resolve(node).resolve("meshd.log")).stream()
           .filter(line -> line.contains("a former Docker Swarm left"))
           .forEach(line -> System.out.println(node + ": " + line));
+    }
+  }
+
+  /** Restarts a dockerd that keeps its gossip port after it has left, as meshd's error advises. */
+  private void endDockerSwarm(String node) {
+    var _ = docker(node, "swarm", "leave", "--force"); // fails if an earlier test has done it
+    if (!cluster.sh(node, "ss -Htln 'sport = :7946'").isBlank()) {
+      cluster.script("stop", "--docker", node).orFail();
+      cluster.script("start", "--docker", node).orFail();
     }
   }
 

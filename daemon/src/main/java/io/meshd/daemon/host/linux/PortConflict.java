@@ -8,8 +8,13 @@ import java.util.stream.Stream;
 
 /** Explains why meshd cannot have one of its own ports: who holds it, and what to do. */
 public final class PortConflict {
+  /**
+   * A dockerd that needs more than a second to announce that it leaves keeps its gossip port until
+   * it restarts (moby: clusterLeave in libnetwork/networkdb/cluster.go).
+   */
   private static final String END_SWARM =
-      "take this node out of its Docker Swarm (\"From a Docker Swarm\" in INSTALLING.md)";
+      "take this node out of its Docker Swarm (\"From a Docker Swarm\" in INSTALLING.md)"
+          + " and restart Docker";
 
   private PortConflict() {}
 
@@ -55,11 +60,7 @@ public final class PortConflict {
     try {
       return VxlanDevice.holding(port).stream()
           .findFirst()
-          .map(
-              found ->
-                  found
-                      + ": "
-                      + (found.isOfDockerSwarm() ? END_SWARM + " and start Docker" : "delete it"));
+          .map(found -> found + ": " + (found.isOfDockerSwarm() ? END_SWARM : "delete it"));
     } catch (IOException _) {
       return Optional.empty(); // the port is reported without its holder
     }
