@@ -111,8 +111,9 @@ final class PartitionTest {
           answer.get(60, TimeUnit.SECONDS);
         }
       }
+      // Up to two snapshots, of 15 s each on a busy machine, and a pause of four times as long.
       await()
-          .atMost(Duration.ofSeconds(60))
+          .atMost(Duration.ofMinutes(5))
           .until(
               () -> {
                 managers.propose("n2", "a snapshot is completed after the next entry");
