@@ -9,18 +9,23 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Passes each distinct warning of a Raft follower once per minute. Without a quorum, Atomix polls
- * the other managers about every second, and warns of each one that fails.
+ * Passes each distinct warning of Raft's retries once per minute. Without a quorum, Atomix polls
+ * the other managers about every second, and warns of each one that fails. A leader warns at every
+ * heartbeat of a manager that is down and needs the snapshot.
  */
 final class RepeatedPollFilter extends Filter<ILoggingEvent> {
-  private static final String FOLLOWER = "io.atomix.protocols.raft.roles.FollowerRole";
+  private static final Set<String> LOGGERS =
+      Set.of(
+          "io.atomix.protocols.raft.roles.FollowerRole",
+          "io.atomix.protocols.raft.roles.LeaderAppender");
 
   private final Set<String> logged = new HashSet<>();
   private long minute;
 
   @Override
   public FilterReply decide(ILoggingEvent event) {
-    boolean limited = FOLLOWER.equals(event.getLoggerName()) && Level.WARN.equals(event.getLevel());
+    boolean limited =
+        Level.WARN.equals(event.getLevel()) && LOGGERS.contains(event.getLoggerName());
     return limited && isRepeated(event) ? FilterReply.DENY : FilterReply.NEUTRAL;
   }
 

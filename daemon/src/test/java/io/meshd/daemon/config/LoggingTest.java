@@ -85,8 +85,13 @@ class LoggingTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"FollowerRole, WARN, 4", "FollowerRole, ERROR, 120", "LeaderRole, WARN, 120"})
-  void onlyRepeatedFollowerWarningsAreLimitedToOnePerMinute(String role, String level, int lines) {
+  @CsvSource({
+    "FollowerRole, WARN, 4",
+    "LeaderAppender, WARN, 4",
+    "FollowerRole, ERROR, 120",
+    "LeaderRole, WARN, 120"
+  })
+  void onlyRetryWarningsAreLimitedToOnePerMinute(String role, String level, int lines) {
     RepeatedPollFilter filter = new RepeatedPollFilter();
     int passed = 0;
     for (int second = 0; second < 120; second++) {
