@@ -91,12 +91,7 @@ final class DataLoop {
             counters);
     receiving =
         new UnderlayHandle(
-            eventLoop,
-            scheduler,
-            counters.concurrency(),
-            receiver.descriptor(),
-            framesIn,
-            producer != null && producer.watchSocket(receiver.descriptor()) == 0 ? producer : null);
+            eventLoop, scheduler, counters.concurrency(), receiver, framesIn, producer);
   }
 
   /** Reads this loop's socket, once it is registered. */

@@ -51,7 +51,7 @@ final class TapReaders {
     long loadHash = 0x0044_1061L; // r0 = *(u32 *) (r1 + 68)
     long exit = 0x95;
     try {
-      return Bpf.socketFilter("meshd_queue", loadHash, exit);
+      return Bpf.socketFilter("meshd_queue", new long[] {loadHash, exit});
     } catch (IOException e) {
       LOG.debug("one data loop sends each network's published traffic: {}", e.getMessage());
       return -1;

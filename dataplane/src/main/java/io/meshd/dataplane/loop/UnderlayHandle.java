@@ -9,17 +9,19 @@ import org.jspecify.annotations.Nullable;
 /** Reads the underlay's receiving socket. */
 final class UnderlayHandle extends DrainingHandle {
   private final @Nullable ProducerCpu producer;
+  private final UnderlayReceiver receiver;
   private final FramesIn frames;
 
   UnderlayHandle(
       IoEventLoop eventLoop,
       LoopScheduler scheduler,
       ConcurrencyCounter concurrency,
-      int descriptor,
+      UnderlayReceiver receiver,
       FramesIn frames,
       @Nullable ProducerCpu producer) {
-    super(eventLoop, scheduler, concurrency, descriptor);
-    this.producer = producer;
+    super(eventLoop, scheduler, concurrency, receiver.descriptor());
+    this.receiver = receiver;
+    this.producer = producer != null && receiver.reportTo(producer) ? producer : null;
     this.frames = frames;
   }
 
@@ -29,7 +31,7 @@ final class UnderlayHandle extends DrainingHandle {
         () -> {
           exchange.run();
           if (producer != null) {
-            producer.watchSocket(fd().intValue());
+            var _ = receiver.reportTo(producer);
           }
         });
   }

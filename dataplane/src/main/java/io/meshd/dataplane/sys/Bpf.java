@@ -6,6 +6,7 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -148,8 +149,18 @@ public final class Bpf {
     }
   }
 
-  /** Loads a program of the type that sockets and TAPs run. */
-  public static int socketFilter(String name, long... instructions) throws IOException {
+  /**
+   * Encodes an instruction (struct bpf_insn).
+   *
+   * @param registers destination in the low four bits, source in the high ones
+   */
+  public static long instruction(int opcode, int registers, int offset, int immediate) {
+    return opcode | (long) registers << 8 | (long) offset << 16 | (long) immediate << 32;
+  }
+
+  /** Loads a program of the type that sockets and TAPs run, from the instructions of its parts. */
+  public static int socketFilter(String name, long[]... parts) throws IOException {
+    long[] instructions = Arrays.stream(parts).flatMapToLong(Arrays::stream).toArray();
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment code = arena.allocateFrom(JAVA_LONG, instructions);
       return Errno.check(

@@ -15,7 +15,6 @@ import java.nio.ByteOrder;
 public final class UdpSocket implements AutoCloseable {
   private static final int SOL_SOCKET = 1;
   private static final int SO_REUSEPORT = 15;
-  private static final int SO_ATTACH_FILTER = 26;
   private static final int SO_ATTACH_REUSEPORT_CBPF = 51;
   private static final int IPPROTO_IP = 0;
   private static final int IP_MTU_DISCOVER = 10;
@@ -50,15 +49,25 @@ public final class UdpSocket implements AutoCloseable {
    * @param what name of the socket in error texts: "10.0.0.1:4789/udp"
    */
   public static UdpSocket bind(InetAddress address, int port, String what) throws IOException {
-    SocketAddress name = new SocketAddress(address, port);
-    int fd = open(name.family());
+    UdpSocket socket = unbound(address);
     try {
-      Errno.check(Libc.bind(fd, name.address(), name.length()), "cannot listen on " + what);
-      return new UdpSocket(fd, name.family() == Libc.AF_INET6);
+      socket.bindTo(address, port, what);
+      return socket;
     } catch (IOException e) {
-      Libc.close(fd);
+      socket.close();
       throw e;
     }
+  }
+
+  /** Opens a socket of the address's family, which receives nothing before {@link #bindTo}. */
+  public static UdpSocket unbound(InetAddress address) throws IOException {
+    return of(open(address instanceof Inet6Address ? Libc.AF_INET6 : Libc.AF_INET), address);
+  }
+
+  /** Takes the parameters of {@link #bind}. After a failure, another port can be tried. */
+  public void bindTo(InetAddress address, int port, String what) throws IOException {
+    SocketAddress name = new SocketAddress(address, port);
+    Errno.check(Libc.bind(fd, name.address(), name.length()), "cannot listen on " + what);
   }
 
   /**
@@ -89,31 +98,13 @@ public final class UdpSocket implements AutoCloseable {
     long load = 0x28 | (long) (networkHeader + (ipv6 ? 40 : 20)) << 32;
     long remainder = 0x94 | (long) sockets << 32;
     long exit = 0x16;
-    attach(SO_ATTACH_REUSEPORT_CBPF, "cannot steer datagrams to sockets", load, remainder, exit);
-  }
-
-  /**
-   * Accepts only datagrams that were sent to another port, and redirected here by a BPF program or
-   * by {@link NftTable#setUdpPort}. The filter lasts as long as the socket.
-   */
-  public void acceptOnlyRedirectedFrom(int port) throws IOException {
-    long loadPort = 0x28 | 2L << 32;
-    long acceptPort = 0x15 | 3 << 16 | (long) port << 32;
-    long loadMark = 0x20 | (-0x1000L + 20) << 32; // SKF_AD_OFF + SKF_AD_MARK of linux/filter.h
-    long acceptMark = 0x15 | 1 << 16 | (long) NftTable.REDIRECTED << 32;
-    long drop = 0x06;
-    long accept = 0x06 | -1L << 32;
-    long[] filter = {loadPort, acceptPort, loadMark, acceptMark, drop, accept};
-    attach(SO_ATTACH_FILTER, "cannot filter a UDP socket", filter);
-  }
-
-  /** {@code instructions}: classic BPF, each a struct sock_filter. */
-  private void attach(int option, String failure, long... instructions) throws IOException {
     try (Arena arena = Arena.ofConfined()) {
-      MemorySegment code = arena.allocateFrom(ValueLayout.JAVA_LONG, instructions);
-      MemorySegment program =
-          arena.allocateFrom(ValueLayout.JAVA_LONG, instructions.length, code.address());
-      Errno.check(Libc.setsockopt(fd, SOL_SOCKET, option, program.address(), 16), failure);
+      // Classic BPF: an array of struct sock_filter, and a struct sock_fprog.
+      MemorySegment code = arena.allocateFrom(ValueLayout.JAVA_LONG, load, remainder, exit);
+      MemorySegment program = arena.allocateFrom(ValueLayout.JAVA_LONG, 3, code.address());
+      Errno.check(
+          Libc.setsockopt(fd, SOL_SOCKET, SO_ATTACH_REUSEPORT_CBPF, program.address(), 16),
+          "cannot steer datagrams to sockets");
     }
   }
 

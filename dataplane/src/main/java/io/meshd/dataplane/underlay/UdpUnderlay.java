@@ -6,8 +6,8 @@ import io.meshd.dataplane.PathTiming;
 import io.meshd.dataplane.Underlay;
 import io.meshd.dataplane.switching.LoopCounters;
 import io.meshd.dataplane.sys.DescriptorKeeper;
-import io.meshd.dataplane.sys.Libc;
 import io.meshd.dataplane.sys.UdpSocket;
+import io.meshd.dataplane.sys.VxlanSocketFilter;
 import io.meshd.dataplane.vxlan.PathTable;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -210,13 +210,8 @@ public final class UdpUnderlay implements AutoCloseable {
       opened =
           beside
               ? UdpSocket.bind(local.toInetAddress(), port, name(local, port))
-              : bindToSourcePort(local.toInetAddress());
+              : onHighPort(local.toInetAddress(), /* receives= */ true);
       next = opened;
-      if (!beside) {
-        // The nodes' firewalls keep tasks only from VXLAN's port. This socket outlives the process,
-        // and with it the nftables rule that closes the socket's own port.
-        opened.acceptOnlyRedirectedFrom(port);
-      }
       prepare(opened, joining);
     }
     return opened.port();
@@ -279,37 +274,48 @@ public final class UdpUnderlay implements AutoCloseable {
 
   /** Opens a socket to send from. */
   private UdpSocket socket() throws IOException {
-    UdpSocket socket = bindToSourcePort(local.toInetAddress());
+    UdpSocket socket = onHighPort(local.toInetAddress(), /* receives= */ false);
     sockets.add(socket);
     return socket;
   }
 
-  private UdpSocket bindToSourcePort(InetAddress address) throws IOException {
+  /** {@code receives}: whether VXLAN will be redirected to the socket. */
+  private UdpSocket onHighPort(InetAddress address, boolean receives) throws IOException {
+    UdpSocket socket = UdpSocket.unbound(address);
+    try {
+      if (receives) {
+        VxlanSocketFilter.attach(socket.fd(), port); // first: the port is easy to guess
+      }
+      bindToSourcePort(socket, address);
+      return socket;
+    } catch (IOException e) {
+      socket.close();
+      throw e;
+    }
+  }
+
+  private void bindToSourcePort(UdpSocket socket, InetAddress address) throws IOException {
     String name = address.getHostAddress() + "/udp";
     while (nextSourcePort >= LOWEST_SOURCE_PORT) {
       try {
-        return UdpSocket.bind(address, nextSourcePort--, name);
+        socket.bindTo(address, nextSourcePort--, name);
+        return;
       } catch (IOException _) {
         // Another program has this port: try the next one.
       }
     }
-    return UdpSocket.bind(address, 0, name);
+    socket.bindTo(address, 0, name);
   }
 
   /** Creates the receiver of a loop, for each in turn; in the namespace of {@link #open}. */
   public UnderlayReceiver receiver(int loop) throws IOException {
     UdpSocket socket = receiving;
     if (loop > 0) {
-      socket = unbound();
+      socket = UdpSocket.unbound(local.toInetAddress());
       others.add(socket);
       sockets.add(socket);
     }
-    return new UnderlayReceiver(socket, addresses);
-  }
-
-  private UdpSocket unbound() throws IOException {
-    int family = receiving.ipv6() ? Libc.AF_INET6 : Libc.AF_INET;
-    return UdpSocket.of(UdpSocket.open(family), local.toInetAddress());
+    return new UnderlayReceiver(socket, port, addresses);
   }
 
   /**
@@ -326,12 +332,10 @@ public final class UdpUnderlay implements AutoCloseable {
     for (int i = 0; i < others.size(); i++) {
       UdpSocket opened =
           beside
-              ? bindToSourcePort(InetAddress.ofLiteral("127.0.0.1"))
+              ? onHighPort(InetAddress.ofLiteral("127.0.0.1"), /* receives= */ true)
               : receiving.share(local.toInetAddress());
       try {
-        if (beside) {
-          opened.acceptOnlyRedirectedFrom(port);
-        } else {
+        if (!beside) {
           receiving.steer(1);
         }
         prepare(opened, joining);
@@ -350,7 +354,7 @@ public final class UdpUnderlay implements AutoCloseable {
   public void unshare(ObjIntConsumer<Runnable> unread) throws IOException {
     steer(1);
     for (int i = 0; i < others.size(); i++) {
-      replace(i, unbound(), unread);
+      replace(i, UdpSocket.unbound(local.toInetAddress()), unread);
     }
   }
 

@@ -4,6 +4,7 @@ import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.sys.Iovecs;
 import io.meshd.dataplane.sys.Libc;
 import io.meshd.dataplane.sys.MessageHeaders;
+import io.meshd.dataplane.sys.ProducerCpu;
 import io.meshd.dataplane.sys.SocketOverruns;
 import io.meshd.dataplane.sys.UdpSocket;
 import java.lang.foreign.Arena;
@@ -24,13 +25,15 @@ public final class UnderlayReceiver {
   private static final long STRIDE = HEADROOM + LARGEST;
 
   private final int descriptor;
+  private final int vxlanPort;
   private final MemorySegment memory = Arena.ofAuto().allocate(MESSAGES * STRIDE, 64);
   private final Iovecs iovecs = new Iovecs(MESSAGES);
   private final OuterAddresses addresses;
   private final MessageHeaders messages;
   private final SocketOverruns overruns;
 
-  UnderlayReceiver(UdpSocket socket, OuterAddresses addresses) {
+  UnderlayReceiver(UdpSocket socket, int vxlanPort, OuterAddresses addresses) {
+    this.vxlanPort = vxlanPort;
     descriptor = socket.fd();
     overruns = new SocketOverruns(socket);
     this.addresses = addresses;
@@ -51,6 +54,11 @@ public final class UnderlayReceiver {
       messages.prepareToReceive(i);
     }
     return Libc.recvmmsg(descriptor, messages.address(0), MESSAGES, 0);
+  }
+
+  /** Has the present socket report the CPU of its datagrams; returns false if it cannot. */
+  public boolean reportTo(ProducerCpu producer) {
+    return producer.watchSocket(descriptor, vxlanPort);
   }
 
   public MemorySegment memory() {

@@ -7,13 +7,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.switching.LoopCounters;
 import io.meshd.dataplane.sys.DescriptorKeeper;
+import io.meshd.dataplane.sys.ProducerCpu;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The ports of VXLAN's sockets. */
 class UdpUnderlayTest {
@@ -36,13 +40,19 @@ class UdpUnderlayTest {
     }
   }
 
-  @Test
-  void socketBesideVxlanPortDropsDatagramsSentToItsOwnPort() throws IOException {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @Tag("root")
+  void socketBesideVxlanPortDropsDatagramsSentToItsOwnPort(boolean reportsCpu) throws IOException {
     try (UdpUnderlay underlay = UdpUnderlay.open(LOCAL, 14_789, DescriptorKeeper.NONE, true);
+        ProducerCpu producer = ProducerCpu.open();
         DatagramSocket sender = new DatagramSocket()) {
       UnderlayReceiver receiver = underlay.receiver(0);
       int port = underlay.openNext();
       underlay.exchange(Runnable::run);
+      if (reportsCpu) {
+        assertTrue(receiver.reportTo(producer));
+      }
 
       sender.send(new DatagramPacket(new byte[64], 64, LOCAL.toInetAddress(), port));
 
