@@ -3,7 +3,7 @@ package io.meshd.daemon;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.meshd.daemon.control.watch.StateFiles;
+import io.meshd.daemon.cluster.watch.StateFiles;
 import io.meshd.daemon.raft.AtomixLog;
 import io.meshd.daemon.raft.InProcessTransport;
 import io.meshd.daemon.security.IdentityStore;

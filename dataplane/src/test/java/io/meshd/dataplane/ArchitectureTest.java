@@ -23,7 +23,7 @@ class ArchitectureTest {
     layeredArchitecture()
         .consideringOnlyDependenciesInLayers()
         .layer("sys")
-        .definedBy(ROOT + ".sys")
+        .definedBy(ROOT + ".sys..")
         .layer("wire")
         .definedBy(ROOT + ".wire")
         .layer("offload")
@@ -77,7 +77,7 @@ class ArchitectureTest {
   void onlySysCallsNativeCodeAndOnlyLoopUsesNetty() {
     noClasses()
         .that()
-        .resideOutsideOfPackage(ROOT + ".sys")
+        .resideOutsideOfPackage(ROOT + ".sys..")
         .should()
         .dependOnClassesThat()
         .areAssignableTo(Linker.class)

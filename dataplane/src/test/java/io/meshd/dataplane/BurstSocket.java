@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
 import io.meshd.dataplane.sys.Netns;
-import io.meshd.dataplane.sys.SocketAddress;
+import io.meshd.dataplane.sys.socket.SocketAddress;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;

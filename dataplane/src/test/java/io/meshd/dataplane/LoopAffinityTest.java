@@ -4,8 +4,8 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.dataplane.sys.Netns;
-import io.meshd.dataplane.sys.ProducerCpu;
-import io.meshd.dataplane.sys.Scheduling;
+import io.meshd.dataplane.sys.bpf.ProducerCpu;
+import io.meshd.dataplane.sys.thread.Scheduling;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.DatagramPacket;

@@ -3,10 +3,10 @@ package io.meshd.dataplane;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 
-import io.meshd.dataplane.sys.DeviceSocket;
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
 import io.meshd.dataplane.sys.Netns;
+import io.meshd.dataplane.sys.socket.DeviceSocket;
 import io.meshd.dataplane.tap.VirtioNetHeader;
 import java.io.IOException;
 import java.lang.foreign.Arena;

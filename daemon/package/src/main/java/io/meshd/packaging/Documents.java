@@ -1,7 +1,7 @@
 package io.meshd.packaging;
 
 import io.meshd.cli.CommandModel;
-import io.meshd.daemon.config.ConfigReader;
+import io.meshd.daemon.node.config.ConfigReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.cli.CommandModel;
 import io.meshd.cli.Meshctl;
-import io.meshd.daemon.config.ConfigReader;
+import io.meshd.daemon.node.config.ConfigReader;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -2,11 +2,11 @@ package io.meshd.daemon.host;
 
 import io.meshd.daemon.host.firewall.AllowListFilter;
 import io.meshd.daemon.host.firewall.FilteredBridges;
+import io.meshd.daemon.host.link.NodeBridges;
+import io.meshd.daemon.host.link.NodeNamespace;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.LinuxException;
 import io.meshd.daemon.host.linux.NetworkNamespaces;
-import io.meshd.daemon.host.linux.NodeBridges;
-import io.meshd.daemon.host.linux.NodeNamespace;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;

@@ -2,7 +2,7 @@ package io.meshd.daemon.raft;
 
 import io.atomix.utils.concurrent.AbstractThreadContext;
 import io.atomix.utils.concurrent.Scheduled;
-import io.meshd.dataplane.sys.Failures;
+import io.meshd.dataplane.sys.thread.Failures;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Queue;

@@ -1,7 +1,7 @@
 package io.meshd.daemon.raft;
 
 import io.atomix.protocols.raft.impl.RaftContext;
-import io.meshd.dataplane.sys.Failures;
+import io.meshd.dataplane.sys.thread.Failures;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;

@@ -3,7 +3,7 @@ package io.meshd.daemon.raft;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.atomix.protocols.raft.RaftServer;
 import io.atomix.protocols.raft.cluster.impl.RaftMemberContext;
-import io.meshd.dataplane.sys.Failures;
+import io.meshd.dataplane.sys.thread.Failures;
 import java.io.IOException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;

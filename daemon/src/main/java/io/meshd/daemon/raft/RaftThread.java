@@ -3,7 +3,7 @@ package io.meshd.daemon.raft;
 import io.atomix.utils.concurrent.Scheduled;
 import io.atomix.utils.concurrent.SingleThreadContext;
 import io.atomix.utils.concurrent.ThreadContext;
-import io.meshd.dataplane.sys.AlignedSleep;
+import io.meshd.dataplane.sys.thread.AlignedSleep;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;

@@ -3,7 +3,7 @@ package io.meshd.daemon.raft;
 import io.atomix.protocols.raft.RaftServer;
 import io.atomix.protocols.raft.cluster.impl.RaftMemberContext;
 import io.atomix.utils.concurrent.Scheduled;
-import io.meshd.dataplane.sys.Failures;
+import io.meshd.dataplane.sys.thread.Failures;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;

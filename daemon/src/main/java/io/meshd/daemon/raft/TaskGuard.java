@@ -3,7 +3,7 @@ package io.meshd.daemon.raft;
 import io.atomix.storage.StorageException;
 import io.atomix.utils.concurrent.SingleThreadContext;
 import io.atomix.utils.concurrent.ThreadContext;
-import io.meshd.dataplane.sys.Failures;
+import io.meshd.dataplane.sys.thread.Failures;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.util.concurrent.Executor;

@@ -2,14 +2,14 @@ package io.meshd.daemon.rest;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Paths;
-import io.meshd.daemon.control.SwarmControl;
-import io.meshd.daemon.docker.engine.Engine;
-import io.meshd.daemon.docker.engine.NetworkInstances;
-import io.meshd.daemon.docker.engine.UserContainer;
+import io.meshd.daemon.cluster.control.SwarmControl;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeLocalNetwork;
+import io.meshd.daemon.tasks.engine.Engine;
+import io.meshd.daemon.tasks.engine.NetworkInstances;
+import io.meshd.daemon.tasks.engine.UserContainer;
 import java.io.IOException;
 import java.util.LinkedHashSet;
 import java.util.Set;

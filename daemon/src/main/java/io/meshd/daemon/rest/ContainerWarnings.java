@@ -2,10 +2,10 @@ package io.meshd.daemon.rest;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.settings.LabelKeys;
-import io.meshd.daemon.docker.engine.Engine;
-import io.meshd.daemon.docker.engine.EngineAnswer;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.JsonBody;
+import io.meshd.daemon.tasks.engine.Engine;
+import io.meshd.daemon.tasks.engine.EngineAnswer;
 import java.io.IOException;
 import java.util.List;
 

@@ -2,14 +2,14 @@ package io.meshd.daemon.rest;
 
 import com.fasterxml.jackson.core.type.TypeReference;
 import io.meshd.api.Paths;
-import io.meshd.daemon.control.NodeRequests;
+import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
-import io.meshd.daemon.reconcile.NamespaceEndpoints;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.tasks.reconcile.NamespaceEndpoints;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;

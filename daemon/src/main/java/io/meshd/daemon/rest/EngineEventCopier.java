@@ -2,12 +2,12 @@ package io.meshd.daemon.rest;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Json;
-import io.meshd.daemon.control.DocumentLines;
-import io.meshd.daemon.docker.engine.Engine;
-import io.meshd.daemon.docker.engine.EngineAnswer;
+import io.meshd.daemon.cluster.control.DocumentLines;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
-import io.meshd.dataplane.sys.AlignedSleep;
+import io.meshd.daemon.tasks.engine.Engine;
+import io.meshd.daemon.tasks.engine.EngineAnswer;
+import io.meshd.dataplane.sys.thread.AlignedSleep;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

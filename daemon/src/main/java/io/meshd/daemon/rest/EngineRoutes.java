@@ -1,11 +1,11 @@
 package io.meshd.daemon.rest;
 
-import io.meshd.daemon.docker.engine.Engine;
-import io.meshd.daemon.docker.engine.NoEngineException;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
+import io.meshd.daemon.tasks.engine.Engine;
+import io.meshd.daemon.tasks.engine.NoEngineException;
 import io.meshd.daemon.tasks.process.LocalTasks.LocalTask;
 import java.io.IOException;
 import java.net.URLDecoder;

@@ -2,14 +2,14 @@ package io.meshd.daemon.rest;
 
 import io.meshd.api.Events;
 import io.meshd.api.Json;
-import io.meshd.daemon.control.DocumentLines;
-import io.meshd.daemon.control.SwarmControl;
-import io.meshd.daemon.docker.engine.Engine;
+import io.meshd.daemon.cluster.control.DocumentLines;
+import io.meshd.daemon.cluster.control.SwarmControl;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.rest.ClusterEvents.Event;
+import io.meshd.daemon.tasks.engine.Engine;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.time.Clock;

@@ -2,13 +2,13 @@ package io.meshd.daemon.rest;
 
 import io.meshd.api.Mesh;
 import io.meshd.api.Paths;
-import io.meshd.daemon.command.Ids;
-import io.meshd.daemon.docker.engine.Engine;
-import io.meshd.daemon.docker.engine.NoEngineException;
+import io.meshd.daemon.cluster.command.Ids;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
+import io.meshd.daemon.tasks.engine.Engine;
+import io.meshd.daemon.tasks.engine.NoEngineException;
 import io.meshd.daemon.tasks.process.LocalTasks.LocalTask;
 import java.io.IOException;
 import java.util.Iterator;

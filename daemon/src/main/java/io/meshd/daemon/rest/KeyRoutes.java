@@ -2,11 +2,11 @@ package io.meshd.daemon.rest;
 
 import io.meshd.api.Mesh;
 import io.meshd.api.Paths;
-import io.meshd.daemon.command.AuditLog;
-import io.meshd.daemon.command.Change;
-import io.meshd.daemon.command.Proposer;
-import io.meshd.daemon.command.Requester;
-import io.meshd.daemon.control.ClusterAccess;
+import io.meshd.daemon.cluster.command.AuditLog;
+import io.meshd.daemon.cluster.command.Change;
+import io.meshd.daemon.cluster.command.Proposer;
+import io.meshd.daemon.cluster.command.Requester;
+import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;

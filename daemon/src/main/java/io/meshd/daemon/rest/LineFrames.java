@@ -1,7 +1,7 @@
 package io.meshd.daemon.rest;
 
-import io.meshd.daemon.tasks.TaskLogs.Line;
-import io.meshd.daemon.tasks.TaskLogs.Selection;
+import io.meshd.daemon.tasks.runtime.TaskLogs.Line;
+import io.meshd.daemon.tasks.runtime.TaskLogs.Selection;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,15 +1,15 @@
 package io.meshd.daemon.rest;
 
 import io.meshd.api.Paths;
-import io.meshd.daemon.control.ClusterAccess;
-import io.meshd.daemon.control.SwarmControl;
-import io.meshd.daemon.docker.engine.Engine;
-import io.meshd.daemon.docker.engine.EngineAnswer;
-import io.meshd.daemon.docker.engine.NoEngineException;
+import io.meshd.daemon.cluster.control.ClusterAccess;
+import io.meshd.daemon.cluster.control.SwarmControl;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.tasks.engine.Engine;
+import io.meshd.daemon.tasks.engine.EngineAnswer;
+import io.meshd.daemon.tasks.engine.NoEngineException;
 import io.meshd.daemon.tasks.process.LocalTasks;
 import io.meshd.daemon.tasks.process.LocalTasks.LocalTask;
 import java.io.IOException;

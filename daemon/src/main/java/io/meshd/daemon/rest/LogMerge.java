@@ -1,8 +1,8 @@
 package io.meshd.daemon.rest;
 
-import io.meshd.daemon.control.FanIn;
+import io.meshd.daemon.cluster.control.FanIn;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.tasks.TaskLogs;
+import io.meshd.daemon.tasks.runtime.TaskLogs;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;

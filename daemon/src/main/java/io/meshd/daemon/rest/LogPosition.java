@@ -1,6 +1,6 @@
 package io.meshd.daemon.rest;
 
-import io.meshd.daemon.tasks.TaskLogs;
+import io.meshd.daemon.tasks.runtime.TaskLogs;
 import java.time.Instant;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

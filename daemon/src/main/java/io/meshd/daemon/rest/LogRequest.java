@@ -2,7 +2,7 @@ package io.meshd.daemon.rest;
 
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
-import io.meshd.daemon.tasks.TaskLogs;
+import io.meshd.daemon.tasks.runtime.TaskLogs;
 import java.time.Instant;
 import java.time.ZoneId;
 import org.jspecify.annotations.Nullable;

@@ -2,14 +2,14 @@ package io.meshd.daemon.rest;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Paths;
-import io.meshd.daemon.docker.engine.Engine;
-import io.meshd.daemon.docker.engine.EngineAnswer;
-import io.meshd.daemon.docker.engine.NetworkInstances;
-import io.meshd.daemon.docker.engine.NoEngineException;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
+import io.meshd.daemon.tasks.engine.Engine;
+import io.meshd.daemon.tasks.engine.EngineAnswer;
+import io.meshd.daemon.tasks.engine.NetworkInstances;
+import io.meshd.daemon.tasks.engine.NoEngineException;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Instant;

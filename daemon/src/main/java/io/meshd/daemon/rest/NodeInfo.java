@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
 import io.meshd.api.Swarm;
-import io.meshd.daemon.control.SwarmControl;
+import io.meshd.daemon.cluster.control.SwarmControl;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;

@@ -2,10 +2,10 @@ package io.meshd.daemon.rest;
 
 import io.meshd.api.Nodes;
 import io.meshd.api.Paths;
-import io.meshd.daemon.command.Proposer;
-import io.meshd.daemon.control.ClusterAccess;
-import io.meshd.daemon.control.Managers;
-import io.meshd.daemon.control.SwarmControl;
+import io.meshd.daemon.cluster.command.Proposer;
+import io.meshd.daemon.cluster.control.ClusterAccess;
+import io.meshd.daemon.cluster.control.Managers;
+import io.meshd.daemon.cluster.control.SwarmControl;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.state.ClusterState;

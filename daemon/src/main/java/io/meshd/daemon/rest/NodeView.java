@@ -2,7 +2,7 @@ package io.meshd.daemon.rest;
 
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
-import io.meshd.daemon.control.Managers;
+import io.meshd.daemon.cluster.control.Managers;
 import io.meshd.daemon.state.EnginePlugins;
 import io.meshd.daemon.state.GenericResources;
 import io.meshd.daemon.state.NodeRecord;

@@ -8,7 +8,7 @@ import io.meshd.api.Services;
 import io.meshd.api.settings.LabelKeys;
 import io.meshd.api.settings.ServiceLabels;
 import io.meshd.api.settings.ServiceSetting;
-import io.meshd.daemon.control.ClusterAccess;
+import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;

@@ -2,7 +2,7 @@ package io.meshd.daemon.rest;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
-import io.meshd.daemon.control.LeaderForwarder;
+import io.meshd.daemon.cluster.control.LeaderForwarder;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.JsonBody;
 import io.meshd.daemon.state.RegistryAuth;

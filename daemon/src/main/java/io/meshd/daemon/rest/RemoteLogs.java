@@ -1,13 +1,13 @@
 package io.meshd.daemon.rest;
 
 import io.meshd.api.Paths;
-import io.meshd.daemon.command.Proposer;
-import io.meshd.daemon.control.NodeReader;
-import io.meshd.daemon.control.StreamedResponse;
+import io.meshd.daemon.cluster.command.Proposer;
+import io.meshd.daemon.cluster.control.NodeReader;
+import io.meshd.daemon.cluster.control.StreamedResponse;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.tasks.TaskLogs;
+import io.meshd.daemon.tasks.runtime.TaskLogs;
 import java.io.IOException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;

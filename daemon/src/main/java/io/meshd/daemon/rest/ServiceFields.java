@@ -5,7 +5,7 @@ import io.meshd.api.Containers;
 import io.meshd.api.Json;
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
-import io.meshd.daemon.control.ClusterAccess;
+import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.JsonBody;
 import io.meshd.daemon.state.Outcome;

@@ -2,9 +2,9 @@ package io.meshd.daemon.rest;
 
 import io.meshd.api.Paths;
 import io.meshd.api.Services;
-import io.meshd.daemon.command.Ids;
-import io.meshd.daemon.command.Proposer;
-import io.meshd.daemon.control.ClusterAccess;
+import io.meshd.daemon.cluster.command.Ids;
+import io.meshd.daemon.cluster.command.Proposer;
+import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;

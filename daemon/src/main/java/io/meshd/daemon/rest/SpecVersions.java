@@ -1,7 +1,7 @@
 package io.meshd.daemon.rest;
 
-import io.meshd.daemon.command.Proposer;
-import io.meshd.daemon.control.ClusterAccess;
+import io.meshd.daemon.cluster.command.Proposer;
+import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NodeRecord;

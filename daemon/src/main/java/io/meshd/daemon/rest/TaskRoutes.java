@@ -2,8 +2,8 @@ package io.meshd.daemon.rest;
 
 import com.google.common.collect.Lists;
 import io.meshd.api.Paths;
-import io.meshd.daemon.command.Proposer;
-import io.meshd.daemon.control.ClusterAccess;
+import io.meshd.daemon.cluster.command.Proposer;
+import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.state.AwaitedNode;

@@ -2,7 +2,7 @@ package io.meshd.daemon.rest;
 
 import io.meshd.api.Networks;
 import io.meshd.api.Paths;
-import io.meshd.daemon.control.ClusterAccess;
+import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.state.ClusterState;

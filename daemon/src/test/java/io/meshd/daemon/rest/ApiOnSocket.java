@@ -4,8 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Nodes;
-import io.meshd.daemon.control.ClusterAccess;
-import io.meshd.daemon.docker.engine.Engine;
+import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.http.ApiServer;
 import io.meshd.daemon.http.RawHttpClient;
 import io.meshd.daemon.security.ClusterCa;
@@ -15,6 +14,7 @@ import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
+import io.meshd.daemon.tasks.engine.Engine;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URLEncoder;

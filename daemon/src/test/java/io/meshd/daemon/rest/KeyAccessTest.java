@@ -3,8 +3,8 @@ package io.meshd.daemon.rest;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.api.Paths;
-import io.meshd.daemon.command.Ids;
-import io.meshd.daemon.control.ClusterAccess;
+import io.meshd.daemon.cluster.command.Ids;
+import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.http.ApiServer;
 import io.meshd.daemon.http.RawHttpClient;
 import io.meshd.daemon.state.Command;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Services;
-import io.meshd.daemon.control.ClusterAccess;
+import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.http.RawHttpClient;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NodeRecord;

@@ -9,7 +9,7 @@ import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
-import io.meshd.daemon.tasks.TaskLogs;
+import io.meshd.daemon.tasks.runtime.TaskLogs;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

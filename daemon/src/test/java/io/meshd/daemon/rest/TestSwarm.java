@@ -1,9 +1,9 @@
 package io.meshd.daemon.rest;
 
 import io.meshd.api.Swarm;
-import io.meshd.daemon.command.Proposer;
-import io.meshd.daemon.control.Managers;
-import io.meshd.daemon.control.SwarmControl;
+import io.meshd.daemon.cluster.command.Proposer;
+import io.meshd.daemon.cluster.control.Managers;
+import io.meshd.daemon.cluster.control.SwarmControl;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;

@@ -1,10 +1,10 @@
 package io.meshd.daemon.sim;
 
 import io.meshd.api.Nodes;
-import io.meshd.daemon.control.watch.SimulatedWatch;
-import io.meshd.daemon.forwarding.SimulatedNode;
-import io.meshd.daemon.orchestrate.SimulatedLeader;
-import io.meshd.daemon.peers.Presence;
+import io.meshd.daemon.cluster.orchestrate.SimulatedLeader;
+import io.meshd.daemon.cluster.watch.SimulatedWatch;
+import io.meshd.daemon.network.forwarding.SimulatedNode;
+import io.meshd.daemon.network.peers.Presence;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.Authority;
 import io.meshd.daemon.state.ClusterState;

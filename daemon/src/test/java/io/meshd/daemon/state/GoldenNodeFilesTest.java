@@ -18,13 +18,13 @@ class GoldenNodeFilesTest {
   @CsvSource({
     "allow-lists.json, host.firewall.AllowListFilter$Lists",
     "bridge-addresses.json, tasks.process.BridgeAddresses$Next",
-    "bridges.json, host.linux.NodeBridges$Subnets",
-    "docker-networks.json, docker.plugin.Bindings$Stored",
-    "docker-plugin.json, docker.plugin.ManagedPlugin$Stored",
-    "endpoint.json, reconcile.EndpointTaps$Placed",
-    "handover-1.json, ingress.Handover",
+    "bridges.json, host.link.NodeBridges$Subnets",
+    "docker-networks.json, tasks.plugin.Bindings$Stored",
+    "docker-plugin.json, tasks.plugin.ManagedPlugin$Stored",
+    "endpoint.json, tasks.reconcile.EndpointTaps$Placed",
+    "handover-1.json, network.ingress.Handover",
     "identity.json, security.IdentityStore$Document",
-    "task.json, tasks.StoredTask",
+    "task.json, tasks.runtime.StoredTask",
   })
   void readsEveryField(String file, String type) throws Exception {
     byte[] released = Files.readAllBytes(FILES.resolve(file));

@@ -251,7 +251,7 @@ final class Assembler {
     return add(0, 0, 0, 0, 0);
   }
 
-  /** Points a register at the value of {@link io.meshd.dataplane.sys.Bpf#sharedValue}. */
+  /** Points a register at the value of {@link io.meshd.dataplane.sys.bpf.Bpf#sharedValue}. */
   Assembler shared(Register to, int map) {
     add(LOAD_LONG_VALUE, to.number, MAP_VALUE, 0, map);
     return add(0, 0, 0, 0, 0);
@@ -290,7 +290,7 @@ final class Assembler {
     return add(EXIT, 0, 0, 0, 0);
   }
 
-  /** The whole program, for {@link io.meshd.dataplane.sys.Bpf#classifier}. */
+  /** The whole program, for {@link io.meshd.dataplane.sys.bpf.Bpf#classifier}. */
   MemorySegment program(Arena arena) {
     MemorySegment program = arena.allocate(ValueLayout.JAVA_LONG, code.size());
     for (int i = 0; i < code.size(); i++) {

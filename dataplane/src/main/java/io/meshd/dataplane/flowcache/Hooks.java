@@ -1,8 +1,8 @@
 package io.meshd.dataplane.flowcache;
 
 import io.meshd.dataplane.FastPathStatus.Fault;
-import io.meshd.dataplane.sys.NetlinkSocket;
-import io.meshd.dataplane.sys.TrafficControl;
+import io.meshd.dataplane.sys.netlink.NetlinkSocket;
+import io.meshd.dataplane.sys.netlink.TrafficControl;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

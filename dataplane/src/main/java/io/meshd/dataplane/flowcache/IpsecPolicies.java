@@ -1,9 +1,9 @@
 package io.meshd.dataplane.flowcache;
 
 import io.meshd.dataplane.IpAddress;
-import io.meshd.dataplane.sys.NetlinkAttributes;
-import io.meshd.dataplane.sys.NetlinkSocket;
-import io.meshd.dataplane.sys.NetlinkWatch;
+import io.meshd.dataplane.sys.netlink.NetlinkAttributes;
+import io.meshd.dataplane.sys.netlink.NetlinkSocket;
+import io.meshd.dataplane.sys.netlink.NetlinkWatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

@@ -2,8 +2,8 @@ package io.meshd.dataplane.flowcache;
 
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
-import io.meshd.dataplane.sys.Bpf;
 import io.meshd.dataplane.sys.Libc;
+import io.meshd.dataplane.sys.bpf.Bpf;
 import io.meshd.dataplane.vxlan.PathTable;
 import java.io.IOException;
 import java.lang.foreign.Arena;

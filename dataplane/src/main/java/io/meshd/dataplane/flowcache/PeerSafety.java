@@ -2,7 +2,7 @@ package io.meshd.dataplane.flowcache;
 
 import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.Ipv4Address;
-import io.meshd.dataplane.sys.DeviceSocket;
+import io.meshd.dataplane.sys.socket.DeviceSocket;
 import io.meshd.dataplane.vxlan.OffloadCheck;
 import io.meshd.dataplane.vxlan.PathTable;
 import java.io.IOException;

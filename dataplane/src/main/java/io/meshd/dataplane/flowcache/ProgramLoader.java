@@ -3,7 +3,7 @@ package io.meshd.dataplane.flowcache;
 import io.meshd.dataplane.DataplaneConfig;
 import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.Ipv4Address;
-import io.meshd.dataplane.sys.TrafficControl;
+import io.meshd.dataplane.sys.netlink.TrafficControl;
 import io.meshd.dataplane.vxlan.PathTable;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -7,8 +7,8 @@ import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 
 import io.meshd.dataplane.flowcache.Assembler.Field;
 import io.meshd.dataplane.switching.FlowDirections;
-import io.meshd.dataplane.sys.Bpf;
 import io.meshd.dataplane.sys.Libc;
+import io.meshd.dataplane.sys.bpf.Bpf;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.VarHandle;

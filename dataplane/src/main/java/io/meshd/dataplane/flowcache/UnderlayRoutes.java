@@ -1,10 +1,10 @@
 package io.meshd.dataplane.flowcache;
 
-import static io.meshd.dataplane.sys.NetlinkAttributes.attribute;
+import static io.meshd.dataplane.sys.netlink.NetlinkAttributes.attribute;
 
 import io.meshd.dataplane.IpAddress;
-import io.meshd.dataplane.sys.NetlinkAttributes;
-import io.meshd.dataplane.sys.NetlinkSocket;
+import io.meshd.dataplane.sys.netlink.NetlinkAttributes;
+import io.meshd.dataplane.sys.netlink.NetlinkSocket;
 import java.io.IOException;
 import java.net.NetworkInterface;
 import java.nio.ByteBuffer;

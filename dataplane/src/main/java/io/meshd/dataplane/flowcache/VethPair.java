@@ -1,16 +1,16 @@
 package io.meshd.dataplane.flowcache;
 
-import static io.meshd.dataplane.sys.NetlinkAttributes.attribute;
-import static io.meshd.dataplane.sys.NetlinkAttributes.nested;
+import static io.meshd.dataplane.sys.netlink.NetlinkAttributes.attribute;
+import static io.meshd.dataplane.sys.netlink.NetlinkAttributes.nested;
 
 import io.meshd.dataplane.TapAttachment;
-import io.meshd.dataplane.sys.DeviceSocket;
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
-import io.meshd.dataplane.sys.Links;
-import io.meshd.dataplane.sys.NetlinkAttributes;
-import io.meshd.dataplane.sys.NetlinkSocket;
 import io.meshd.dataplane.sys.Netns;
+import io.meshd.dataplane.sys.netlink.Links;
+import io.meshd.dataplane.sys.netlink.NetlinkAttributes;
+import io.meshd.dataplane.sys.netlink.NetlinkSocket;
+import io.meshd.dataplane.sys.socket.DeviceSocket;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

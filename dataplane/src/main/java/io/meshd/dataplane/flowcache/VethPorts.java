@@ -2,9 +2,9 @@ package io.meshd.dataplane.flowcache;
 
 import io.meshd.dataplane.TapAttachment;
 import io.meshd.dataplane.flowcache.Hooks.Hook;
-import io.meshd.dataplane.sys.DeviceSocket;
 import io.meshd.dataplane.sys.Errno;
-import io.meshd.dataplane.sys.TrafficControl;
+import io.meshd.dataplane.sys.netlink.TrafficControl;
+import io.meshd.dataplane.sys.socket.DeviceSocket;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

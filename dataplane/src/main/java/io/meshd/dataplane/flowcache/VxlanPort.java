@@ -1,14 +1,14 @@
 package io.meshd.dataplane.flowcache;
 
-import static io.meshd.dataplane.sys.NetlinkAttributes.attribute;
-import static io.meshd.dataplane.sys.NetlinkAttributes.byteAttribute;
-import static io.meshd.dataplane.sys.NetlinkAttributes.nested;
+import static io.meshd.dataplane.sys.netlink.NetlinkAttributes.attribute;
+import static io.meshd.dataplane.sys.netlink.NetlinkAttributes.byteAttribute;
+import static io.meshd.dataplane.sys.netlink.NetlinkAttributes.nested;
 
 import io.meshd.dataplane.sys.Libc;
-import io.meshd.dataplane.sys.NetlinkAttributes;
-import io.meshd.dataplane.sys.NetlinkSocket;
 import io.meshd.dataplane.sys.Netns;
-import io.meshd.dataplane.sys.NftTable;
+import io.meshd.dataplane.sys.netlink.NetlinkAttributes;
+import io.meshd.dataplane.sys.netlink.NetlinkSocket;
+import io.meshd.dataplane.sys.netlink.NftTable;
 import java.io.IOException;
 import java.nio.file.Path;
 

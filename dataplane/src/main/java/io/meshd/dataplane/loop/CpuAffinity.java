@@ -1,6 +1,6 @@
 package io.meshd.dataplane.loop;
 
-import io.meshd.dataplane.sys.CpuSet;
+import io.meshd.dataplane.sys.thread.CpuSet;
 import java.time.Duration;
 
 /**

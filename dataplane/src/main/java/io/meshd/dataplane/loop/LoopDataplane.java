@@ -25,7 +25,7 @@ import io.meshd.dataplane.switching.ForwardingTables;
 import io.meshd.dataplane.switching.LoopCounters;
 import io.meshd.dataplane.switching.PolicyState;
 import io.meshd.dataplane.switching.TrafficCounter;
-import io.meshd.dataplane.sys.PeriodicCheck;
+import io.meshd.dataplane.sys.thread.PeriodicCheck;
 import io.meshd.dataplane.tap.TapDevice;
 import io.meshd.dataplane.underlay.PathProber;
 import io.meshd.dataplane.underlay.UdpUnderlay;

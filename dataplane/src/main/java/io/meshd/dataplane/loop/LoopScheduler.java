@@ -2,7 +2,7 @@ package io.meshd.dataplane.loop;
 
 import io.meshd.dataplane.loop.SchedulingPolicy.Mode;
 import io.meshd.dataplane.switching.ConcurrencyCounter;
-import io.meshd.dataplane.sys.Scheduling;
+import io.meshd.dataplane.sys.thread.Scheduling;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;

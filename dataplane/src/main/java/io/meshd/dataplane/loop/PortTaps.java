@@ -5,7 +5,7 @@ import io.meshd.dataplane.flowcache.FlowCache;
 import io.meshd.dataplane.flowcache.VethPorts;
 import io.meshd.dataplane.switching.ForwardingTables;
 import io.meshd.dataplane.sys.Libc;
-import io.meshd.dataplane.sys.Links;
+import io.meshd.dataplane.sys.netlink.Links;
 import io.meshd.dataplane.tap.TapDevice;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -6,7 +6,7 @@ import io.meshd.dataplane.switching.DropReason;
 import io.meshd.dataplane.switching.ForwardingDecision;
 import io.meshd.dataplane.switching.LoopCounters;
 import io.meshd.dataplane.switching.TrafficCounter;
-import io.meshd.dataplane.sys.Iovecs;
+import io.meshd.dataplane.sys.socket.Iovecs;
 import io.meshd.dataplane.tap.TapDevice;
 import io.meshd.dataplane.tap.VirtioNetHeader;
 import io.meshd.dataplane.wire.EthernetHeader;

@@ -2,7 +2,7 @@ package io.meshd.dataplane.loop;
 
 import io.meshd.dataplane.switching.ConcurrencyCounter;
 import io.meshd.dataplane.sys.Errno;
-import io.meshd.dataplane.sys.ProducerCpu;
+import io.meshd.dataplane.sys.bpf.ProducerCpu;
 import io.meshd.dataplane.tap.TapDevice;
 import io.netty.channel.IoEventLoop;
 import org.jspecify.annotations.Nullable;

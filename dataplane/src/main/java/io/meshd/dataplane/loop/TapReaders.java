@@ -1,7 +1,7 @@
 package io.meshd.dataplane.loop;
 
-import io.meshd.dataplane.sys.Bpf;
-import io.meshd.dataplane.sys.ProducerCpu;
+import io.meshd.dataplane.sys.bpf.Bpf;
+import io.meshd.dataplane.sys.bpf.ProducerCpu;
 import io.meshd.dataplane.tap.TapDevice;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.meshd.dataplane.loop;
 
 import io.meshd.dataplane.switching.ConcurrencyCounter;
-import io.meshd.dataplane.sys.ProducerCpu;
+import io.meshd.dataplane.sys.bpf.ProducerCpu;
 import io.meshd.dataplane.underlay.UnderlayReceiver;
 import io.netty.channel.IoEventLoop;
 import org.jspecify.annotations.Nullable;

@@ -200,7 +200,7 @@ public final class Libc {
   }
 
   /**
-   * @param iovecs address of {@code count} entries as {@link Iovecs} lays them out
+   * @param iovecs address of {@code count} entries as {@code Iovecs} lays them out
    */
   public static long writev(int fd, long iovecs, int count) {
     try {
@@ -327,7 +327,7 @@ public final class Libc {
   }
 
   /**
-   * @param address of {@code length} bytes as {@link SocketAddress} lays it out
+   * @param address of {@code length} bytes as {@code SocketAddress} lays it out
    */
   public static int bind(int fd, long address, int length) {
     try {
@@ -380,7 +380,7 @@ public final class Libc {
   }
 
   /**
-   * @param address that the peer's address is written to, as {@link SocketAddress} lays it out
+   * @param address that the peer's address is written to, as {@code SocketAddress} lays it out
    * @param length address of an int: the size of that memory, then of the peer's address
    */
   public static int accept4(int fd, long address, long length, int flags) {
@@ -393,7 +393,7 @@ public final class Libc {
   }
 
   /**
-   * @param address of {@code length} bytes as {@link SocketAddress} lays it out
+   * @param address of {@code length} bytes as {@code SocketAddress} lays it out
    */
   public static int connect(int fd, long address, int length) {
     try {
@@ -688,7 +688,7 @@ public final class Libc {
   }
 
   /**
-   * @param messages address of {@code count} headers as {@link MessageHeaders} lays them out
+   * @param messages address of {@code count} headers as {@code MessageHeaders} lays them out
    */
   public static int sendmmsg(int fd, long messages, int count, int flags) {
     try {
@@ -704,7 +704,7 @@ public final class Libc {
   /**
    * Receives without a timeout, so the socket must be non-blocking.
    *
-   * @param messages address of {@code count} headers as {@link MessageHeaders} lays them out
+   * @param messages address of {@code count} headers as {@code MessageHeaders} lays them out
    */
   public static int recvmmsg(int fd, long messages, int count, int flags) {
     try {

@@ -177,7 +177,7 @@ public final class Netns {
   }
 
   /** Moves the calling thread to the process's own namespace. A thread begins in its creator's. */
-  static void enterOwn() throws IOException {
+  public static void enterOwn() throws IOException {
     enter(OWN);
   }
 

@@ -5,8 +5,8 @@ import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
-import io.meshd.dataplane.sys.Links;
 import io.meshd.dataplane.sys.Netns;
+import io.meshd.dataplane.sys.netlink.Links;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;

@@ -3,7 +3,7 @@ package io.meshd.dataplane.underlay;
 import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.Ipv6Address;
-import io.meshd.dataplane.sys.MessageHeaders;
+import io.meshd.dataplane.sys.socket.MessageHeaders;
 import java.util.Collection;
 import java.util.Map;
 import java.util.TreeMap;

@@ -1,12 +1,12 @@
 package io.meshd.dataplane.underlay;
 
 import io.meshd.dataplane.IpAddress;
-import io.meshd.dataplane.sys.Iovecs;
 import io.meshd.dataplane.sys.Libc;
-import io.meshd.dataplane.sys.MessageHeaders;
-import io.meshd.dataplane.sys.ProducerCpu;
-import io.meshd.dataplane.sys.SocketOverruns;
-import io.meshd.dataplane.sys.UdpSocket;
+import io.meshd.dataplane.sys.bpf.ProducerCpu;
+import io.meshd.dataplane.sys.socket.Iovecs;
+import io.meshd.dataplane.sys.socket.MessageHeaders;
+import io.meshd.dataplane.sys.socket.SocketOverruns;
+import io.meshd.dataplane.sys.socket.UdpSocket;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 

@@ -8,7 +8,7 @@ import io.meshd.dataplane.DataplaneConfig;
 import io.meshd.dataplane.flowcache.Fields.FlowKey;
 import io.meshd.dataplane.lb.BalancedFlow;
 import io.meshd.dataplane.lb.FlowState;
-import io.meshd.dataplane.sys.Bpf;
+import io.meshd.dataplane.sys.bpf.Bpf;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.concurrent.CompletableFuture;

@@ -7,7 +7,7 @@ import io.meshd.dataplane.ForwardingSpec;
 import io.meshd.dataplane.ForwardingSpec.Address;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.MacAddress;
-import io.meshd.dataplane.sys.Bpf;
+import io.meshd.dataplane.sys.bpf.Bpf;
 import io.meshd.dataplane.wire.TestFrames;
 import java.io.IOException;
 import java.lang.foreign.Arena;

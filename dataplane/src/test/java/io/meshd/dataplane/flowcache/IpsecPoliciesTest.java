@@ -3,7 +3,7 @@ package io.meshd.dataplane.flowcache;
 import static org.awaitility.Awaitility.await;
 
 import io.meshd.dataplane.TestNamespaces;
-import io.meshd.dataplane.sys.NetlinkWatch;
+import io.meshd.dataplane.sys.netlink.NetlinkWatch;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;

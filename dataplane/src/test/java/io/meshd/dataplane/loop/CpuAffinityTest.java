@@ -5,7 +5,7 @@ import static io.meshd.dataplane.loop.CpuAffinity.WAKES_TO_MOVE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.meshd.dataplane.sys.CpuSet;
+import io.meshd.dataplane.sys.thread.CpuSet;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.switching.LoopCounters;
 import io.meshd.dataplane.sys.DescriptorKeeper;
-import io.meshd.dataplane.sys.ProducerCpu;
+import io.meshd.dataplane.sys.bpf.ProducerCpu;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;

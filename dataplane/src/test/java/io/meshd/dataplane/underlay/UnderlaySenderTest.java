@@ -19,7 +19,7 @@ import io.meshd.dataplane.switching.LoopCounters;
 import io.meshd.dataplane.switching.TrafficCounter;
 import io.meshd.dataplane.sys.DescriptorKeeper;
 import io.meshd.dataplane.sys.Libc;
-import io.meshd.dataplane.sys.UdpSocket;
+import io.meshd.dataplane.sys.socket.UdpSocket;
 import io.meshd.dataplane.wire.SealedHeader;
 import io.meshd.dataplane.wire.VxlanHeader;
 import java.io.IOException;

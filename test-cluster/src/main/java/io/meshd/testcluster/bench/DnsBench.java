@@ -1,9 +1,9 @@
 package io.meshd.testcluster.bench;
 
-import io.meshd.daemon.dns.DnsClient;
-import io.meshd.daemon.dns.NameServer;
-import io.meshd.daemon.dns.NetworkNames;
-import io.meshd.daemon.dns.Zone;
+import io.meshd.daemon.network.dns.DnsClient;
+import io.meshd.daemon.network.dns.NameServer;
+import io.meshd.daemon.network.dns.NetworkNames;
+import io.meshd.daemon.network.dns.Zone;
 import io.meshd.dataplane.sys.DescriptorKeeper;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,9 +1,9 @@
 package io.meshd.testcluster.bench;
 
-import io.meshd.daemon.host.linux.SocketKeeper;
-import io.meshd.daemon.ingress.Ingress;
-import io.meshd.daemon.ingress.IngressPort;
-import io.meshd.daemon.ingress.IngressPort.Backend;
+import io.meshd.daemon.host.socket.SocketKeeper;
+import io.meshd.daemon.network.ingress.Ingress;
+import io.meshd.daemon.network.ingress.IngressPort;
+import io.meshd.daemon.network.ingress.IngressPort.Backend;
 import io.meshd.dataplane.sys.Netns;
 import java.io.IOException;
 import java.net.InetAddress;

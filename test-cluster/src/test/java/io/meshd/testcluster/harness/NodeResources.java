@@ -1,6 +1,6 @@
 package io.meshd.testcluster.harness;
 
-import io.meshd.daemon.backup.Backup;
+import io.meshd.daemon.cluster.backup.Backup;
 import io.meshd.daemon.state.ClusterState;
 import java.io.BufferedReader;
 import java.io.IOException;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.meshd.daemon.ingress.StandInAddress;
+import io.meshd.daemon.network.ingress.StandInAddress;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.ServiceCommands;
 import io.meshd.testcluster.harness.SharesCluster;

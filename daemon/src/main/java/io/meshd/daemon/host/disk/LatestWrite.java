@@ -1,7 +1,7 @@
 package io.meshd.daemon.host.disk;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import io.meshd.dataplane.sys.Failures;
+import io.meshd.dataplane.sys.thread.Failures;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;

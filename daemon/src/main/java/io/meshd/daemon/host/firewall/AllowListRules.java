@@ -2,9 +2,9 @@ package io.meshd.daemon.host.firewall;
 
 import io.meshd.daemon.host.firewall.AllowListFilter.Port;
 import io.meshd.daemon.host.linux.NetworkNamespaces;
-import io.meshd.daemon.host.linux.PortHolder;
-import io.meshd.daemon.host.linux.ServersByPort;
-import io.meshd.daemon.host.linux.StubResolver;
+import io.meshd.daemon.host.socket.PortHolder;
+import io.meshd.daemon.host.socket.ServersByPort;
+import io.meshd.daemon.host.socket.StubResolver;
 import io.meshd.ipam.AddressSet;
 import java.io.IOException;
 import java.net.Inet4Address;

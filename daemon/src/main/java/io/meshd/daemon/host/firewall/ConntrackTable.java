@@ -2,8 +2,8 @@ package io.meshd.daemon.host.firewall;
 
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
-import io.meshd.dataplane.sys.NetlinkAttributes;
-import io.meshd.dataplane.sys.NetlinkSocket;
+import io.meshd.dataplane.sys.netlink.NetlinkAttributes;
+import io.meshd.dataplane.sys.netlink.NetlinkSocket;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

@@ -1,8 +1,8 @@
 package io.meshd.daemon.host.firewall;
 
-import io.meshd.daemon.host.linux.ListeningPort;
 import io.meshd.daemon.host.linux.NetworkNamespaces;
 import io.meshd.daemon.host.linux.ToolRun;
+import io.meshd.daemon.host.socket.ListeningPort;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;

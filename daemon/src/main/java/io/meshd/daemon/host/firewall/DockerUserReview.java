@@ -1,7 +1,7 @@
 package io.meshd.daemon.host.firewall;
 
-import io.meshd.daemon.host.linux.HostSubnets;
-import io.meshd.daemon.host.linux.ListeningPort;
+import io.meshd.daemon.host.link.HostSubnets;
+import io.meshd.daemon.host.socket.ListeningPort;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

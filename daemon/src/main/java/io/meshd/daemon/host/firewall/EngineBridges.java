@@ -4,7 +4,7 @@ import static io.meshd.daemon.host.firewall.FilterTable.FORWARD;
 
 import com.google.common.collect.Sets;
 import io.meshd.daemon.host.firewall.OwnedRules.Chain;
-import io.meshd.dataplane.sys.NftTable;
+import io.meshd.dataplane.sys.netlink.NftTable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

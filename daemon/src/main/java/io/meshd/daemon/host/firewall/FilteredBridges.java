@@ -2,10 +2,10 @@ package io.meshd.daemon.host.firewall;
 
 import io.meshd.daemon.host.disk.DurableFiles;
 import io.meshd.daemon.host.firewall.OwnedRules.Table;
+import io.meshd.daemon.host.link.NodeBridges;
+import io.meshd.daemon.host.link.NodeBridges.Subnets;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.LinuxException;
-import io.meshd.daemon.host.linux.NodeBridges;
-import io.meshd.daemon.host.linux.NodeBridges.Subnets;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

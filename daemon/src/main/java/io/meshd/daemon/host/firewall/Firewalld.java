@@ -1,6 +1,6 @@
 package io.meshd.daemon.host.firewall;
 
-import io.meshd.daemon.host.linux.NodeBridges;
+import io.meshd.daemon.host.link.NodeBridges;
 import io.meshd.daemon.host.linux.ToolRun;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -4,7 +4,7 @@ import static io.meshd.daemon.host.firewall.FilterTable.FORWARD;
 import static io.meshd.daemon.host.firewall.FilterTable.INPUT;
 
 import io.meshd.daemon.host.firewall.OwnedRules.Chain;
-import io.meshd.daemon.host.linux.NodeBridges;
+import io.meshd.daemon.host.link.NodeBridges;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,7 +4,7 @@ import static io.meshd.daemon.host.firewall.FilterTable.FORWARD;
 
 import io.meshd.daemon.host.firewall.IpForwarding.Origin;
 import io.meshd.daemon.host.firewall.OwnedRules.Table;
-import io.meshd.daemon.host.linux.NodeBridges;
+import io.meshd.daemon.host.link.NodeBridges;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.meshd.daemon.host.firewall;
 
 import io.meshd.daemon.host.firewall.OwnedRules.Table;
-import io.meshd.daemon.host.linux.NodeBridges;
+import io.meshd.daemon.host.link.NodeBridges;
 import io.meshd.daemon.host.linux.Sysctls;
 import java.io.IOException;
 import java.nio.file.Path;

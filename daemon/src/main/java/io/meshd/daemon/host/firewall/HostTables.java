@@ -1,7 +1,7 @@
 package io.meshd.daemon.host.firewall;
 
 import io.meshd.daemon.host.firewall.OwnedRules.Table;
-import io.meshd.dataplane.sys.NftTable;
+import io.meshd.dataplane.sys.netlink.NftTable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -5,7 +5,7 @@ import static io.meshd.daemon.host.firewall.FilterTable.INPUT;
 import com.google.common.collect.Lists;
 import io.meshd.daemon.host.firewall.OwnedRules.Chain;
 import io.meshd.daemon.host.firewall.OwnedRules.Table;
-import io.meshd.daemon.host.linux.ListeningPort;
+import io.meshd.daemon.host.socket.ListeningPort;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;

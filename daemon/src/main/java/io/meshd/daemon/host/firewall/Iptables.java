@@ -1,6 +1,6 @@
 package io.meshd.daemon.host.firewall;
 
-import io.meshd.daemon.host.linux.Ipv6Interface;
+import io.meshd.daemon.host.link.Ipv6Interface;
 import io.meshd.daemon.host.linux.LinuxException;
 import io.meshd.daemon.host.linux.NetworkNamespaces;
 import io.meshd.daemon.host.linux.ToolRun;

@@ -1,6 +1,6 @@
 package io.meshd.daemon.host.firewall;
 
-import io.meshd.daemon.host.linux.ListeningPort;
+import io.meshd.daemon.host.socket.ListeningPort;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;

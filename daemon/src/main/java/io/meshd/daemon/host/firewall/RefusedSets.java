@@ -1,7 +1,7 @@
 package io.meshd.daemon.host.firewall;
 
-import io.meshd.daemon.host.linux.RefusedClient;
-import io.meshd.dataplane.sys.NftSet;
+import io.meshd.daemon.host.socket.RefusedClient;
+import io.meshd.dataplane.sys.netlink.NftSet;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package io.meshd.daemon.host.firewall;
 
 import io.meshd.daemon.host.firewall.IptablesRule.Option;
-import io.meshd.daemon.host.linux.HostSubnets;
-import io.meshd.daemon.host.linux.Link;
+import io.meshd.daemon.host.link.HostSubnets;
+import io.meshd.daemon.host.link.Link;
 import io.meshd.ipam.Cidr;
 import io.meshd.ipam.Ipv4;
 import java.io.IOException;

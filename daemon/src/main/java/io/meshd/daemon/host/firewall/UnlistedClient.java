@@ -1,7 +1,7 @@
 package io.meshd.daemon.host.firewall;
 
 import io.meshd.daemon.host.firewall.IptablesRule.Option;
-import io.meshd.daemon.host.linux.ListeningPort;
+import io.meshd.daemon.host.socket.ListeningPort;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

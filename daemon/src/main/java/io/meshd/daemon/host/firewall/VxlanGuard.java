@@ -1,6 +1,6 @@
 package io.meshd.daemon.host.firewall;
 
-import io.meshd.daemon.host.linux.NodeBridges;
+import io.meshd.daemon.host.link.NodeBridges;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;

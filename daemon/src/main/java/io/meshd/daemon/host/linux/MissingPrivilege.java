@@ -1,8 +1,8 @@
 package io.meshd.daemon.host.linux;
 
-import io.meshd.dataplane.sys.ProducerCpu;
-import io.meshd.dataplane.sys.Scheduling;
-import io.meshd.dataplane.sys.SocketBuffers;
+import io.meshd.dataplane.sys.bpf.ProducerCpu;
+import io.meshd.dataplane.sys.socket.SocketBuffers;
+import io.meshd.dataplane.sys.thread.Scheduling;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.meshd.daemon.host.systemd;
 
-import io.meshd.dataplane.sys.UnixDatagram;
+import io.meshd.dataplane.sys.socket.UnixDatagram;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package io.meshd.daemon.observe.access;
 
 import io.meshd.api.Access;
-import io.meshd.daemon.forwarding.ClusterTables;
+import io.meshd.daemon.network.forwarding.ClusterTables;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;

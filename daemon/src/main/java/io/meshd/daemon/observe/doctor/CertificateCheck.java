@@ -1,6 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
-import io.meshd.daemon.control.certs.CertificateRenewal;
+import io.meshd.daemon.cluster.certs.CertificateRenewal;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,13 +1,13 @@
 package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.Checkups;
-import io.meshd.daemon.docker.engine.Engine;
-import io.meshd.daemon.floating.FloatingStatus;
 import io.meshd.daemon.host.firewall.HostFirewall;
-import io.meshd.daemon.ingress.BindError;
-import io.meshd.daemon.ingress.PortStatus;
+import io.meshd.daemon.network.floating.FloatingStatus;
+import io.meshd.daemon.network.ingress.BindError;
+import io.meshd.daemon.network.ingress.PortStatus;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.dataplane.Dataplane;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,7 +1,7 @@
 package io.meshd.daemon.observe.doctor;
 
-import io.meshd.daemon.ingress.Ingress;
-import io.meshd.daemon.ingress.IngressCounter;
+import io.meshd.daemon.network.ingress.Ingress;
+import io.meshd.daemon.network.ingress.IngressCounter;
 import java.util.Map;
 
 /** Checks whether the published ports of this node have capacity for more connections. */

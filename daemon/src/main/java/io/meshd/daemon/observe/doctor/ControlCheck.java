@@ -1,7 +1,7 @@
 package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.Checkups;
-import io.meshd.daemon.control.NodeRequests;
+import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.state.ControlAddress;
 import io.meshd.daemon.state.NodeRecord;
 import java.time.Duration;

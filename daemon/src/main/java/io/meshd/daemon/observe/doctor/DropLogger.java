@@ -1,6 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
-import io.meshd.dataplane.sys.Supervisor;
+import io.meshd.dataplane.sys.thread.Supervisor;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -2,10 +2,10 @@ package io.meshd.daemon.observe.doctor;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.settings.LabelKeys;
-import io.meshd.daemon.control.NodeRequests;
-import io.meshd.daemon.docker.engine.Engine;
+import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.host.firewall.SourceNat;
-import io.meshd.daemon.host.linux.NodeNamespace;
+import io.meshd.daemon.host.link.NodeNamespace;
+import io.meshd.daemon.tasks.engine.Engine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

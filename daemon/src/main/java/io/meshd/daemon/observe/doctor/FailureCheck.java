@@ -1,6 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
-import io.meshd.dataplane.sys.Failures;
+import io.meshd.dataplane.sys.thread.Failures;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

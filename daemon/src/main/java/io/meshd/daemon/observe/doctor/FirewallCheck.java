@@ -1,8 +1,8 @@
 package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.Services.PortConfig;
-import io.meshd.daemon.control.NodeRequests;
-import io.meshd.daemon.ingress.PortStatus;
+import io.meshd.daemon.cluster.control.NodeRequests;
+import io.meshd.daemon.network.ingress.PortStatus;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceSpecs;

@@ -2,11 +2,11 @@ package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.Checkups.Checkup;
 import io.meshd.api.Checkups.Finding;
-import io.meshd.daemon.control.NodeRequests;
-import io.meshd.daemon.control.NodeRequests.Question;
+import io.meshd.daemon.cluster.control.NodeRequests;
+import io.meshd.daemon.cluster.control.NodeRequests.Question;
 import io.meshd.daemon.host.firewall.DockerUserReview;
 import io.meshd.daemon.host.firewall.FirewallFinding;
-import io.meshd.daemon.host.linux.ListeningPort;
+import io.meshd.daemon.host.socket.ListeningPort;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.NodeRecord;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
-import io.meshd.daemon.floating.FloatingStatus;
+import io.meshd.daemon.network.floating.FloatingStatus;
 
 /** Names the holder of each floating address, or why it has none. */
 final class FloatingCheck implements Check {

@@ -1,6 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
-import io.meshd.daemon.host.linux.NeighbourTable;
+import io.meshd.daemon.host.link.NeighbourTable;
 import io.meshd.daemon.host.linux.Sysctls;
 import java.io.IOException;
 import java.nio.file.FileSystems;

@@ -1,6 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
-import io.meshd.daemon.config.Logging;
+import io.meshd.daemon.host.log.Logging;
 import java.time.Duration;
 
 /** Reports a blocked log, which cannot report itself. */

@@ -1,7 +1,7 @@
 package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.Checkups.Finding;
-import io.meshd.daemon.control.NodeRequests;
+import io.meshd.daemon.cluster.control.NodeRequests;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

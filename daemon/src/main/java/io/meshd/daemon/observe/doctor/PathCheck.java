@@ -1,6 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
-import io.meshd.daemon.forwarding.OverlayNetwork;
+import io.meshd.daemon.network.forwarding.OverlayNetwork;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.dataplane.PathMtu;

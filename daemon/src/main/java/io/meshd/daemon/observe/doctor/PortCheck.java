@@ -1,6 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
-import io.meshd.daemon.ingress.BindError;
+import io.meshd.daemon.network.ingress.BindError;
 import io.meshd.daemon.state.NodeRecord;
 import java.util.HashSet;
 import java.util.List;

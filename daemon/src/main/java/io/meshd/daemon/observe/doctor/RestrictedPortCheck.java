@@ -2,7 +2,7 @@ package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.Checkups.Finding;
 import io.meshd.api.Checkups.Result;
-import io.meshd.daemon.host.linux.ListeningPort;
+import io.meshd.daemon.host.socket.ListeningPort;
 import io.meshd.daemon.state.NodeRecord;
 import java.io.IOException;
 import java.net.InetAddress;

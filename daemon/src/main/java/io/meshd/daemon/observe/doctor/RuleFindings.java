@@ -6,7 +6,7 @@ import io.meshd.api.Json;
 import io.meshd.api.settings.LabelKeys;
 import io.meshd.api.settings.ServiceLabels;
 import io.meshd.api.settings.ServiceSetting;
-import io.meshd.daemon.forwarding.ForeignClients;
+import io.meshd.daemon.network.forwarding.ForeignClients;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;

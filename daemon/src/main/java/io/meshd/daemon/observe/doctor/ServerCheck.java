@@ -1,7 +1,7 @@
 package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.Services.PortConfig;
-import io.meshd.daemon.host.linux.ListeningSockets;
+import io.meshd.daemon.host.socket.ListeningSockets;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;

@@ -1,7 +1,7 @@
 package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.Checkups;
-import io.meshd.daemon.control.BusyNodeException;
+import io.meshd.daemon.cluster.control.BusyNodeException;
 import io.meshd.daemon.state.NodeRecord;
 import java.io.IOException;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
-import io.meshd.daemon.host.linux.HostSubnets;
+import io.meshd.daemon.host.link.HostSubnets;
 import io.meshd.daemon.state.NetworkRecord;
 import java.io.IOException;
 import java.util.Collection;

@@ -1,6 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
-import io.meshd.daemon.host.linux.NodeBridges;
+import io.meshd.daemon.host.link.NodeBridges;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Function;

@@ -1,15 +1,15 @@
 package io.meshd.daemon.observe.doctor;
 
-import io.meshd.daemon.control.NodeRequests.Answer;
+import io.meshd.daemon.cluster.control.NodeRequests.Answer;
 import io.meshd.daemon.host.firewall.FirewallFinding;
 import io.meshd.daemon.host.firewall.PacketFilterReview;
 import io.meshd.daemon.host.firewall.PacketFilterReview.Cause;
 import io.meshd.daemon.host.firewall.PacketFilterReview.Packet;
 import io.meshd.daemon.host.firewall.VethReview;
-import io.meshd.daemon.host.linux.HostSubnets;
-import io.meshd.daemon.host.linux.IpRoute;
-import io.meshd.daemon.host.linux.NodeBridges;
-import io.meshd.daemon.host.linux.ProbeNamespaces;
+import io.meshd.daemon.host.link.HostSubnets;
+import io.meshd.daemon.host.link.IpRoute;
+import io.meshd.daemon.host.link.NodeBridges;
+import io.meshd.daemon.host.link.ProbeNamespaces;
 import io.meshd.dataplane.sys.Netns;
 import java.io.IOException;
 import java.net.InetSocketAddress;

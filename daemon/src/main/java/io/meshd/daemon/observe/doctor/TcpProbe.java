@@ -1,6 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
-import io.meshd.daemon.control.NodeRequests;
+import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.state.NodeRecord;
 import java.io.IOException;
 import java.net.InetAddress;

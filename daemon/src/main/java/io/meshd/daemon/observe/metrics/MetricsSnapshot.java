@@ -1,11 +1,11 @@
 package io.meshd.daemon.observe.metrics;
 
 import io.meshd.api.Mesh;
-import io.meshd.daemon.command.CommitTimes;
-import io.meshd.daemon.ingress.PortStatus;
+import io.meshd.daemon.cluster.command.CommitTimes;
+import io.meshd.daemon.network.ingress.PortStatus;
 import io.meshd.daemon.raft.LogStatus;
-import io.meshd.daemon.reconcile.PassStatus;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.tasks.reconcile.PassStatus;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

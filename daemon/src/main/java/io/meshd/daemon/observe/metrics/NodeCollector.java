@@ -1,16 +1,16 @@
 package io.meshd.daemon.observe.metrics;
 
 import io.meshd.api.Mesh;
-import io.meshd.daemon.command.CommitTimes;
-import io.meshd.daemon.ingress.PortStatus;
+import io.meshd.daemon.cluster.command.CommitTimes;
+import io.meshd.daemon.network.ingress.PortStatus;
 import io.meshd.daemon.raft.LogStatus;
-import io.meshd.daemon.reconcile.PassStatus;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.StateLimit;
 import io.meshd.daemon.state.StateSize;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
+import io.meshd.daemon.tasks.reconcile.PassStatus;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.ClassicHistogramBuckets;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;

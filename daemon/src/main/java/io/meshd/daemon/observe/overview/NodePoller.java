@@ -1,7 +1,7 @@
 package io.meshd.daemon.observe.overview;
 
 import io.meshd.api.Overviews.Reading;
-import io.meshd.daemon.control.NodeRequests.Question;
+import io.meshd.daemon.cluster.control.NodeRequests.Question;
 import io.meshd.daemon.observe.overview.ClusterSummary.LastReading;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;

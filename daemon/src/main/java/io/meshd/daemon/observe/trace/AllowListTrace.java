@@ -2,7 +2,7 @@ package io.meshd.daemon.observe.trace;
 
 import io.meshd.api.Services.PortConfig;
 import io.meshd.api.Traces.Outcome;
-import io.meshd.daemon.ingress.IngressCounter;
+import io.meshd.daemon.network.ingress.IngressCounter;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.FloatingIps;
 import io.meshd.daemon.state.NodeRecord;

@@ -1,16 +1,16 @@
 package io.meshd.daemon.observe.trace;
 
 import io.meshd.api.Traces;
-import io.meshd.daemon.dns.NameTrial;
-import io.meshd.daemon.dns.NodeNames;
-import io.meshd.daemon.floating.FloatingStatus;
-import io.meshd.daemon.forwarding.PortNames;
 import io.meshd.daemon.host.firewall.DockerUserDenial;
 import io.meshd.daemon.host.firewall.HostFirewall;
-import io.meshd.daemon.host.linux.ListeningPort;
-import io.meshd.daemon.ingress.Ingress;
-import io.meshd.daemon.ingress.IngressPort;
-import io.meshd.daemon.ingress.PortDryRun;
+import io.meshd.daemon.host.socket.ListeningPort;
+import io.meshd.daemon.network.dns.NameTrial;
+import io.meshd.daemon.network.dns.NodeNames;
+import io.meshd.daemon.network.floating.FloatingStatus;
+import io.meshd.daemon.network.forwarding.PortNames;
+import io.meshd.daemon.network.ingress.Ingress;
+import io.meshd.daemon.network.ingress.IngressPort;
+import io.meshd.daemon.network.ingress.PortDryRun;
 import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.FastPathStatus;
 import io.meshd.dataplane.FlowCarrier;

@@ -1,8 +1,8 @@
 package io.meshd.daemon.observe.trace;
 
 import io.meshd.api.Paths;
-import io.meshd.daemon.command.Proposer;
-import io.meshd.daemon.control.ClusterAccess;
+import io.meshd.daemon.cluster.command.Proposer;
+import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;

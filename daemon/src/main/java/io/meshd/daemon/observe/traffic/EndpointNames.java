@@ -2,7 +2,7 @@ package io.meshd.daemon.observe.traffic;
 
 import io.meshd.api.Services;
 import io.meshd.api.Traffic.End;
-import io.meshd.daemon.forwarding.PortNames;
+import io.meshd.daemon.network.forwarding.PortNames;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;

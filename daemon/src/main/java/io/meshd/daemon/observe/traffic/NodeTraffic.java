@@ -1,8 +1,8 @@
 package io.meshd.daemon.observe.traffic;
 
 import io.meshd.api.Traffic;
-import io.meshd.daemon.host.linux.RefusedClient;
-import io.meshd.daemon.ingress.Ingress;
+import io.meshd.daemon.host.socket.RefusedClient;
+import io.meshd.daemon.network.ingress.Ingress;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.dataplane.Dataplane;
 import java.io.IOException;

@@ -4,7 +4,7 @@ import io.meshd.api.Services;
 import io.meshd.api.Traffic;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
-import io.meshd.daemon.ingress.StandInAddress;
+import io.meshd.daemon.network.ingress.StandInAddress;
 import io.meshd.daemon.observe.trace.TraceLookup;
 import io.meshd.daemon.observe.trace.TraceRoutes;
 import io.meshd.daemon.state.Attachment;

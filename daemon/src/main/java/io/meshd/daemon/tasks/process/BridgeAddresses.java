@@ -3,7 +3,7 @@ package io.meshd.daemon.tasks.process;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.meshd.api.Json;
 import io.meshd.daemon.host.disk.DurableFiles;
-import io.meshd.daemon.host.linux.NodeBridges;
+import io.meshd.daemon.host.link.NodeBridges;
 import io.meshd.ipam.AddressPool;
 import io.meshd.ipam.Cidr;
 import io.meshd.ipam.Ipv4;

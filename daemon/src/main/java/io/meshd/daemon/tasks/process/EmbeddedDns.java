@@ -1,9 +1,9 @@
 package io.meshd.daemon.tasks.process;
 
 import io.meshd.daemon.host.linux.Sysctls;
-import io.meshd.daemon.tasks.DesiredTask;
-import io.meshd.daemon.tasks.StoredTask;
-import io.meshd.dataplane.sys.NftTable;
+import io.meshd.daemon.tasks.runtime.DesiredTask;
+import io.meshd.daemon.tasks.runtime.StoredTask;
+import io.meshd.dataplane.sys.netlink.NftTable;
 import io.meshd.ipam.Cidr;
 import io.meshd.ipam.Ipv4;
 import java.io.IOException;

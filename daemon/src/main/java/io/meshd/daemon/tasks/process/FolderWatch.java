@@ -1,6 +1,6 @@
 package io.meshd.daemon.tasks.process;
 
-import io.meshd.dataplane.sys.Supervisor;
+import io.meshd.dataplane.sys.thread.Supervisor;
 import java.io.IOException;
 import java.nio.file.ClosedWatchServiceException;
 import java.nio.file.FileSystems;

@@ -2,11 +2,11 @@ package io.meshd.daemon.tasks.process;
 
 import io.meshd.daemon.host.firewall.HostPortRules;
 import io.meshd.daemon.host.firewall.HostTables;
+import io.meshd.daemon.host.link.NodeBridges;
 import io.meshd.daemon.host.linux.ErrorList;
-import io.meshd.daemon.host.linux.NodeBridges;
-import io.meshd.daemon.host.linux.PortReservation;
-import io.meshd.daemon.host.linux.ServersByPort;
-import io.meshd.daemon.tasks.HostPort;
+import io.meshd.daemon.host.socket.PortReservation;
+import io.meshd.daemon.host.socket.ServersByPort;
+import io.meshd.daemon.tasks.runtime.HostPort;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package io.meshd.daemon.tasks.process;
 
-import io.meshd.daemon.tasks.HostPort;
-import io.meshd.daemon.tasks.TaskLogs;
+import io.meshd.daemon.tasks.runtime.HostPort;
+import io.meshd.daemon.tasks.runtime.TaskLogs;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.meshd.daemon.tasks.process;
 
-import io.meshd.dataplane.sys.AlignedSleep;
+import io.meshd.dataplane.sys.thread.AlignedSleep;
 import java.io.IOException;
 import java.nio.file.ClosedWatchServiceException;
 import java.nio.file.NoSuchFileException;

@@ -1,16 +1,16 @@
 package io.meshd.daemon.tasks.process;
 
 import io.meshd.daemon.host.linux.ErrorList;
-import io.meshd.daemon.tasks.ManagedTask;
-import io.meshd.daemon.tasks.ProcessIdentity;
-import io.meshd.daemon.tasks.Readiness;
-import io.meshd.daemon.tasks.StoredTask;
-import io.meshd.daemon.tasks.TaskSockets;
-import io.meshd.daemon.tasks.TaskStatus;
-import io.meshd.daemon.tasks.TaskStatus.Phase;
+import io.meshd.daemon.tasks.runtime.ManagedTask;
+import io.meshd.daemon.tasks.runtime.ProcessIdentity;
+import io.meshd.daemon.tasks.runtime.Readiness;
+import io.meshd.daemon.tasks.runtime.StoredTask;
+import io.meshd.daemon.tasks.runtime.TaskSockets;
+import io.meshd.daemon.tasks.runtime.TaskStatus;
+import io.meshd.daemon.tasks.runtime.TaskStatus.Phase;
 import io.meshd.dataplane.sys.Errno;
-import io.meshd.dataplane.sys.Failures;
 import io.meshd.dataplane.sys.Libc;
+import io.meshd.dataplane.sys.thread.Failures;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;

@@ -1,9 +1,9 @@
 package io.meshd.daemon.tasks.process;
 
-import io.meshd.daemon.tasks.DesiredTask;
-import io.meshd.daemon.tasks.ProcessIdentity;
-import io.meshd.daemon.tasks.RunningTask;
-import io.meshd.daemon.tasks.StoredTask;
+import io.meshd.daemon.tasks.runtime.DesiredTask;
+import io.meshd.daemon.tasks.runtime.ProcessIdentity;
+import io.meshd.daemon.tasks.runtime.RunningTask;
+import io.meshd.daemon.tasks.runtime.StoredTask;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.meshd.daemon.tasks.process;
 
 import io.meshd.daemon.host.linux.ToolRun;
-import io.meshd.daemon.tasks.DesiredTask;
+import io.meshd.daemon.tasks.runtime.DesiredTask;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.meshd.daemon.tasks.process;
 
 import io.meshd.daemon.host.linux.ToolRun;
-import io.meshd.daemon.tasks.DesiredTask;
+import io.meshd.daemon.tasks.runtime.DesiredTask;
 import io.meshd.dataplane.sys.Pty;
 import java.io.IOException;
 import java.nio.file.Path;

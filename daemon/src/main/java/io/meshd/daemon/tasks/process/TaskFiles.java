@@ -1,9 +1,9 @@
 package io.meshd.daemon.tasks.process;
 
-import io.meshd.daemon.host.linux.NodeBridges;
+import io.meshd.daemon.host.link.NodeBridges;
 import io.meshd.daemon.host.linux.ResolvConf;
-import io.meshd.daemon.tasks.DesiredTask;
-import io.meshd.daemon.tasks.TaskNames;
+import io.meshd.daemon.tasks.runtime.DesiredTask;
+import io.meshd.daemon.tasks.runtime.TaskNames;
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
 import java.io.IOException;

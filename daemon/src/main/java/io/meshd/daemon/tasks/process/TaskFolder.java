@@ -2,10 +2,10 @@ package io.meshd.daemon.tasks.process;
 
 import io.meshd.api.Json;
 import io.meshd.daemon.host.disk.DurableFiles;
-import io.meshd.daemon.tasks.PayloadFolders;
-import io.meshd.daemon.tasks.ProcessIdentity;
-import io.meshd.daemon.tasks.StoredTask;
-import io.meshd.daemon.tasks.TaskSpecFiles;
+import io.meshd.daemon.tasks.runtime.PayloadFolders;
+import io.meshd.daemon.tasks.runtime.ProcessIdentity;
+import io.meshd.daemon.tasks.runtime.StoredTask;
+import io.meshd.daemon.tasks.runtime.TaskSpecFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

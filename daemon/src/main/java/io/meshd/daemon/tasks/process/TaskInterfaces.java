@@ -1,18 +1,18 @@
 package io.meshd.daemon.tasks.process;
 
-import io.meshd.daemon.host.linux.AddressOption;
-import io.meshd.daemon.host.linux.BridgePort;
+import io.meshd.daemon.host.link.AddressOption;
+import io.meshd.daemon.host.link.BridgePort;
+import io.meshd.daemon.host.link.IpChanges;
+import io.meshd.daemon.host.link.IpRoute;
+import io.meshd.daemon.host.link.Ipv6Interface;
+import io.meshd.daemon.host.link.NodeBridges;
+import io.meshd.daemon.host.link.NodeNamespace;
 import io.meshd.daemon.host.linux.ErrorList;
-import io.meshd.daemon.host.linux.IpChanges;
-import io.meshd.daemon.host.linux.IpRoute;
-import io.meshd.daemon.host.linux.Ipv6Interface;
 import io.meshd.daemon.host.linux.NetworkNamespaces;
-import io.meshd.daemon.host.linux.NodeBridges;
-import io.meshd.daemon.host.linux.NodeNamespace;
 import io.meshd.daemon.host.linux.Sysctls;
 import io.meshd.daemon.host.linux.UserNamespace;
-import io.meshd.daemon.tasks.DesiredTask;
-import io.meshd.daemon.tasks.StoredTask;
+import io.meshd.daemon.tasks.runtime.DesiredTask;
+import io.meshd.daemon.tasks.runtime.StoredTask;
 import io.meshd.dataplane.vxlan.VxlanOverhead;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,10 +1,10 @@
 package io.meshd.daemon.tasks.process;
 
 import io.meshd.daemon.host.disk.DurableFiles;
-import io.meshd.daemon.host.linux.NodeBridges;
-import io.meshd.daemon.tasks.DesiredTask;
-import io.meshd.daemon.tasks.PayloadFolders;
-import io.meshd.daemon.tasks.StoredTask;
+import io.meshd.daemon.host.link.NodeBridges;
+import io.meshd.daemon.tasks.runtime.DesiredTask;
+import io.meshd.daemon.tasks.runtime.PayloadFolders;
+import io.meshd.daemon.tasks.runtime.StoredTask;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

@@ -2,7 +2,7 @@ package io.meshd.daemon.tasks.process;
 
 import io.meshd.daemon.host.disk.DurableFiles;
 import io.meshd.daemon.host.linux.ToolRun;
-import io.meshd.daemon.tasks.TaskLogs;
+import io.meshd.daemon.tasks.runtime.TaskLogs;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.RandomAccessFile;

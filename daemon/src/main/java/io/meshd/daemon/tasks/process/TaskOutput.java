@@ -1,7 +1,7 @@
 package io.meshd.daemon.tasks.process;
 
 import io.meshd.daemon.host.disk.DiskThreads;
-import io.meshd.daemon.tasks.TaskLogs;
+import io.meshd.daemon.tasks.runtime.TaskLogs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -9,9 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.meshd.daemon.host.linux.ListeningPort;
+import io.meshd.daemon.host.socket.ListeningPort;
 import io.meshd.dataplane.sys.LegacyFilterTable;
-import io.meshd.dataplane.sys.NftTable;
+import io.meshd.dataplane.sys.netlink.NftTable;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.meshd.daemon.host.linux.NodeBridges;
+import io.meshd.daemon.host.link.NodeBridges;
 import io.meshd.daemon.host.linux.ScratchNamespaces;
 import io.meshd.daemon.host.linux.Sysctls;
 import java.nio.file.Files;

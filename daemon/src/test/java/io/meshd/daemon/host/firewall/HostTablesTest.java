@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.daemon.host.firewall.OwnedRules.Table;
 import io.meshd.daemon.host.linux.ScratchNamespaces;
-import io.meshd.dataplane.sys.NftTable;
+import io.meshd.dataplane.sys.netlink.NftTable;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;

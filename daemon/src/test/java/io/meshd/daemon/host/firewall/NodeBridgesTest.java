@@ -8,11 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.daemon.host.firewall.OwnedRules.Table;
-import io.meshd.daemon.host.linux.BridgePort;
-import io.meshd.daemon.host.linux.HostSubnets;
-import io.meshd.daemon.host.linux.IpChanges;
-import io.meshd.daemon.host.linux.NodeBridges;
-import io.meshd.daemon.host.linux.NodeNamespace;
+import io.meshd.daemon.host.link.BridgePort;
+import io.meshd.daemon.host.link.HostSubnets;
+import io.meshd.daemon.host.link.IpChanges;
+import io.meshd.daemon.host.link.NodeBridges;
+import io.meshd.daemon.host.link.NodeNamespace;
 import io.meshd.daemon.host.linux.ScratchNamespaces;
 import io.meshd.dataplane.sys.Netns;
 import java.io.IOException;

@@ -1,5 +1,6 @@
 package io.meshd.daemon.host.linux;
 
+import io.meshd.daemon.host.link.IpChanges;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Checkups.Finding;
 import io.meshd.api.Checkups.Result;
-import io.meshd.daemon.ingress.Ingress;
+import io.meshd.daemon.network.ingress.Ingress;
 import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

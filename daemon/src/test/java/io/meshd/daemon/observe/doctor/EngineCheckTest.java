@@ -3,7 +3,7 @@ package io.meshd.daemon.observe.doctor;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.api.Checkups.Result;
-import io.meshd.daemon.docker.engine.Engine;
+import io.meshd.daemon.tasks.engine.Engine;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.ServerSocketChannel;

@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Checkups.Finding;
 import io.meshd.api.Checkups.Result;
+import io.meshd.daemon.host.link.NeighbourTable;
 import io.meshd.daemon.host.linux.MissingPrivilege;
-import io.meshd.daemon.host.linux.NeighbourTable;
 import io.meshd.daemon.host.linux.Sysctls;
 import io.meshd.daemon.host.linux.ToolRun;
-import io.meshd.dataplane.sys.SocketBuffers;
+import io.meshd.dataplane.sys.socket.SocketBuffers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Checkups.Finding;
 import io.meshd.daemon.host.firewall.FilteredBridges;
-import io.meshd.daemon.host.linux.BridgePort;
-import io.meshd.daemon.host.linux.IpChanges;
-import io.meshd.daemon.host.linux.Link;
-import io.meshd.daemon.host.linux.NodeBridges;
+import io.meshd.daemon.host.link.BridgePort;
+import io.meshd.daemon.host.link.IpChanges;
+import io.meshd.daemon.host.link.Link;
+import io.meshd.daemon.host.link.NodeBridges;
 import io.meshd.daemon.host.linux.ScratchNamespaces;
 import io.meshd.daemon.host.linux.ToolRun;
 import io.meshd.dataplane.sys.Netns;

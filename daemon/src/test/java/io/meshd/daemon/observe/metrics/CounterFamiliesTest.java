@@ -3,8 +3,8 @@ package io.meshd.daemon.observe.metrics;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.meshd.daemon.dns.DnsCounter;
-import io.meshd.daemon.ingress.IngressCounter;
+import io.meshd.daemon.network.dns.DnsCounter;
+import io.meshd.daemon.network.ingress.IngressCounter;
 import io.meshd.dataplane.switching.DropReason;
 import io.meshd.dataplane.switching.TrafficCounter;
 import java.io.IOException;

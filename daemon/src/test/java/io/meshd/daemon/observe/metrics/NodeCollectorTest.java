@@ -2,13 +2,13 @@ package io.meshd.daemon.observe.metrics;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.meshd.daemon.ingress.PortStatus;
-import io.meshd.daemon.ingress.PortStatus.Usage;
-import io.meshd.daemon.reconcile.PassStatus;
+import io.meshd.daemon.network.ingress.PortStatus;
+import io.meshd.daemon.network.ingress.PortStatus.Usage;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
+import io.meshd.daemon.tasks.reconcile.PassStatus;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
 import java.time.Instant;
 import java.util.List;

@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.api.Overviews.Load;
 import io.meshd.api.Overviews.PortReading;
-import io.meshd.daemon.ingress.PortStatus;
-import io.meshd.daemon.ingress.PortStatus.BackendStats;
-import io.meshd.daemon.ingress.PortStatus.Usage;
+import io.meshd.daemon.network.ingress.PortStatus;
+import io.meshd.daemon.network.ingress.PortStatus.BackendStats;
+import io.meshd.daemon.network.ingress.PortStatus.Usage;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

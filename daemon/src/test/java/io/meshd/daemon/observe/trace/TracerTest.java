@@ -8,7 +8,7 @@ import io.meshd.api.Json;
 import io.meshd.api.Networks;
 import io.meshd.api.Services;
 import io.meshd.api.Traces;
-import io.meshd.daemon.control.ClusterAccess;
+import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.rest.TestSwarm;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NodeRecord;

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Paths;
-import io.meshd.daemon.control.ClusterAccess;
+import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.http.ApiServer;
 import io.meshd.daemon.http.RawHttpClient;
 import io.meshd.daemon.rest.HostFacts;

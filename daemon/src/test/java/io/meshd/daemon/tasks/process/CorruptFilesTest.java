@@ -4,8 +4,8 @@ import static java.util.Objects.requireNonNull;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.meshd.daemon.tasks.DesiredTask;
-import io.meshd.daemon.tasks.TaskStatus.Phase;
+import io.meshd.daemon.tasks.runtime.DesiredTask;
+import io.meshd.daemon.tasks.runtime.TaskStatus.Phase;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.meshd.daemon.tasks.process;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.daemon.host.linux.ScratchNamespaces;
-import io.meshd.daemon.tasks.StoredTask;
+import io.meshd.daemon.tasks.runtime.StoredTask;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;

@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.meshd.daemon.host.linux.NodeBridges;
+import io.meshd.daemon.host.link.NodeBridges;
 import io.meshd.daemon.host.linux.ScratchNamespaces;
-import io.meshd.daemon.tasks.DesiredTask;
-import io.meshd.daemon.tasks.HostPort;
-import io.meshd.daemon.tasks.TaskStatus;
-import io.meshd.daemon.tasks.TaskStatus.Phase;
+import io.meshd.daemon.tasks.runtime.DesiredTask;
+import io.meshd.daemon.tasks.runtime.HostPort;
+import io.meshd.daemon.tasks.runtime.TaskStatus;
+import io.meshd.daemon.tasks.runtime.TaskStatus.Phase;
 import io.meshd.dataplane.sys.Netns;
 import java.io.IOException;
 import java.net.BindException;

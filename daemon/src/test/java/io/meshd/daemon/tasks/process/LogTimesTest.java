@@ -4,8 +4,8 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.meshd.daemon.tasks.TaskLogs.Selection;
-import io.meshd.daemon.tasks.TaskStatus.Phase;
+import io.meshd.daemon.tasks.runtime.TaskLogs.Selection;
+import io.meshd.daemon.tasks.runtime.TaskStatus.Phase;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

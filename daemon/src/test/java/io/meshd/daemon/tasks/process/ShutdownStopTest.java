@@ -7,11 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
-import io.meshd.daemon.tasks.DesiredTask;
-import io.meshd.daemon.tasks.RunningTask;
-import io.meshd.daemon.tasks.ShutdownStop;
-import io.meshd.daemon.tasks.TaskStatus;
-import io.meshd.daemon.tasks.TaskStatus.Phase;
+import io.meshd.daemon.tasks.runtime.DesiredTask;
+import io.meshd.daemon.tasks.runtime.RunningTask;
+import io.meshd.daemon.tasks.runtime.ShutdownStop;
+import io.meshd.daemon.tasks.runtime.TaskStatus;
+import io.meshd.daemon.tasks.runtime.TaskStatus.Phase;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -9,12 +9,12 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Json;
-import io.meshd.daemon.host.linux.BridgePort;
-import io.meshd.daemon.host.linux.NodeBridges;
+import io.meshd.daemon.host.link.BridgePort;
+import io.meshd.daemon.host.link.NodeBridges;
 import io.meshd.daemon.host.linux.ScratchNamespaces;
-import io.meshd.daemon.tasks.DesiredTask;
-import io.meshd.daemon.tasks.TaskStatus;
-import io.meshd.daemon.tasks.TaskStatus.Phase;
+import io.meshd.daemon.tasks.runtime.DesiredTask;
+import io.meshd.daemon.tasks.runtime.TaskStatus;
+import io.meshd.daemon.tasks.runtime.TaskStatus.Phase;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

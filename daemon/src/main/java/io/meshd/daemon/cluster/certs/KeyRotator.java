@@ -1,0 +1,240 @@
+package io.meshd.daemon.cluster.certs;
+
+import io.meshd.daemon.cluster.command.Proposer;
+import io.meshd.daemon.state.ClusterRecord;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.KeyRotation;
+import io.meshd.daemon.state.KeyRotation.Step;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.NodeRecord.NodeState;
+import io.meshd.daemon.state.Outcome;
+import io.meshd.dataplane.sys.thread.AlignedSleep;
+import io.meshd.dataplane.sys.thread.PeriodicCheck;
+import io.meshd.dataplane.sys.thread.Supervisor;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Base64;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Rotates gossip and data keys step by step ({@link KeyRotation}) on the leader, every 12 hours.
+ * The step is part of the state, so that another leader continues with it.
+ *
+ * <p>A step is done when every reachable node reports the current key rings. A node that is down
+ * gets them with the state when it is back. A reachable node that does not report them would lose
+ * packets, so the rotation waits for it: ten minutes, or half a minute when the keys of a removed
+ * node are replaced.
+ */
+public final class KeyRotator implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(KeyRotator.class);
+
+  /** Swarm's interval. */
+  static final Duration INTERVAL = Duration.ofHours(12);
+
+  private static final Duration WAIT_LIMIT = Duration.ofMinutes(10);
+  private static final Duration WAIT_LIMIT_AFTER_REMOVAL = Duration.ofSeconds(30);
+
+  /** Time in which packets that were sent with the old keys arrive. */
+  private static final Duration IN_FLIGHT = Duration.ofSeconds(2);
+
+  /** Interval of the checks during a rotation. */
+  private static final Duration STEP = Duration.ofMillis(200);
+
+  private static final int KEY_BYTES = 32;
+  private static final SecureRandom RANDOM = new SecureRandom();
+
+  private final Supplier<@Nullable Proposer> proposer;
+  private final InstantSource clock;
+  private final Thread thread;
+  private volatile Function<String, NodeRings> nodes = id -> NodeRings.UNKNOWN;
+
+  // Only for the own thread: the present step, and its start by a clock that does not jump.
+  private @Nullable KeyRotation step;
+  private long stepBegan;
+
+  // Only for the own thread, and its checks while it waits: the time of the last rotation, as text
+  // in the state and parsed.
+  private String rotatedAt = "";
+  private Instant rotated = Instant.EPOCH;
+  private boolean rotating;
+
+  /**
+   * A node's key rings according to gossip.
+   *
+   * @param alive whether gossip reports the node alive
+   * @param digest of the rings that the node reports to hold, as {@link ClusterRecord#ringsDigest}
+   */
+  public record NodeRings(boolean alive, @Nullable String digest) {
+    static final NodeRings UNKNOWN = new NodeRings(false, null);
+  }
+
+  /** {@code proposer}: null while this node does not lead. */
+  public KeyRotator(Supplier<@Nullable Proposer> proposer, InstantSource clock) {
+    this.proposer = proposer;
+    this.clock = clock;
+    this.thread =
+        Thread.ofVirtual().name("key-rotation").unstarted(Supervisor.restarting(this::run));
+  }
+
+  /** {@code rings}: reads a node's rings by its ID, this node's too. */
+  public void observe(Function<String, NodeRings> rings) {
+    nodes = rings;
+  }
+
+  public void start() {
+    thread.start();
+  }
+
+  /** A random key for AES-256, as base64. */
+  public static String newKey() {
+    byte[] key = new byte[KEY_BYTES];
+    RANDOM.nextBytes(key);
+    return Base64.getEncoder().encodeToString(key);
+  }
+
+  private void run() {
+    try {
+      for (; ; ) {
+        Proposer leading = proposer.get();
+        if (leading == null) {
+          rotating = false;
+        } else {
+          checkSafely(leading);
+        }
+        if (rotating) {
+          AlignedSleep.await(STEP);
+        } else {
+          step = null;
+          PeriodicCheck.awaitTrue(this::hasWork);
+        }
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // closed
+    }
+  }
+
+  /** Whether this node leads and keys are missing, due for a rotation or being rotated. */
+  private boolean hasWork() {
+    Proposer leading = proposer.get();
+    ClusterRecord cluster = leading == null ? null : leading.state().cluster();
+    return cluster != null
+        && (cluster.gossipKeys().isEmpty()
+            || cluster.dataKeys().isEmpty()
+            || cluster.keyRotation() != null
+            || isDue(cluster));
+  }
+
+  private static boolean isRotating(Proposer leading) {
+    ClusterRecord cluster = leading.state().cluster();
+    return cluster != null && cluster.keyRotation() != null;
+  }
+
+  private void checkSafely(Proposer leading) {
+    try {
+      check(leading);
+      rotating = isRotating(leading);
+    } catch (RuntimeException e) {
+      LOG.error("key rotation failed and will be retried", e);
+    }
+  }
+
+  private void check(Proposer leading) {
+    ClusterState state = leading.state();
+    ClusterRecord cluster = state.cluster();
+    if (cluster == null) {
+      return;
+    }
+    KeyRotation rotation = cluster.keyRotation();
+    if (cluster.gossipKeys().isEmpty() || cluster.dataKeys().isEmpty()) {
+      advance(leading, cluster, true);
+    } else if (rotation == null) {
+      if (isDue(cluster)) {
+        Outcome outcome =
+            leading.propose(new Command.RequestKeyRotation(clock.instant().toString()));
+        LOG.info("requested rotation of the gossip and data keys: {}", outcome);
+      }
+    } else if (rotation.step() == Step.WANTED) {
+      advance(leading, cluster, true);
+    } else if (isDone(rotation, state, cluster)) {
+      advance(leading, cluster, false);
+    }
+  }
+
+  private boolean isDue(ClusterRecord cluster) {
+    String last = cluster.keysRotatedAt();
+    String at = last == null ? cluster.createdAt() : last;
+    if (!at.equals(rotatedAt)) {
+      rotated = Instant.parse(at);
+      rotatedAt = at;
+    }
+    // The difference counts in both directions, so that a clock that was hours ahead does not keep
+    // the keys for as long.
+    return Duration.between(rotated, clock.instant()).abs().compareTo(INTERVAL) >= 0;
+  }
+
+  private boolean isDone(KeyRotation rotation, ClusterState state, ClusterRecord cluster) {
+    long now = System.nanoTime();
+    if (step == null || step.step() != rotation.step() || !step.since().equals(rotation.since())) {
+      stepBegan = now;
+    }
+    step = rotation;
+    Duration waited = Duration.ofNanos(now - stepBegan);
+    if (rotation.step() == Step.SENDING && waited.compareTo(IN_FLIGHT) < 0) {
+      return false;
+    }
+    List<String> missing = missing(state, cluster.ringsDigest());
+    if (missing.isEmpty()) {
+      return true;
+    }
+    Duration waitLimit = rotation.forget() ? WAIT_LIMIT_AFTER_REMOVAL : WAIT_LIMIT;
+    if (waited.compareTo(waitLimit) < 0) {
+      return false;
+    }
+    LOG.warn(
+        "key rotation: {} although nodes {} have not confirmed the new keys after {} s",
+        rotation.step() == Step.READABLE ? "sending with the new keys" : "removing the old keys",
+        missing,
+        waited.toSeconds());
+    return true;
+  }
+
+  /** The host names of the reachable nodes that report other key rings, or none. */
+  private List<String> missing(ClusterState state, String digest) {
+    return state.nodes().values().stream()
+        .filter(
+            node -> {
+              NodeRings rings = nodes.apply(node.id());
+              boolean reachable = rings.alive() || node.status() == NodeState.READY;
+              return reachable && !digest.equals(rings.digest());
+            })
+        .map(NodeRecord::hostname)
+        .sorted()
+        .toList();
+  }
+
+  private void advance(Proposer leading, ClusterRecord cluster, boolean withKeys) {
+    Outcome outcome =
+        leading.propose(
+            new Command.AdvanceKeyRotation(
+                clock.instant().toString(),
+                cluster.keysVersion(),
+                withKeys ? newKey() : null,
+                withKeys ? newKey() : null));
+    ClusterRecord now = leading.state().cluster();
+    KeyRotation next = now == null ? null : now.keyRotation();
+    LOG.info("key rotation: {} ({})", next == null ? "done" : next.step(), outcome);
+  }
+
+  @Override
+  public void close() {
+    thread.interrupt();
+  }
+}

@@ -1,0 +1,228 @@
+package io.meshd.daemon.cluster.control;
+
+import io.meshd.daemon.cluster.command.AuditedProposer;
+import io.meshd.daemon.cluster.command.Change;
+import io.meshd.daemon.cluster.command.Proposer;
+import io.meshd.daemon.cluster.command.RaftProposer;
+import io.meshd.daemon.cluster.command.Requester;
+import io.meshd.daemon.http.ApiException;
+import io.meshd.daemon.http.Caller;
+import io.meshd.daemon.http.Exchange;
+import io.meshd.daemon.http.Handler;
+import io.meshd.daemon.http.Routes;
+import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.Outcome;
+import java.time.Clock;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Routes API calls that concern the whole cluster: handled here on the leader, forwarded to it from
+ * other nodes, refused in Docker's words without a cluster or a leader.
+ */
+public final class ClusterAccess {
+
+  public static final String NO_SWARM =
+      "This node is not a swarm manager. Use \"docker swarm init\" or \"docker swarm join\" to"
+          + " connect this node to swarm and try again.";
+
+  // moby daemon/cluster/errors.go
+  public static final String WORKER =
+      "This node is not a swarm manager. Worker nodes can't be used to view or modify cluster"
+          + " state. Please run this command on a manager node or promote the current node to a"
+          + " manager.";
+
+  private final SwarmControl control;
+  private final Handler toLeader;
+  private final Clock clock;
+
+  /** A handler on the leader. */
+  @FunctionalInterface
+  public interface OnLeader {
+    void handle(Exchange exchange, Proposer proposer) throws Exception;
+  }
+
+  /** {@code toLeader}: forwards a call to the leader and responds with its answer. */
+  public ClusterAccess(SwarmControl control, Handler toLeader, Clock clock) {
+    this.control = control;
+    this.toLeader = toLeader;
+    this.clock = clock;
+  }
+
+  public SwarmControl control() {
+    return control;
+  }
+
+  /** The current time as commands carry it (RFC 3339). */
+  public String now() {
+    return Instant.now(clock).toString();
+  }
+
+  /** Adds a call for users on managers. */
+  public void add(Routes routes, String method, String pattern, OnLeader handler) {
+    add(routes, method, pattern, handler, WORKER);
+  }
+
+  /** {@code toWorkers}: the error for users on a worker. */
+  public void add(
+      Routes routes, String method, String pattern, OnLeader handler, String toWorkers) {
+    routes.add(
+        Routes.Access.LOCAL_AND_NODES,
+        method,
+        pattern,
+        exchange -> onManager(exchange, handler, toWorkers));
+  }
+
+  public void onManager(Exchange exchange, OnLeader handler, String toWorkers) throws Exception {
+    requireManager(exchange, toWorkers);
+    dispatch(exchange, handler);
+  }
+
+  /** Adds a call for users on any node. The handler must limit workers to their own objects. */
+  public void addForNodes(Routes routes, String method, String pattern, OnLeader handler) {
+    routes.add(
+        Routes.Access.LOCAL_AND_NODES, method, pattern, exchange -> dispatch(exchange, handler));
+  }
+
+  /** Checks the state, not only the certificate, which stays valid when a node is demoted. */
+  private void requireManager(Exchange exchange, String toWorkers) {
+    requireActive();
+    switch (exchange.peer()) {
+      case Caller.Local _ -> {
+        if (!control.membership().manager()) {
+          throw new ApiException(503, toWorkers);
+        }
+      }
+      case Caller.Remote remote -> {
+        if (!isManager(remote.nodeId())) {
+          throw new ApiException(
+              403, "node " + remote.nodeId() + " is not a manager of this swarm");
+        }
+      }
+    }
+  }
+
+  /** Whether the node is a manager in the state. */
+  public boolean isManager(@Nullable String nodeId) {
+    NodeRecord node = nodeId == null ? null : control.state().nodes().get(nodeId);
+    return node != null && node.manager();
+  }
+
+  public void dispatch(Exchange exchange, OnLeader handler) throws Exception {
+    requireActive();
+    if (exchange.peer() instanceof Caller.Remote remote
+        && (remote.nodeId() == null || !control.state().nodes().containsKey(remote.nodeId()))) {
+      throw new ApiException(403, "node " + remote.nodeId() + " is not part of this swarm");
+    }
+    Proposer proposer = control.proposer();
+    if (proposer != null) {
+      onLeader(exchange, proposer, handler);
+      return;
+    }
+    // A forwarded call is not forwarded again: its sender tries the next manager.
+    if (exchange.peer() instanceof Caller.Remote) {
+      throw new ApiException(LeaderForwarder.NOT_LEADER, RaftProposer.NO_LEADER);
+    }
+    toLeader.handle(exchange);
+  }
+
+  /**
+   * Handles a call on the leader. Calls that may change something leave an audit line, even when
+   * they are refused before they become a command.
+   */
+  private void onLeader(Exchange exchange, Proposer proposer, OnLeader handler) throws Exception {
+    // So that neither the answer nor a lookup of names is older than what other managers have
+    // answered.
+    if (!proposer.confirm()) {
+      throw new ApiException(503, RaftProposer.NO_LEADER);
+    }
+    if (exchange.method().equals("GET") || exchange.method().equals("HEAD")) {
+      handler.handle(exchange, proposer);
+      return;
+    }
+    AuditedProposer audited = new AuditedProposer(proposer, requester(exchange));
+    try {
+      handler.handle(exchange, audited);
+    } catch (ApiException e) {
+      audited.refused(Change.of(exchange), e.text());
+      throw e;
+    }
+  }
+
+  public Requester requester(Exchange exchange) {
+    return Requester.of(exchange, control.membership().nodeId());
+  }
+
+  public boolean active() {
+    return control.membership().localNodeState().equals("active");
+  }
+
+  public void requireActive() {
+    if (control.membership().localNodeState().equals("locked")) {
+      throw new ApiException(503, SwarmControl.LOCKED);
+    }
+    if (control.membership().localNodeState().equals("pending")) {
+      throw new ApiException(503, SwarmControl.PENDING + control.membership().error());
+    }
+    if (!active()) {
+      throw new ApiException(503, NO_SWARM);
+    }
+  }
+
+  /** The ID of the node whose user made the call: the forwarding node, or this one. */
+  public String requestingNode(Exchange exchange) {
+    return exchange.peer() instanceof Caller.Remote remote && remote.nodeId() != null
+        ? remote.nodeId()
+        : control.membership().nodeId();
+  }
+
+  /**
+   * Proposes a command and turns a refusal into an API error.
+   *
+   * @return the ID of the created or changed object
+   */
+  public static String propose(Proposer proposer, Command command) {
+    return switch (proposer.propose(command)) {
+      case Outcome.Done done -> done.id();
+      case Outcome.Refused refused -> throw error(refused, true);
+    };
+  }
+
+  /**
+   * The API error of a refusal. {@code prefixed} adds gRPC's prefix, which Swarm's control API puts
+   * before its messages; unknown names have none, as Docker's daemon finds those itself.
+   */
+  public static ApiException error(Outcome.Refused refused, boolean prefixed) {
+    boolean plain =
+        switch (refused.reason()) {
+          case NOT_FOUND, UNAVAILABLE, UNKNOWN -> true;
+          case INVALID_ARGUMENT,
+              ALREADY_EXISTS,
+              FAILED_PRECONDITION,
+              FORBIDDEN,
+              CONFLICT,
+              OUT_OF_SEQUENCE,
+              NO_SPACE,
+              UNIMPLEMENTED ->
+              !prefixed;
+        };
+    String message =
+        plain
+            ? refused.message()
+            : "rpc error: code = %s desc = %s"
+                .formatted(refused.reason().rpcCode(), refused.message());
+    return new ApiException(refused.reason().httpStatus(), message);
+  }
+
+  /** The required query parameter {@code version}, with Docker's error when it is no number. */
+  public static long version(Exchange exchange, String noun) {
+    @Nullable String text = exchange.query("version");
+    try {
+      return Long.parseLong(text == null ? "" : text);
+    } catch (NumberFormatException _) {
+      throw new ApiException(
+          400, "invalid %s version '%s'".formatted(noun, text == null ? "" : text));
+    }
+  }
+}

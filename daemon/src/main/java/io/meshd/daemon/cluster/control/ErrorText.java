@@ -1,0 +1,44 @@
+package io.meshd.daemon.cluster.control;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.api.Json;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.ConnectException;
+import java.net.SocketTimeoutException;
+import java.net.http.HttpConnectTimeoutException;
+import java.net.http.HttpResponse;
+import java.nio.channels.ClosedChannelException;
+
+/** The message of an error from another node. */
+public final class ErrorText {
+  private ErrorText() {}
+
+  /** The message of an error response; reads its body. */
+  public static String of(HttpResponse<InputStream> answer) throws IOException {
+    try (InputStream body = answer.body()) {
+      return of(answer.statusCode(), body);
+    }
+  }
+
+  /** The message of an error response. */
+  public static String of(int status, InputStream body) throws IOException {
+    JsonNode message = Json.MAPPER.readTree(body).path("message");
+    return message.isTextual() ? message.asText() : "status " + status;
+  }
+
+  /** The message of the innermost cause, as Java's own exceptions often have none. */
+  public static String of(IOException error) {
+    Throwable cause = error;
+    while (cause.getCause() != null) {
+      cause = cause.getCause();
+    }
+    if (error instanceof HttpConnectTimeoutException || error instanceof SocketTimeoutException) {
+      return "no response";
+    }
+    if (cause instanceof ClosedChannelException || cause instanceof ConnectException) {
+      return "connection refused";
+    }
+    return String.valueOf(cause.getMessage());
+  }
+}

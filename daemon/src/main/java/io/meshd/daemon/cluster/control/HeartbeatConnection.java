@@ -1,0 +1,60 @@
+package io.meshd.daemon.cluster.control;
+
+import java.io.IOException;
+import java.time.Duration;
+import javax.net.ssl.SSLSocket;
+
+/**
+ * An open connection on which a node tells the leader that it is alive: one byte for each beat, and
+ * the same byte back. This costs both sides a small part of what a request costs. The leader closes
+ * the connection when it stops to lead.
+ */
+public final class HeartbeatConnection implements AutoCloseable {
+  /** The protocol's name in ALPN. */
+  public static final String PROTOCOL = "meshd-beat/1";
+
+  static final byte BEAT = 1;
+
+  /** A leader that is silent for this long may be gone: the node looks for another. */
+  static final Duration ANSWER_LIMIT = Duration.ofSeconds(4);
+
+  private final SSLSocket socket;
+  private final Runnable answered;
+  private boolean unanswered;
+
+  /**
+   * @param socket connected, with {@link #PROTOCOL} chosen
+   * @param answered runs at each answer: the manager leads
+   * @param answerLimit how long to wait for an answer
+   */
+  HeartbeatConnection(SSLSocket socket, Runnable answered, Duration answerLimit)
+      throws IOException {
+    this.socket = socket;
+    this.answered = answered;
+    socket.setSoTimeout((int) answerLimit.toMillis());
+  }
+
+  /**
+   * Sends a beat. The answer is read before the next one, when it has long been there, so that
+   * nothing wakes this thread for it.
+   *
+   * @throws IOException when the former beat had no answer; the line is of no more use
+   */
+  void beat() throws IOException {
+    if (unanswered) {
+      if (socket.getInputStream().read() != BEAT) {
+        throw new IOException("the manager closed the heartbeat connection");
+      }
+      answered.run();
+    }
+    unanswered = true;
+    socket.getOutputStream().write(BEAT);
+  }
+
+  @Override
+  public void close() throws IOException {
+    try (socket) {
+      socket.setSoTimeout(0); // with a timeout, the JDK waits that long for the peer's last bytes
+    }
+  }
+}

@@ -1,0 +1,390 @@
+package io.meshd.daemon.cluster.control;
+
+import io.meshd.daemon.cluster.control.NodeLiveness.GossipStatus;
+import io.meshd.daemon.state.ClusterRecord;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.NodeRecord.NodeState;
+import io.meshd.daemon.state.SwarmSettings;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The leader's rule for the status of nodes, from their calls and from gossip. It has two speeds. A
+ * node is {@link NodeRecord#silent} after seconds, and traffic avoids it. It is DOWN, and loses its
+ * tasks, after three heartbeat periods, as in Swarm. The first match counts:
+ *
+ * <pre>
+ *   it has left                                       DOWN, for good
+ *   its daemon has announced its stop                 DISCONNECTED for the grace period; for
+ *                                                     longer when a successor follows
+ *   it called within the grace period, and gossip
+ *   has not declared it dead                          READY; UNKNOWN and impaired once it has said
+ *                                                     for that period that it cannot start tasks
+ *   a manager with autolock that only gossips         UNKNOWN and impaired
+ *   no call, or dead in gossip, for three periods     DOWN
+ *   dead in gossip                                    UNKNOWN and silent
+ *   alive in gossip                                   unchanged
+ *   no call within the grace period                   UNKNOWN and silent
+ * </pre>
+ *
+ * A node calls at least once per second ({@link Heartbeat}). One that has yet to call this leader,
+ * or to start after its join, has more time. A leader that loses all other nodes together is more
+ * likely cut off itself, and waits {@value #ISOLATION_FACTOR} times as long. One that has lost
+ * gossip with most calling nodes ({@link GossipLoss}) judges them by their calls. In both cases
+ * another manager should lead ({@link #reasonToResign}).
+ *
+ * <p>A DISCONNECTED node, the leader too, is READY only a second after gossip found it again: other
+ * nodes may get the new state before gossip's news and would take the node for dead.
+ *
+ * <p>Times are those of {@link System#nanoTime}. Thread-safe.
+ */
+final class LivenessRule {
+  /** Time for one daemon to stop (3 s at most) and the next to start on a busy machine. */
+  private static final long REPLACEMENT = Duration.ofSeconds(30).toNanos();
+
+  /** A successor never calls sooner after an announced stop; earlier calls are the old daemon's. */
+  static final Duration MIN_PAUSE = Duration.ofSeconds(1);
+
+  /**
+   * The number of grace periods that a node has for its first call: to a new leader, since nodes
+   * look for a leader that does not answer every 4 s and then need a TLS handshake, and after it
+   * joined, since it starts its networking first.
+   */
+  private static final int SEARCH_GRACES = 5;
+
+  /** Missed heartbeats until a node is down (swarmkit manager/dispatcher). */
+  private static final int PERIODS = 3;
+
+  private static final int ISOLATION_FACTOR = 6;
+
+  /** Grace periods until a leader with a blocked port resigns: before nodes are down by default. */
+  private static final int RESIGN_GRACES = 4;
+
+  /** Grace periods after its stop until a manager with autolock that gossips counts as locked. */
+  private static final int LOCKED_GRACES = 3;
+
+  /** Keeps multiples of any period from overflowing. */
+  private static final long LONGEST_PERIOD = Duration.ofDays(3650).toNanos();
+
+  /** Swarm's message. */
+  static final String FAILURE = "heartbeat failure";
+
+  static final String NO_CONTROL =
+      FAILURE
+          + ": the node responds to gossip, but cannot reach the leader's control port (TCP"
+          + " 2377), or its certificate has expired";
+  static final String NO_GOSSIP =
+      FAILURE + ": the node reaches the leader, but does not respond to gossip (TCP and UDP 7946)";
+  static final String LOCKED = NodeRecord.LOCKED;
+
+  /** The status that a node should have. */
+  record Verdict(String nodeId, NodeState status, @Nullable String message) {}
+
+  /**
+   * An announced stop of a node's daemon.
+   *
+   * @param returned whether the successor has called. Gossip may have taken the node for dead
+   *     meanwhile, and learns of the successor last
+   */
+  private record Pause(long since, long until, boolean returned) {}
+
+  /** Why a node cannot start tasks, and when it first and last gave a reason. */
+  private record Impairment(String reason, long first, long last) {}
+
+  /** What the leader knows about one node. */
+  private static final class Signs {
+    @Nullable Long lastCall;
+
+    /** The last time that it gossiped as a locked manager. */
+    @Nullable Long lastLocked;
+
+    /** Whether it has not called since it joined. */
+    boolean starting;
+
+    boolean departed;
+    @Nullable Pause pause;
+    @Nullable Impairment impairment;
+    GossipStatus gossip = GossipStatus.UNKNOWN;
+    long gossipSince;
+  }
+
+  private final String self;
+  private final long grace;
+  private final GossipLoss gossipLoss;
+  private final Map<String, Signs> signs = new HashMap<>();
+
+  /** Since when this node has led and run without a break. */
+  private long since;
+
+  /** Silence before this time takes no node down. */
+  private long countedSince;
+
+  /** Whether a node is not down only because the leader suspects itself. */
+  private boolean holding;
+
+  /**
+   * @param self the leader's ID
+   * @param grace silence after which traffic avoids a node that gossip suspects
+   */
+  LivenessRule(String self, Duration grace) {
+    this.self = self;
+    this.grace = grace.toNanos();
+    this.gossipLoss = new GossipLoss(RESIGN_GRACES * this.grace);
+  }
+
+  private Signs of(String nodeId) {
+    return signs.computeIfAbsent(nodeId, _ -> new Signs());
+  }
+
+  /** Gives every node its whole time anew: this node has become the leader, or was suspended. */
+  synchronized void begin(long now) {
+    since = now;
+    countedSince = now;
+    signs.values().forEach(node -> node.gossipSince = now);
+  }
+
+  synchronized void joined(String nodeId, long now) {
+    heard(nodeId, now);
+    of(nodeId).starting = true;
+  }
+
+  /** Records any call. */
+  synchronized void heard(String nodeId, long now) {
+    Signs node = of(nodeId);
+    node.starting = false;
+    node.lastCall = now;
+  }
+
+  /** Records a watch or heartbeat, which a daemon that has announced its stop never sends. */
+  synchronized void returned(String nodeId, long now) {
+    Signs node = of(nodeId);
+    Pause pause = node.pause;
+    if (pause != null && !pause.returned && now - pause.since > MIN_PAUSE.toNanos()) {
+      node.pause = new Pause(pause.since, now + REPLACEMENT, true);
+    }
+    heard(nodeId, now);
+  }
+
+  /** Records why a node cannot start tasks; empty if it can. */
+  synchronized void setImpairment(String nodeId, String reason, long now) {
+    Signs node = of(nodeId);
+    long first = node.impairment == null ? now : node.impairment.first;
+    node.impairment = reason.isEmpty() ? null : new Impairment(reason, first, now);
+  }
+
+  synchronized void left(String nodeId) {
+    of(nodeId).departed = true;
+  }
+
+  /** {@code followed}: another daemon takes the place of the one that stops. */
+  synchronized void paused(String nodeId, boolean followed, long now) {
+    of(nodeId).pause = new Pause(now, now + (followed ? REPLACEMENT : grace), false);
+  }
+
+  /** Returns the changes of status that are due. */
+  synchronized List<Verdict> check(
+      ClusterState state, Function<String, GossipStatus> gossip, long now) {
+    signs.keySet().retainAll(state.nodes().keySet());
+    Map<String, Long> calling = new HashMap<>();
+    signs.forEach(
+        (id, node) -> {
+          if (node.lastCall != null && calledWithin(node, grace, now)) {
+            calling.put(id, node.lastCall);
+          }
+        });
+    boolean distrusted = gossipLoss.update(calling, gossip, now);
+    for (String id : state.nodes().keySet()) {
+      Signs node = of(id);
+      GossipStatus status = gossip.apply(id);
+      if (distrusted && status == GossipStatus.DEAD && calling.containsKey(id)) {
+        status = GossipStatus.SUSPECT;
+      }
+      if (status != node.gossip) {
+        node.gossip = status;
+        node.gossipSince = now;
+      }
+    }
+    long period = Math.min(SwarmSettings.of(state).heartbeatPeriod().toNanos(), LONGEST_PERIOD);
+    long limit = Math.max(PERIODS * period, grace);
+    boolean isolated = isIsolated(state, limit, now);
+    if (holding && !isolated) {
+      // The leader's link is back, and the other nodes need their time to call again.
+      countedSince = now;
+      holding = false;
+    }
+    List<Verdict> changes = new ArrayList<>();
+    for (NodeRecord node : state.nodes().values()) {
+      Verdict verdict =
+          node.id().equals(self)
+              ? judgeSelf(node, state, now)
+              : judge(node, state, limit, isolated, now);
+      if (verdict.status != node.status()
+          || ((verdict.status == NodeState.UNKNOWN || verdict.status == NodeState.DOWN)
+              && !Objects.equals(verdict.message, node.statusMessage()))) {
+        changes.add(verdict);
+      }
+    }
+    return changes;
+  }
+
+  /**
+   * Why another manager should lead, or empty. Raft notices neither fault, because the leader's own
+   * connections work.
+   */
+  synchronized String reasonToResign(ClusterState state, long now) {
+    if (state.nodes().values().stream().noneMatch(this::mayTakeOver)) {
+      return "";
+    }
+    long lastCall = since;
+    for (Signs node : signs.values()) {
+      lastCall = later(lastCall, node.lastCall);
+    }
+    if (now - lastCall > (lastCall == since ? 2 * SEARCH_GRACES - 1 : RESIGN_GRACES) * grace) {
+      return "no node reaches this manager's control port (TCP 2377)";
+    }
+    return gossipLoss.takeLasting()
+        ? "most nodes do not respond to this manager's gossip (TCP and UDP 7946)"
+        : "";
+  }
+
+  private boolean mayTakeOver(NodeRecord record) {
+    return record.manager()
+        && !record.id().equals(self)
+        && record.status() == NodeState.READY
+        && !of(record.id()).starting;
+  }
+
+  /** Whether gossip and calls agree that every node is there, and have lately. */
+  synchronized boolean isCalm(ClusterState state, long now) {
+    return state.nodes().values().stream()
+        .allMatch(
+            node ->
+                node.status() == NodeState.READY
+                    && (node.id().equals(self)
+                        || (of(node.id()).gossip == GossipStatus.ALIVE
+                            && calledWithin(of(node.id()), grace / 2, now))));
+  }
+
+  /** Whether at least two other nodes are expected to call, and none does. */
+  private boolean isIsolated(ClusterState state, long limit, long now) {
+    int lost = 0;
+    for (NodeRecord record : state.nodes().values()) {
+      Signs node = of(record.id());
+      if (!record.id().equals(self) && calledWithin(node, limit / 2, now)) {
+        return false;
+      }
+      if (!record.id().equals(self) && record.status() != NodeState.DOWN && !hasStopped(node)) {
+        lost++;
+      }
+    }
+    return lost >= 2;
+  }
+
+  private Verdict judgeSelf(NodeRecord record, ClusterState state, long now) {
+    boolean known =
+        record.status() != NodeState.DISCONNECTED
+            || state.nodes().size() == 1
+            || now - since > grace
+            || signs.values().stream().anyMatch(node -> isKnownAlive(node, now));
+    return new Verdict(self, known ? NodeState.READY : NodeState.DISCONNECTED, null);
+  }
+
+  private Verdict judge(
+      NodeRecord record, ClusterState state, long limit, boolean isolated, long now) {
+    String id = record.id();
+    Signs node = of(id);
+    boolean alive = node.gossip == GossipStatus.ALIVE;
+    boolean dead = node.gossip == GossipStatus.DEAD;
+    boolean calling = calledWithin(node, grace, now);
+    Verdict unchanged = new Verdict(id, record.status(), record.statusMessage());
+    if (node.departed) {
+      return new Verdict(id, NodeState.DOWN, FAILURE);
+    }
+    if (node.pause != null
+        && now - node.pause.until <= 0
+        && !(alive && mayBeLocked(record, state) && now - node.pause.since > LOCKED_GRACES * grace)
+        && (!node.pause.returned || ((dead || node.gossip == GossipStatus.SUSPECT) && calling))) {
+      return new Verdict(id, NodeState.DISCONNECTED, null);
+    }
+    if (calling && !dead) {
+      Impairment impairment = node.impairment;
+      // During an election every manager is impaired for a moment.
+      if (impairment != null
+          && (record.impaired() || impairment.last - later(since, impairment.first) >= grace)) {
+        return new Verdict(id, NodeState.UNKNOWN, impairment.reason + NodeRecord.IMPAIRED);
+      }
+      boolean early =
+          alive && record.status() == NodeState.DISCONNECTED && !isKnownAlive(node, now);
+      return early ? unchanged : new Verdict(id, NodeState.READY, null);
+    }
+    long silence = now - later(since, node.lastCall);
+    if (record.status() == NodeState.DOWN) {
+      // The reason changes at most once: each change restarts the time until the node is lost.
+      boolean outdated =
+          (NO_CONTROL.equals(record.statusMessage()) && !alive && now - node.gossipSince > limit)
+              || (NO_GOSSIP.equals(record.statusMessage()) && silence > limit);
+      return outdated ? new Verdict(id, NodeState.DOWN, FAILURE) : unchanged;
+    }
+    if (alive && mayBeLocked(record, state)) {
+      node.lastLocked = now;
+      // The calls of a manager that is cut off from the leader come by a detour, and less often.
+      long patience = node.impairment == null ? grace : limit;
+      return silence > patience ? new Verdict(id, NodeState.UNKNOWN, LOCKED) : unchanged;
+    }
+    boolean searching = node.starting || later(since, node.lastCall) == since;
+    // Swarm's new leader, too, gives each node twice the time for its first call.
+    long allowed =
+        searching && (alive || node.gossip == GossipStatus.UNKNOWN)
+            ? 2 * Math.max(limit, SEARCH_GRACES * grace)
+            : limit;
+    long failing = now - failingSince(node, now);
+    if (failing > (isolated ? Math.max(allowed, ISOLATION_FACTOR * limit) : allowed)) {
+      String why = calling ? NO_GOSSIP : alive && !hasStopped(node) ? NO_CONTROL : FAILURE;
+      return new Verdict(id, NodeState.DOWN, why);
+    }
+    holding |= failing > allowed;
+    boolean unheard = searching && node.gossip == GossipStatus.UNKNOWN;
+    boolean silent =
+        dead
+            || ((!alive || hasStopped(node))
+                && silence > (unheard ? SEARCH_GRACES * grace : grace));
+    return silent ? new Verdict(id, NodeState.UNKNOWN, NodeRecord.SILENT) : unchanged;
+  }
+
+  /** The node's last sign of life, or its death in gossip if that came first. */
+  private long failingSince(Signs node, long now) {
+    long lastSign = later(later(countedSince, node.lastCall), node.lastLocked);
+    long death = node.gossip == GossipStatus.DEAD ? later(countedSince, node.gossipSince) : now;
+    return death - lastSign < 0 ? death : lastSign;
+  }
+
+  /** A locked manager has no certificate to call with. */
+  private static boolean mayBeLocked(NodeRecord record, ClusterState state) {
+    ClusterRecord cluster = state.cluster();
+    return record.manager() && cluster != null && cluster.unlockKey() != null;
+  }
+
+  private static boolean hasStopped(Signs node) {
+    return node.pause != null && !node.pause.returned;
+  }
+
+  private static boolean calledWithin(Signs node, long time, long now) {
+    return node.lastCall != null && now - node.lastCall <= time;
+  }
+
+  /** Whether gossip has had the time to tell every other node that this one is alive. */
+  private boolean isKnownAlive(Signs node, long now) {
+    return node.gossip == GossipStatus.ALIVE && now - node.gossipSince >= grace / 3;
+  }
+
+  private static long later(long time, @Nullable Long other) {
+    return other == null || other - time < 0 ? time : other;
+  }
+}

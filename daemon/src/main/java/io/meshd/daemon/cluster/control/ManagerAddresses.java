@@ -1,0 +1,72 @@
+package io.meshd.daemon.cluster.control;
+
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeRecord;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.pcollections.PMap;
+
+/**
+ * The known managers as host:port, with the one that answered last first. Updated from every state;
+ * a callback stores changes on disk.
+ */
+public final class ManagerAddresses {
+  private final Consumer<List<String>> changed;
+  private List<String> known;
+
+  /** The nodes that were learned from last. */
+  private @Nullable PMap<String, NodeRecord> nodes;
+
+  /**
+   * @param known from the identity on disk
+   * @param changed receives every new list, on the thread that brings it
+   */
+  public ManagerAddresses(List<String> known, Consumer<List<String>> changed) {
+    this.known = List.copyOf(known);
+    this.changed = changed;
+  }
+
+  public synchronized List<String> list() {
+    return known;
+  }
+
+  /** Puts a manager that has answered first. */
+  public synchronized void prefer(String address) {
+    if (!known.isEmpty() && !known.getFirst().equals(address) && known.contains(address)) {
+      List<String> next = new ArrayList<>(known);
+      next.remove(address);
+      next.addFirst(address);
+      known = List.copyOf(next);
+    }
+  }
+
+  /** Takes over the managers of a state; one without managers changes nothing. */
+  @SuppressWarnings("ReferenceEquality") // versions share unchanged maps
+  public void learn(ClusterState state) {
+    List<String> next;
+    synchronized (this) {
+      if (state.nodes() == nodes) {
+        return;
+      }
+      nodes = state.nodes();
+      List<String> managers = inState(state);
+      if (managers.isEmpty() || (known.size() == managers.size() && known.containsAll(managers))) {
+        return;
+      }
+      known = managers;
+      next = managers;
+    }
+    changed.accept(next);
+  }
+
+  /** The control addresses of the state's managers, ordered by node ID. */
+  public static List<String> inState(ClusterState state) {
+    return state.nodes().values().stream()
+        .filter(NodeRecord::manager)
+        .sorted((a, b) -> a.id().compareTo(b.id()))
+        .map(NodeRecord::controlAddress)
+        .toList();
+  }
+}

@@ -1,0 +1,53 @@
+package io.meshd.daemon.cluster.control;
+
+import io.meshd.daemon.http.ApiException;
+import io.meshd.daemon.security.TlsContexts;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.Map;
+
+/** Reads streams (for example a task's logs) from other nodes' :2377. */
+public final class NodeClient {
+  private final ClusterClient client;
+
+  /** {@code client}: made by {@link ClusterClient#ofNodes}. */
+  public NodeClient(ClusterClient client) {
+    this.client = client;
+  }
+
+  /**
+   * Sends a GET request and returns the response's body, which the caller closes. Reads of a
+   * followed log block; another thread may close the stream.
+   *
+   * @param nodeId the node that must answer there
+   * @param address host:port of its :2377
+   * @param target path and query
+   * @param limit time until the answer's head has arrived
+   * @throws ApiException the node's own refusal
+   * @throws IOException with a complete sentence when the node cannot be reached or is another one
+   */
+  public InputStream open(String nodeId, String address, String target, Duration limit)
+      throws IOException, InterruptedException {
+    HttpResponse<InputStream> answer;
+    try {
+      answer = client.send(address, "GET", target, Map.of(), new byte[0], limit);
+    } catch (IOException e) {
+      String message = "node " + nodeId + " does not respond: " + ErrorText.of(e);
+      throw BusyNodeException.isLikely(e)
+          ? new BusyNodeException(message)
+          : new IOException(message);
+    }
+    String id = answer.sslSession().map(TlsContexts::peerId).orElse(null);
+    if (!nodeId.equals(id)) {
+      answer.body().close();
+      throw new IOException(
+          "expected node " + nodeId + " at " + address + ", but found node " + id);
+    }
+    if (answer.statusCode() != 200) {
+      throw new ApiException(answer.statusCode(), ErrorText.of(answer));
+    }
+    return answer.body();
+  }
+}

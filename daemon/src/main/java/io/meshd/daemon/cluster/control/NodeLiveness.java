@@ -1,0 +1,248 @@
+package io.meshd.daemon.cluster.control;
+
+import io.meshd.daemon.cluster.command.Proposer;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.NodeRecord.NodeState;
+import io.meshd.daemon.state.Outcome;
+import io.meshd.dataplane.sys.thread.AlignedSleep;
+import io.meshd.dataplane.sys.thread.Supervisor;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Collects the nodes' calls and, on the leader, writes the status that {@link LivenessRule} gives
+ * each node into the state.
+ */
+public final class NodeLiveness implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeLiveness.class);
+
+  /** A node's status according to gossip. */
+  public enum GossipStatus {
+    /** Gossip does not know the node. */
+    UNKNOWN,
+    ALIVE,
+    SUSPECT,
+    DEAD
+  }
+
+  /**
+   * The heartbeats that a follower passes on to the leader.
+   *
+   * @param impairments of workers and managers, by node ID
+   */
+  public record Relayed(List<String> workers, Map<String, String> impairments) {
+    static final Relayed NONE = new Relayed(List.of(), Map.of());
+  }
+
+  /** Bounds what a node can write into its status. */
+  private static final int MAX_REASON = 500;
+
+  private final Supplier<@Nullable Proposer> proposer;
+  private final LivenessRule rule;
+  private final long graceNanos;
+  private final long tickMillis;
+
+  /** Workers whose heartbeat this manager got as a follower, and has yet to pass on. */
+  private final Set<String> toRelay = ConcurrentHashMap.newKeySet();
+
+  private final Map<String, String> impairmentsToRelay = new ConcurrentHashMap<>();
+
+  private volatile Function<String, GossipStatus> gossip = id -> GossipStatus.UNKNOWN;
+  private volatile Consumer<String> resign = _ -> {};
+  private long lastCheck;
+  private boolean wasLeading;
+
+  /** Whether nothing can change before the next but one tick, except by a call that wakes. */
+  private boolean calm;
+
+  private boolean woken;
+  private boolean closed;
+
+  /**
+   * @param self this node's ID
+   * @param proposer null while this node does not lead
+   * @param grace silence after which traffic avoids a node that gossip suspects, 3 s
+   */
+  public NodeLiveness(String self, Supplier<@Nullable Proposer> proposer, Duration grace) {
+    this.proposer = proposer;
+    this.rule = new LivenessRule(self, grace);
+    this.graceNanos = grace.toNanos();
+    this.tickMillis = Math.max(10, grace.toMillis() / 6);
+  }
+
+  /**
+   * Sets the source of gossip's view of the nodes.
+   *
+   * @param status by node ID
+   */
+  public void useGossip(Function<String, GossipStatus> status) {
+    gossip = status;
+  }
+
+  /** Sets what ends this manager's leadership; it gets the reason. */
+  public void onUnfit(Consumer<String> action) {
+    resign = action;
+  }
+
+  public void start() {
+    // A virtual thread would be woken by way of the JDK's timer and carrier threads.
+    Thread.ofPlatform().daemon().name("node-liveness").start(Supervisor.restarting(this::run));
+  }
+
+  /** Begins to check the nodes at once; to be called when this manager has become the leader. */
+  public void lead() {
+    wake();
+  }
+
+  /** Records that a node has joined. It is READY, and has time to start. */
+  public void joined(String nodeId) {
+    rule.joined(nodeId, System.nanoTime());
+    wake();
+  }
+
+  /** Records a call of a node. */
+  public void heard(String nodeId) {
+    rule.heard(nodeId, System.nanoTime());
+    wakeUnlessReady(nodeId);
+  }
+
+  /**
+   * Records a node's watch or heartbeat, which a daemon that has announced its stop never sends.
+   */
+  public void returned(String nodeId) {
+    rule.returned(nodeId, System.nanoTime());
+    wakeUnlessReady(nodeId);
+  }
+
+  /** Records that a node leaves: it is DOWN at once and for good, whatever reports arrive later. */
+  public void left(String nodeId) {
+    rule.left(nodeId);
+    wake();
+  }
+
+  /**
+   * Records that a node's daemon stops while its tasks run on: they keep their connections and get
+   * no new ones.
+   *
+   * @param followed another daemon takes its place at once, and connections wait for it
+   */
+  public void paused(String nodeId, boolean followed) {
+    rule.paused(nodeId, followed, System.nanoTime());
+    wake();
+  }
+
+  /** Keeps a worker's heartbeat for the leader: the worker may reach only this follower. */
+  public void relay(String nodeId) {
+    toRelay.add(nodeId);
+  }
+
+  /** Records what a heartbeat says: why the node cannot start tasks, or empty if it can. */
+  public void setImpairment(String nodeId, String reason) {
+    rule.setImpairment(nodeId, shortened(reason), System.nanoTime());
+  }
+
+  /** Keeps the heartbeat of an impaired worker or manager for the leader. */
+  public void relayImpairment(String nodeId, String reason) {
+    impairmentsToRelay.put(nodeId, shortened(reason));
+  }
+
+  private static String shortened(String reason) {
+    return reason.substring(0, Math.min(reason.length(), MAX_REASON)).replaceAll("\\p{Cc}", " ");
+  }
+
+  /** The heartbeats that were kept for the leader since the last call. */
+  public Relayed takeRelayed() {
+    List<String> taken = List.copyOf(toRelay);
+    taken.forEach(toRelay::remove);
+    Map<String, String> impairments = Map.copyOf(impairmentsToRelay);
+    impairments.keySet().forEach(impairmentsToRelay::remove);
+    return new Relayed(taken, impairments);
+  }
+
+  private void wakeUnlessReady(String nodeId) {
+    Proposer leading = proposer.get();
+    NodeRecord node = leading == null ? null : leading.state().nodes().get(nodeId);
+    if (node != null && node.status() != NodeState.READY) {
+      wake();
+    }
+  }
+
+  private synchronized void wake() {
+    woken = true;
+    notifyAll();
+  }
+
+  private void run() {
+    try {
+      while (nextTick()) {
+        Proposer leading = proposer.get();
+        if (leading == null) {
+          wasLeading = false;
+          calm = true;
+        } else {
+          check(leading, System.nanoTime());
+        }
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private synchronized boolean nextTick() throws InterruptedException {
+    if (!woken && !closed) {
+      Duration tick = Duration.ofMillis(calm ? 2 * tickMillis : tickMillis);
+      // Rounds up to milliseconds; waking just before the tick would mean to wake twice.
+      TimeUnit.NANOSECONDS.timedWait(this, AlignedSleep.untilTick(tick).toNanos());
+    }
+    woken = false;
+    return !closed;
+  }
+
+  private void check(Proposer leading, long now) {
+    // After a suspension of this process it was the leader that was away, not the nodes.
+    boolean suspended = now - lastCheck > Math.max(graceNanos / 2, 5 * tickMillis * 1_000_000);
+    if (!wasLeading || suspended) {
+      rule.begin(now);
+    }
+    wasLeading = true;
+    lastCheck = now;
+    ClusterState state = leading.state();
+    String unfit = rule.reasonToResign(state, now);
+    if (!unfit.isEmpty()) {
+      resign.accept(unfit);
+    }
+    for (LivenessRule.Verdict verdict : rule.check(state, gossip, now)) {
+      Outcome outcome =
+          leading.propose(
+              new Command.SetNodeStatus(
+                  Instant.now().toString(), verdict.nodeId(), verdict.status(), verdict.message()));
+      LOG.info(
+          "node {} is {}: {}{}",
+          Objects.requireNonNull(state.nodes().get(verdict.nodeId())).hostname(),
+          verdict.status(),
+          verdict.message() == null ? "" : verdict.message() + "; ",
+          outcome);
+    }
+    calm = rule.isCalm(state, now);
+  }
+
+  @Override
+  public synchronized void close() {
+    closed = true;
+    notifyAll();
+  }
+}

@@ -1,0 +1,29 @@
+package io.meshd.daemon.cluster.control;
+
+import io.meshd.daemon.state.NodeRecord;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+
+/** Reads from another node's :2377 over mutual TLS. */
+@FunctionalInterface
+public interface NodeReader {
+  /** Time until the head of an ordinary answer has arrived. */
+  Duration LIMIT = Duration.ofSeconds(10);
+
+  /**
+   * Sends a GET request and returns the response's body as a stream. Closing it aborts the call.
+   *
+   * @param limit time until the answer's head has arrived
+   * @throws IOException with a complete sentence when the node does not answer, or answers with an
+   *     error
+   */
+  InputStream get(NodeRecord node, String pathAndQuery, Duration limit)
+      throws IOException, InterruptedException;
+
+  /** The same within {@link #LIMIT}. */
+  default InputStream get(NodeRecord node, String pathAndQuery)
+      throws IOException, InterruptedException {
+    return get(node, pathAndQuery, LIMIT);
+  }
+}

@@ -1,0 +1,338 @@
+package io.meshd.daemon.cluster.orchestrate;
+
+import io.meshd.api.Services;
+import io.meshd.daemon.state.RestartTiming;
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.TaskState;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Replaces outdated tasks, a few slots at a time. As in Swarm, the first new task of each slot
+ * shows whether the update works (swarmkit manager/orchestrator/update).
+ *
+ * <p>A slot is busy from the end of its old task until its first new task has run for the update's
+ * delay or has ended. The parallelism limits the number of busy slots. A slot that has lost its
+ * node and finds no other is not busy. A first task that ends by itself within the monitor time is
+ * a failure; its restarts do not count. The update is complete when every first task has been
+ * monitored for that time. Once the last slot has its new task, the monitor time is longer than the
+ * delay, as in Swarm: no later slot would show that the tasks crash.
+ */
+final class RollingUpdate {
+  /** Swarm's default time within which the end of a new task counts as a failure of the update. */
+  private static final Duration DEFAULT_MONITOR = Duration.ofSeconds(5);
+
+  /** The status message of an update that goes on. */
+  static final String IN_PROGRESS = "update in progress";
+
+  private final ServiceRecord service;
+  private final Plan plan;
+  private final TaskStarts starts;
+  private final Consumer<Slot> create;
+  private final Services.UpdateConfig config;
+  private final String status;
+  private final UpdatedTasks updated;
+
+  /**
+   * @param create creates a task for a slot
+   */
+  RollingUpdate(
+      ServiceRecord service,
+      Plan plan,
+      TaskStarts starts,
+      UpdatedTasks updated,
+      Consumer<Slot> create) {
+    this.service = service;
+    this.plan = plan;
+    this.starts = starts;
+    this.create = create;
+    this.updated = updated;
+    status = status(service);
+    Services.UpdateConfig chosen =
+        rollingBack() ? service.spec().rollbackConfig() : service.spec().updateConfig();
+    config = chosen == null ? new Services.UpdateConfig(1L, null, null, null, null, null) : chosen;
+  }
+
+  private boolean rollingBack() {
+    return status.startsWith("rollback");
+  }
+
+  private static String status(ServiceRecord service) {
+    Services.UpdateStatus update = service.updateStatus();
+    return update == null || update.state() == null ? "" : update.state();
+  }
+
+  /** Whether an update or rollback of the service is in progress. */
+  static boolean active(ServiceRecord service) {
+    String status = status(service);
+    return status.equals("updating") || status.equals("rollback_started");
+  }
+
+  void advance(Collection<Slot> slots) {
+    boolean active = active(service);
+    if (active && stoppedByFailure(slots)) {
+      return;
+    }
+    slots.forEach(this::endReplaced);
+    if (status.endsWith("paused")) {
+      return;
+    }
+    if (slots.stream().noneMatch(this::needsUpdate)) {
+      if (active) {
+        complete(slots);
+      } else if (status.isEmpty() && changesEndpoint()) {
+        plan.updateStatus(service, "updating", IN_PROGRESS, false);
+      }
+      return;
+    }
+    if (status.isEmpty() && slots.stream().anyMatch(this::startsUpdate)) {
+      plan.updateStatus(service, "updating", IN_PROGRESS, false);
+    }
+    List<Slot> replaceable = slots.stream().filter(this::replaceable).toList();
+    long parallelism = config.parallelism() == null ? 1 : config.parallelism();
+    long free =
+        parallelism == 0
+            ? replaceable.size()
+            : parallelism - slots.stream().filter(this::busy).count();
+    replaceable.stream().sorted(order()).limit(Math.max(0, free)).forEach(this::replace);
+  }
+
+  /**
+   * Whether the last update changed published ports or the endpoint mode. Swarm replaces the tasks
+   * for that, so clients wait for the status of an update, although the tasks stay here.
+   */
+  private boolean changesEndpoint() {
+    Services.ServiceSpec previous = service.previousSpec();
+    return previous != null
+        && service.jobStatus() == null
+        && (ServiceSpecs.dnsrr(previous) != ServiceSpecs.dnsrr(service.spec())
+            || !plainPorts(previous).equals(plainPorts(service.spec())));
+  }
+
+  /** The ports without the settings that are only labels to Docker's clients. */
+  private static List<Services.PortConfig> plainPorts(Services.ServiceSpec spec) {
+    return ServiceSpecs.ports(spec).stream().map(port -> port.with(null, null, null)).toList();
+  }
+
+  /**
+   * Whether the slot still needs a current task. With start-first it needs another when the new
+   * task has crashed beside the old one and its restart delay is over.
+   */
+  private boolean needsUpdate(Slot slot) {
+    TaskRecord newest = slot.newest();
+    if (newest == null || slot.live.stream().anyMatch(updated::isCurrent)) {
+      return false;
+    }
+    boolean restartIsDue = !slot.live.isEmpty() && !slot.restartBlocked && !slot.finished();
+    return !updated.isCurrent(newest) || restartIsDue;
+  }
+
+  /**
+   * Whether the slot requires an update to start. Without one, a returning node gets the current
+   * version of a global service (swarmkit's global.reconcileOneNode).
+   */
+  private boolean startsUpdate(Slot slot) {
+    TaskRecord newest = slot.newest();
+    boolean nodeReturns =
+        slot.number == 0
+            && slot.live.isEmpty()
+            && slot.stopping.isEmpty()
+            && newest != null
+            && newest.desiredState() == TaskState.SHUTDOWN;
+    return needsUpdate(slot) && !nodeReturns;
+  }
+
+  /** Whether the slot's task can be replaced now; an ended task is, without its restart delay. */
+  private boolean replaceable(Slot slot) {
+    return needsUpdate(slot)
+        && !slot.created
+        && !slot.away
+        && (!slot.live.isEmpty() || slot.stopping.isEmpty());
+  }
+
+  /**
+   * Slots without a running task come first, so that the update stops no running task while another
+   * one is missing. Slots that lack a node come last: their new tasks would wait too.
+   */
+  private Comparator<Slot> order() {
+    return Comparator.<Slot, Boolean>comparing(updated::lacksNode).thenComparing(Slot::running);
+  }
+
+  private void replace(Slot slot) {
+    slot.ended.forEach(task -> plan.end(task, TaskState.SHUTDOWN));
+    if (startFirst() || slot.live.isEmpty()) {
+      // Ends tasks of an earlier update that never had clients.
+      for (TaskRecord task : new ArrayList<>(slot.live)) {
+        if (!task.status().answers()) {
+          plan.end(task, TaskState.SHUTDOWN);
+          slot.live.remove(task);
+        }
+      }
+      create.accept(slot);
+      return;
+    }
+    for (TaskRecord task : slot.live) {
+      plan.end(task, TaskState.SHUTDOWN);
+    }
+    // An unassigned task ends at once; other tasks get a successor when they have ended.
+    slot.live.clear();
+  }
+
+  private boolean startFirst() {
+    return "start-first".equals(config.order());
+  }
+
+  /**
+   * Ends the old task beside a new one: with start-first once the new one runs, otherwise at once.
+   * An update that began with start-first may leave both, with the new task waiting for ports of
+   * the old one.
+   */
+  private void endReplaced(Slot slot) {
+    Optional<TaskRecord> keep =
+        slot.live.stream()
+            .filter(updated::isCurrent)
+            .filter(task -> !startFirst() || task.status().state() == TaskState.RUNNING)
+            .min(Comparator.comparing(task -> task.status().state() != TaskState.RUNNING));
+    if (keep.isEmpty()) {
+      return;
+    }
+    for (TaskRecord task : new ArrayList<>(slot.live)) {
+      if (!task.id().equals(keep.get().id())) {
+        plan.end(task, TaskState.SHUTDOWN);
+        slot.live.remove(task);
+      }
+    }
+  }
+
+  private boolean busy(Slot slot) {
+    if (updated.lacksNode(slot)) {
+      return false;
+    }
+    if (needsUpdate(slot)) {
+      return slot.created || (slot.live.isEmpty() && !slot.stopping.isEmpty());
+    }
+    TaskRecord first = updated.first(slot);
+    TaskRecord latest = first == null ? updated.successor(slot) : first;
+    return latest != null && !elapsed(latest, duration(config.delay(), Duration.ZERO));
+  }
+
+  /** Whether the task has run, or has been over, for that time by the leader's clock. */
+  private boolean elapsed(TaskRecord task, Duration time) {
+    boolean ended = task.status().state().terminal();
+    if (!ended && task.status().state() != TaskState.RUNNING) {
+      return false;
+    }
+    // Not updatedAt for an ended task: its record changes again when a successor is created.
+    Instant since = plan.time(ended ? task.status().timestamp() : task.updatedAt());
+    return hasPassed(since.plus(time));
+  }
+
+  private boolean hasPassed(Instant until) {
+    if (until.isAfter(plan.now())) {
+      plan.wakeAt(until);
+      return false;
+    }
+    return true;
+  }
+
+  private static Duration duration(@Nullable Long nanos, Duration otherwise) {
+    return nanos == null ? otherwise : Duration.ofNanos(nanos);
+  }
+
+  /** The monitor time; Docker's clients send 0 for the default. */
+  private Duration monitor() {
+    Duration monitor = duration(config.monitor(), DEFAULT_MONITOR);
+    return monitor.isZero() ? DEFAULT_MONITOR : monitor;
+  }
+
+  /** The monitor time once the last slot has its new task. */
+  private Duration lastMonitor() {
+    Duration delay = duration(config.delay(), Duration.ZERO);
+    return delay.compareTo(monitor()) >= 0 ? delay.plusSeconds(1) : monitor();
+  }
+
+  /** When the last slot got its new task; {@link Instant#MAX} while one still needs it. */
+  private Instant allReplacedAt(Collection<Slot> slots) {
+    Instant last = Instant.MIN;
+    for (Slot slot : slots) {
+      TaskRecord first = updated.first(slot);
+      if (first == null && needsUpdate(slot)) {
+        return Instant.MAX;
+      }
+      if (first != null && plan.time(first.createdAt()).isAfter(last)) {
+        last = plan.time(first.createdAt());
+      }
+    }
+    return last;
+  }
+
+  private boolean hasFailed(TaskRecord first, Instant allReplacedAt) {
+    if (!RestartTiming.endedByItself(first)) {
+      return false;
+    }
+    boolean earlier = plan.time(first.status().timestamp()).isBefore(allReplacedAt);
+    return starts.endedWithin(first, earlier ? monitor() : lastMonitor());
+  }
+
+  private void complete(Collection<Slot> slots) {
+    Services.UpdateStatus update = service.updateStatus();
+    String started = update == null ? null : update.startedAt();
+    // Clients stop waiting at "completed", so the nodes get the monitor time to open new ports.
+    boolean elapsed =
+        started == null || !changesEndpoint() || hasPassed(plan.time(started).plus(monitor()));
+    for (Slot slot : slots) {
+      TaskRecord first = updated.first(slot);
+      elapsed &= first == null || elapsed(first, lastMonitor());
+    }
+    if (elapsed) {
+      plan.updateStatus(
+          service,
+          rollingBack() ? "rollback_completed" : "completed",
+          rollingBack() ? "rollback completed" : "update completed",
+          true);
+    }
+  }
+
+  /** Pauses or rolls back the update if too many of the updated slots have failed. */
+  private boolean stoppedByFailure(Collection<Slot> slots) {
+    if ("continue".equals(config.failureAction())) {
+      return false;
+    }
+    List<TaskRecord> failed = new ArrayList<>();
+    Instant allReplacedAt = allReplacedAt(slots);
+    int all = 0;
+    for (Slot slot : slots) {
+      TaskRecord first = updated.first(slot);
+      if (first != null || needsUpdate(slot)) {
+        all++;
+      }
+      if (first != null && hasFailed(first, allReplacedAt)) {
+        failed.add(first);
+      }
+    }
+    double maxRatio = config.maxFailureRatio() == null ? 0 : config.maxFailureRatio();
+    if (failed.isEmpty() || (double) failed.size() / all <= maxRatio) {
+      return false;
+    }
+    failed.sort(plan.newestFirst());
+    String cause = "due to failure or early termination of task " + failed.getFirst().id();
+    Services.ServiceSpec previous = service.previousSpec();
+    if (rollingBack()) {
+      plan.updateStatus(service, "rollback_paused", "rollback paused " + cause, false);
+    } else if ("rollback".equals(config.failureAction()) && previous != null) {
+      plan.rollBack(service, previous, "update rolled back " + cause);
+    } else {
+      plan.updateStatus(service, "paused", "update paused " + cause, false);
+    }
+    return true;
+  }
+}

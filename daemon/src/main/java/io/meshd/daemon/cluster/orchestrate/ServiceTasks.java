@@ -1,0 +1,366 @@
+package io.meshd.daemon.cluster.orchestrate;
+
+import io.meshd.api.Services;
+import io.meshd.daemon.state.AwaitedNode;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.SlotAddresses;
+import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.TaskState;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Plans the changes that make the tasks of one service match its spec. */
+final class ServiceTasks {
+  /** Maximum number of new slots per decision; the next decision follows at once. */
+  private static final int MAX_NEW_SLOTS = 1000;
+
+  /** Time until a task that waits for an address of a full network is tried again. */
+  private static final Duration ADDRESS_RETRY = Duration.ofSeconds(5);
+
+  /** Tasks of a service that try for an address; the others wait until these have one. */
+  private static final int MAX_ADDRESS_RETRIES = 100;
+
+  private final ClusterState state;
+  private final ServiceRecord service;
+  private final NodePicker picker;
+  private final Plan plan;
+  private final TaskStarts starts;
+  private final SlotBuilder slotBuilder;
+  private final UpdatedTasks updated;
+  private final TaskHistory history;
+  private final JobRun job;
+
+  /** What the first attempt to create a task for a global service's update has shown. */
+  private @Nullable String progress;
+
+  /** Made when the first task needs addresses. */
+  private @Nullable SlotAddresses addresses;
+
+  ServiceTasks(
+      ClusterState state, ServiceRecord service, NodePicker picker, Plan plan, TaskStarts starts) {
+    this.state = state;
+    this.service = service;
+    this.picker = picker;
+    this.plan = plan;
+    this.starts = starts;
+    this.slotBuilder = new SlotBuilder(state, service, plan);
+    this.updated = new UpdatedTasks(state, service, plan);
+    this.history = new TaskHistory(state, service, plan);
+    this.job = new JobRun(state, service, plan);
+  }
+
+  /**
+   * @param tasks the service's tasks, except those marked for removal
+   */
+  void reconcile(List<TaskRecord> tasks) {
+    if (service.jobStatus() == null) {
+      slots(tasks).forEach(this::trimHistory);
+    } else {
+      slots(job.begin(tasks)).stream()
+          .filter(slot -> slot.created)
+          .forEach(slot -> history.makeRoom(slot.tasks, _ -> false));
+      job.trim(tasks, history);
+    }
+  }
+
+  private Collection<Slot> slots(List<TaskRecord> tasks) {
+    return ServiceSpecs.global(service.spec()) ? global(tasks) : replicated(tasks);
+  }
+
+  private Collection<Slot> replicated(List<TaskRecord> tasks) {
+    Map<Long, Slot> bySlot = new TreeMap<>();
+    tasks.stream()
+        .collect(Collectors.groupingBy(TaskRecord::slot))
+        .forEach((number, of) -> bySlot.put(number, slotBuilder.build(number, "", of)));
+    int newSlots = plan.delays(Step.ADD) ? 0 : MAX_NEW_SLOTS;
+    if (service.jobStatus() == null) {
+      scale(bySlot, ServiceSpecs.replicas(service.spec()), newSlots);
+    } else {
+      job.openSlots(bySlot, newSlots);
+    }
+    // An update gets the places that it frees: they are kept until its old tasks have ended, and
+    // vacant slots come before pending tasks. With start-first the next task has its place already.
+    bySlot.values().stream()
+        .filter(slot -> slot.live.isEmpty())
+        .forEach(slot -> slot.stopping.forEach(picker::keepPlace));
+    for (Slot slot : bySlot.values()) {
+      if (slot.vacant() && !slot.finished()) {
+        create(slot);
+      }
+    }
+    schedule(bySlot.values());
+    new RollingUpdate(service, plan, starts, updated, this::create).advance(bySlot.values());
+    return bySlot.values();
+  }
+
+  private void create(Slot slot) {
+    plan.create(slot, pickWithAddresses(slot, service.spec().taskTemplate(), slot.live));
+    slot.created = true;
+  }
+
+  /** Picks the node for a task that has no addresses yet, as soon as those of its slot are free. */
+  private NodePicker.Choice pickWithAddresses(
+      Slot slot, Services.TaskSpec task, List<TaskRecord> leaving) {
+    if (addresses == null) {
+      addresses = SlotAddresses.of(state, service.spec());
+    }
+    String obstacle = addresses.obstacle(slot.number);
+    return obstacle == null ? picker.pick(service, task, leaving) : picker.postpone(obstacle);
+  }
+
+  /**
+   * Adds missing slots with the lowest free numbers. Removes surplus slots with their history,
+   * after their tasks have drained. With slot addresses, these are the slots above the replicas.
+   */
+  private void scale(Map<Long, Slot> bySlot, long wanted, int newSlots) {
+    if (SlotAddresses.isUsedBy(service.spec())) {
+      bySlot.values().stream()
+          .filter(slot -> slot.number > wanted)
+          .toList()
+          .forEach(slot -> remove(slot, bySlot));
+    }
+    long now = Math.min(wanted, bySlot.size() + newSlots);
+    for (long number = 1; bySlot.size() < now; number++) {
+      bySlot.putIfAbsent(number, new Slot(number, "", List.of()));
+    }
+    long surplus = bySlot.size() - wanted;
+    if (surplus <= 0) {
+      return;
+    }
+    removalOrder(bySlot.values()).stream()
+        .limit(surplus)
+        .toList()
+        .forEach(slot -> remove(slot, bySlot));
+  }
+
+  private void remove(Slot slot, Map<Long, Slot> bySlot) {
+    slot.tasks.forEach(
+        task -> plan.end(task, slotBuilder.drains(task) ? TaskState.SHUTDOWN : TaskState.REMOVE));
+    bySlot.remove(slot.number);
+  }
+
+  /**
+   * Sorts slots in the order of their removal, as in Swarm: first those without a running task,
+   * then those on nodes with the most tasks of the service, then the highest numbers.
+   */
+  private static List<Slot> removalOrder(Collection<Slot> all) {
+    Map<String, Integer> onNode = new HashMap<>();
+    Map<Slot, Integer> rank = new HashMap<>();
+    for (Slot slot : all) {
+      String nodeId = slot.running() ? slot.live.getFirst().nodeId() : "";
+      // The rank counts the tasks per node, so the most crowded nodes have the highest ranks.
+      rank.put(slot, nodeId.isEmpty() ? Integer.MAX_VALUE : onNode.merge(nodeId, 1, Integer::sum));
+    }
+    return all.stream()
+        .sorted(
+            Comparator.<Slot>comparingInt(slot -> rank.getOrDefault(slot, 0))
+                .thenComparingLong(slot -> slot.number)
+                .reversed())
+        .toList();
+  }
+
+  private Collection<Slot> global(List<TaskRecord> tasks) {
+    Map<String, List<TaskRecord>> byNode =
+        tasks.stream().collect(Collectors.groupingBy(TaskRecord::nodeId));
+    Map<String, Slot> all = new TreeMap<>();
+    byNode.forEach(
+        (nodeId, of) -> {
+          if (nodeId.isEmpty() || state.nodes().containsKey(nodeId)) {
+            all.put(nodeId, slotBuilder.build(0, nodeId, of));
+          } else {
+            of.forEach(task -> plan.end(task, TaskState.REMOVE));
+          }
+        });
+    Slot unassigned = all.remove("");
+    Map<String, Deque<TaskRecord>> pending = new TreeMap<>();
+    for (TaskRecord task : unassigned == null ? List.<TaskRecord>of() : unassigned.live) {
+      pending.computeIfAbsent(AwaitedNode.shownNodeId(task), _ -> new ArrayDeque<>()).add(task);
+    }
+    List<Slot> vacant = new ArrayList<>();
+    for (NodeRecord node : picker.eligible(service)) {
+      Slot slot = all.computeIfAbsent(node.id(), id -> new Slot(0, id, List.of()));
+      if (slot.vacant() && !slot.finished()) {
+        vacant.add(slot);
+      }
+    }
+    // Those whose task an update has ended come first, then others that had one: tasks wait there.
+    vacant.sort(
+        Comparator.<Slot, Boolean>comparing(slot -> !updated.hasEnded(slot))
+            .thenComparing(slot -> slot.newest() == null));
+    vacant.forEach(slot -> fill(slot, takePending(pending, slot.nodeId)));
+    if (unassigned != null) {
+      unassigned.tasks.stream()
+          .filter(task -> task.status().state().terminal())
+          .forEach(task -> plan.end(task, TaskState.REMOVE));
+    }
+    for (NodeRecord node : picker.returning(service)) {
+      Slot slot = all.get(node.id());
+      if (slot != null) {
+        slot.away = true;
+      }
+    }
+    // Only eligible nodes take part in an update: a paused node would get no new task. The update
+    // waits for nodes that restart their daemon.
+    Set<String> eligible =
+        picker.eligible(service).stream().map(NodeRecord::id).collect(Collectors.toSet());
+    List<Slot> inUse =
+        all.values().stream()
+            .filter(slot -> !slot.vacant() || slot.finished() || slot.away)
+            .filter(slot -> eligible.contains(slot.nodeId) || slot.away)
+            .toList();
+    new RollingUpdate(
+            service,
+            plan,
+            starts,
+            updated,
+            slot -> createGlobal(slot, takePending(pending, slot.nodeId)))
+        .advance(inUse);
+    // Tasks are left if their node is not eligible any more, or no update waits for it.
+    pending.values().forEach(left -> left.forEach(task -> plan.end(task, TaskState.REMOVE)));
+    if (progress != null) {
+      plan.explain(service, progress);
+    }
+    return all.values();
+  }
+
+  /** Takes the task that waits for this node, or else one that names no node. */
+  private static @Nullable TaskRecord takePending(
+      Map<String, Deque<TaskRecord>> pending, String nodeId) {
+    Deque<TaskRecord> tasks = pending.getOrDefault(nodeId, pending.get(""));
+    return tasks == null ? null : tasks.pollFirst();
+  }
+
+  /**
+   * Gives a node its task: the waiting one, or a new one. If the node cannot run it, the task stays
+   * pending and says why. It holds up an update only if an update has ended the one before.
+   */
+  private void fill(Slot slot, @Nullable TaskRecord waiting) {
+    NodeRecord node = Objects.requireNonNull(state.nodes().get(slot.nodeId));
+    boolean hadTask = slot.newest() != null;
+    // Containers run on the nodes that have an Engine. One that has lost it gets a pending task.
+    if (!hadTask && ServiceSpecs.container(service.spec()) && !node.runsContainers()) {
+      if (waiting != null) {
+        plan.end(waiting, TaskState.REMOVE);
+      }
+      return;
+    }
+    NodePicker.Choice choice = picker.pick(service, node);
+    AwaitedNode awaited =
+        new AwaitedNode(slot.nodeId, updated.hasEnded(slot) || (hadTask && holdsUpdate(waiting)));
+    placeOrAwait(slot, waiting, choice, awaited);
+  }
+
+  private void placeOrAwait(
+      Slot slot, @Nullable TaskRecord waiting, NodePicker.Choice choice, AwaitedNode awaited) {
+    slot.created = !choice.nodeId().isEmpty() || awaited.holdsUpdate();
+    if (waiting != null && updated.isCurrent(waiting)) {
+      assignOrExplain(waiting, choice, awaited);
+      return;
+    }
+    if (waiting != null) {
+      plan.end(waiting, TaskState.REMOVE);
+    }
+    if (choice.nodeId().isEmpty()) {
+      plan.create(slot, choice, awaited);
+    } else {
+      plan.create(slot, choice);
+    }
+  }
+
+  /** An earlier meshd names no node, and leaves a task pending only for an update. */
+  private static boolean holdsUpdate(@Nullable TaskRecord waiting) {
+    AwaitedNode awaited = waiting == null ? null : AwaitedNode.of(waiting);
+    return waiting != null && (awaited == null || awaited.holdsUpdate());
+  }
+
+  /**
+   * Creates a node's next task for an update. If the node cannot run it beside the present one, it
+   * stays pending and says why.
+   */
+  private void createGlobal(Slot slot, @Nullable TaskRecord waiting) {
+    NodeRecord node = Objects.requireNonNull(state.nodes().get(slot.nodeId));
+    NodePicker.Choice choice = picker.pick(service, node);
+    placeOrAwait(slot, waiting, choice, new AwaitedNode(slot.nodeId, false));
+    if (progress == null) {
+      progress =
+          choice.nodeId().isEmpty()
+              ? "%s, waiting for node %s: %s"
+                  .formatted(RollingUpdate.IN_PROGRESS, node.hostname(), choice.why())
+              : RollingUpdate.IN_PROGRESS;
+    }
+  }
+
+  private void schedule(Collection<Slot> slots) {
+    int addressRetries = 0;
+    for (Slot slot : slots) {
+      for (TaskRecord task : slot.live) {
+        if (task.nodeId().isEmpty()
+            && (!waitsForAddress(task) || addressRetries++ < MAX_ADDRESS_RETRIES)) {
+          var _ = plan.isolate(task, () -> assign(slot, task));
+        }
+      }
+    }
+  }
+
+  private void assign(Slot slot, TaskRecord task) {
+    NodePicker.Choice choice =
+        task.attachments().isEmpty()
+            ? pickWithAddresses(slot, task.spec(), List.of())
+            : picker.pick(service, task.spec(), List.of());
+    assignOrExplain(task, choice, null);
+  }
+
+  private void assignOrExplain(
+      TaskRecord task, NodePicker.Choice choice, @Nullable AwaitedNode awaited) {
+    if (choice.nodeId().isEmpty()) {
+      plan.explain(task, choice.why(), awaited);
+      return;
+    }
+    if (waitsForAddress(task)) {
+      Instant retry = plan.time(task.updatedAt()).plus(ADDRESS_RETRY);
+      if (retry.isAfter(plan.now())) {
+        plan.wakeAt(retry);
+        return;
+      }
+    }
+    plan.assign(task, choice.nodeId());
+  }
+
+  private static boolean waitsForAddress(TaskRecord task) {
+    String err = task.status().err();
+    return task.attachments().isEmpty() && err != null && err.startsWith("no available IPv4");
+  }
+
+  /** Trims the slot's history; during an update the tasks that show its result stay. */
+  private void trimHistory(Slot slot) {
+    boolean updating = RollingUpdate.active(service);
+    TaskRecord first = updating ? updated.first(slot) : null;
+    TaskRecord replaced = updating ? updated.replaced(slot) : null;
+    Predicate<TaskRecord> stays =
+        task ->
+            (slot.finished() && task.equals(slot.newest()))
+                || task.equals(first)
+                || task.equals(replaced);
+    history.trim(slot.tasks, stays);
+    if (slot.created) {
+      history.makeRoom(slot.tasks, stays);
+    }
+  }
+}

@@ -1,0 +1,284 @@
+package io.meshd.daemon.cluster.orchestrate;
+
+import io.meshd.api.Containers;
+import io.meshd.api.Services;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.Constraint;
+import io.meshd.daemon.state.HostAccessCheck;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.RestartTiming;
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.TaskState;
+import io.meshd.daemon.state.Times;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+
+/** Groups the tasks of a slot by their state, and ends tasks that cannot stay on their node. */
+final class SlotBuilder {
+  /** Minimum wait for a task that does not end (swarmkit's defaultOldTaskTimeout). */
+  static final Duration MIN_STOP_TIMEOUT = Duration.ofMinutes(1);
+
+  private static final Duration MARGIN = Duration.ofSeconds(10);
+
+  /** Time after which a node that is down counts as lost (swarmkit's defaultNodeDownPeriod). */
+  static final Duration NODE_LOST_AFTER = Duration.ofHours(24);
+
+  /** Time for an impaired node to recover before its unstarted tasks go elsewhere. */
+  private static final Duration IMPAIRED_WAIT = Duration.ofSeconds(5);
+
+  private final ClusterState state;
+  private final ServiceRecord service;
+  private final Plan plan;
+
+  SlotBuilder(ClusterState state, ServiceRecord service, Plan plan) {
+    this.state = state;
+    this.service = service;
+    this.plan = plan;
+  }
+
+  Slot build(long number, String nodeId, List<TaskRecord> tasks) {
+    Slot slot = new Slot(number, nodeId, tasks.stream().sorted(plan.newestFirst()).toList());
+    for (TaskRecord task : slot.tasks) {
+      if (!plan.isolate(task, () -> classify(slot, task)) && task.reachable()) {
+        slot.live.add(task); // it stays until an update or scaling ends it
+      }
+    }
+    if (!slot.ended.isEmpty() && !plan.isolate(slot.ended.getFirst(), () -> restartEnded(slot))) {
+      slot.restartBlocked = true;
+    }
+    if (slot.completed()) {
+      // A node that was thought lost has completed the task, so its replacement is not needed.
+      slot.live.forEach(task -> plan.end(task, TaskState.SHUTDOWN));
+      slot.live.clear();
+    }
+    return slot;
+  }
+
+  private void classify(Slot slot, TaskRecord task) {
+    boolean ended = task.status().state().terminal();
+    boolean toRun = task.desiredState().compareTo(TaskState.RUNNING) <= 0;
+    if (toRun && !ended) {
+      keepOrEvict(slot, task);
+    } else if (toRun && task.status().state() == TaskState.ORPHANED) {
+      end(slot, task);
+    } else if (toRun) {
+      slot.ended.add(task);
+    } else if (!ended && reachable(task)) {
+      stop(slot, task);
+    } else if (!ended) {
+      giveUp(slot, task);
+    }
+  }
+
+  /**
+   * Whether the task waits for an impaired node, and another node may run it instead. One that must
+   * never be restarted stays, because it may have started without a report.
+   */
+  private boolean isStranded(TaskRecord task) {
+    NodeRecord node = state.nodes().get(task.nodeId());
+    if (node == null
+        || !node.impaired()
+        || task.status().state().compareTo(TaskState.STARTING) >= 0
+        || ServiceSpecs.global(service.spec())
+        || RestartTiming.neverRestarts(task.spec())) {
+      return false;
+    }
+    Instant until = plan.time(node.updatedAt()).plus(IMPAIRED_WAIT);
+    if (until.isAfter(plan.now())) {
+      plan.wakeAt(until);
+      return false;
+    }
+    return true;
+  }
+
+  private void keepOrEvict(Slot slot, TaskRecord task) {
+    if (isStranded(task)) {
+      end(slot, task);
+      return;
+    }
+    if (task.nodeId().isEmpty() || mayStay(task) || mayFinish(task) || mayStillRun(task)) {
+      slot.live.add(task);
+      return;
+    }
+    end(slot, task);
+    if (reachable(task)) {
+      slot.stopping.add(task);
+    }
+  }
+
+  /** Whether the task is a job's on a drained node. It runs to its end there, as in Swarm. */
+  private boolean mayFinish(TaskRecord task) {
+    NodeRecord node = state.nodes().get(task.nodeId());
+    return task.jobIteration() != null
+        && node != null
+        && reachable(task)
+        && node.spec().availability().equals("drain");
+  }
+
+  /** Ends a task that cannot stay on its node; replaced unless the restart policy is "none". */
+  private void end(Slot slot, TaskRecord task) {
+    if (!RestartTiming.neverRestarts(task.spec())) {
+      plan.end(task, TaskState.SHUTDOWN);
+      return;
+    }
+    plan.end(task, TaskState.COMPLETE);
+    slot.restartBlocked = true;
+  }
+
+  /**
+   * Whether the task may still run on an unreachable node and must never be restarted. It then
+   * stays until the node is lost, because no successor would replace it.
+   */
+  private boolean mayStillRun(TaskRecord task) {
+    NodeRecord node = state.nodes().get(task.nodeId());
+    if (node == null || reachable(task) || !RestartTiming.neverRestarts(task.spec())) {
+      return false;
+    }
+    Instant until = lostAt(node);
+    if (until.isAfter(plan.now())) {
+      plan.wakeAt(until);
+      return true;
+    }
+    return false;
+  }
+
+  private Instant lostAt(NodeRecord node) {
+    return Times.parse(node.updatedAt(), plan.now()).plus(NODE_LOST_AFTER);
+  }
+
+  /** Whether the task runs on a reachable node, so that its connections can drain. */
+  boolean drains(TaskRecord task) {
+    return task.status().answers() && reachable(task);
+  }
+
+  /** Whether the task's node exists and is not down. */
+  private boolean reachable(TaskRecord task) {
+    NodeRecord node = state.nodes().get(task.nodeId());
+    return node != null && node.status() != NodeRecord.NodeState.DOWN;
+  }
+
+  private boolean mayStay(TaskRecord task) {
+    NodeRecord node = state.nodes().get(task.nodeId());
+    return node != null
+        && node.status() != NodeRecord.NodeState.DOWN
+        && !node.spec().availability().equals("drain")
+        && HostAccessCheck.allows(node, task.spec())
+        && (Constraint.allowStay(service, task, node)
+            || Constraint.newlyExclude(state, service, task)
+            || changedWhilePaused(task, node));
+  }
+
+  /**
+   * Whether a paused node no longer meets the task's constraints; it keeps its tasks, as in Swarm.
+   */
+  private static boolean changedWhilePaused(TaskRecord task, NodeRecord node) {
+    return node.spec().availability().equals("pause")
+        && !Constraint.allMatch(Constraint.of(task.spec()), node);
+  }
+
+  /**
+   * Deletes a task of a lost node, which frees its addresses. The last task of a finished slot is
+   * kept as orphaned, so that the slot stays finished.
+   */
+  private void giveUp(Slot slot, TaskRecord task) {
+    NodeRecord node = state.nodes().get(task.nodeId());
+    Instant until = node == null ? plan.now() : lostAt(node);
+    if (until.isAfter(plan.now())) {
+      plan.wakeAt(until);
+    } else if (slot.finished() && task.equals(slot.newest())) {
+      plan.orphan(task);
+    } else {
+      plan.delete(task);
+    }
+  }
+
+  /** Time for a task to end: its grace period twice, for its connections and after the signal. */
+  private static Duration stopTimeout(TaskRecord task) {
+    Long grace = task.spec().containerSpec().stopGracePeriod();
+    Duration twice = Duration.ofNanos(grace == null ? 0 : grace).multipliedBy(2).plus(MARGIN);
+    return twice.compareTo(MIN_STOP_TIMEOUT) > 0 ? twice : MIN_STOP_TIMEOUT;
+  }
+
+  private void stop(Slot slot, TaskRecord task) {
+    Instant until = plan.time(task.updatedAt()).plus(stopTimeout(task));
+    if (until.isAfter(plan.now())) {
+      if (!leftByScaling(task)
+          && !hasSuccessor(slot, task)
+          && !isStranded(task)
+          && !leftOnImpairedNode(task)) {
+        slot.stopping.add(task);
+      }
+      plan.wakeAt(until);
+    }
+  }
+
+  /** Whether the slot has got another task since this one was told to end. */
+  private boolean hasSuccessor(Slot slot, TaskRecord task) {
+    TaskRecord newest = slot.newest();
+    return newest != null && plan.time(newest.createdAt()).isAfter(plan.time(task.updatedAt()));
+  }
+
+  /**
+   * Whether the task was surplus before the service was scaled up again. Its successor does not
+   * wait for it, as in Swarm, except if both might write to the same volume.
+   */
+  private boolean leftByScaling(TaskRecord task) {
+    Services.ServiceSpec previous = service.previousSpec();
+    return previous != null
+        && ServiceSpecs.replicas(previous) < ServiceSpecs.replicas(service.spec())
+        && previous.taskTemplate().equals(service.spec().taskTemplate())
+        && task.version() < service.version()
+        && service.isUpToDate(task)
+        && mayStay(task)
+        && !hasMounts(task);
+  }
+
+  /**
+   * Whether the task's node may be unable to stop it. Other nodes already avoid the task, so its
+   * successor waits only if both might write to the same volume.
+   */
+  private boolean leftOnImpairedNode(TaskRecord task) {
+    NodeRecord node = state.nodes().get(task.nodeId());
+    return node != null
+        && node.impaired()
+        && !ServiceSpecs.global(service.spec())
+        && !hasMounts(task);
+  }
+
+  private static boolean hasMounts(TaskRecord task) {
+    List<Containers.Mount> mounts = task.spec().containerSpec().mounts();
+    return mounts != null && !mounts.isEmpty();
+  }
+
+  /** Decides whether and when ended tasks are restarted, by the restart policy and its delay. */
+  private void restartEnded(Slot slot) {
+    for (TaskRecord task : slot.ended) {
+      TaskRecord newest = slot.newest();
+      if (newest == null || !task.id().equals(newest.id())) {
+        plan.end(task, TaskState.SHUTDOWN);
+      } else if (!RestartTiming.allowed(slot.tasks, plan.now())) {
+        plan.end(task, TaskState.COMPLETE);
+        slot.restartBlocked = true;
+      } else {
+        Instant restartTime = restartTime(slot, task);
+        if (restartTime.isAfter(plan.now())) {
+          plan.wakeAt(restartTime);
+          slot.restartBlocked = true;
+        } else {
+          plan.end(task, TaskState.SHUTDOWN);
+        }
+      }
+    }
+  }
+
+  /** When to restart a task, by the leader's clock; at once if it moves to another node. */
+  private Instant restartTime(Slot slot, TaskRecord task) {
+    if (!mayStay(task)) {
+      return plan.now();
+    }
+    return plan.time(task.updatedAt()).plus(RestartTiming.delay(slot.tasks, plan.now()));
+  }
+}

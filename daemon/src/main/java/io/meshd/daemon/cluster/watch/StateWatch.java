@@ -1,0 +1,319 @@
+package io.meshd.daemon.cluster.watch;
+
+import io.meshd.api.http.HttpAnswer;
+import io.meshd.daemon.cluster.control.AgentMessages;
+import io.meshd.daemon.cluster.control.Backoff;
+import io.meshd.daemon.cluster.control.ClusterClient;
+import io.meshd.daemon.cluster.control.ErrorText;
+import io.meshd.daemon.cluster.control.ManagerAddresses;
+import io.meshd.daemon.cluster.control.OpenProblems;
+import io.meshd.daemon.cluster.control.RemovedNodeException;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.Heap;
+import io.meshd.daemon.state.StateListener;
+import io.meshd.dataplane.sys.thread.Failures;
+import io.meshd.dataplane.sys.thread.Supervisor;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A worker's copy of the state: first the one on disk, then what a manager streams.
+ *
+ * <p>States: connecting (to each known manager in turn, with {@link Backoff} after a round) ->
+ * reading -> connecting. Managers send a line each second; a connection without one for {@link
+ * #SILENCE} is closed. Without a manager the state stays as it is.
+ *
+ * <p>A node that was removed from the cluster gets a state without any work, so that its tasks end.
+ * This happens when a manager has refused the node for {@link #REMOVAL}, and no other manager has
+ * sent a state in that time.
+ */
+public final class StateWatch implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(StateWatch.class);
+  private static final Duration SILENCE = Duration.ofSeconds(4);
+  private static final Duration REMOVAL = Duration.ofSeconds(30);
+
+  private final ManagerAddresses managers;
+  private final ClusterClient client;
+  private final @Nullable StateCache cache;
+  private final List<StateListener> listeners = new ArrayList<>();
+  private final Backoff backoff = new Backoff();
+  private volatile ClusterState state;
+  private volatile boolean connected;
+  private final AtomicInteger failedRounds = new AtomicInteger();
+  private volatile boolean connectionsRefused;
+  private volatile String refusal = "";
+  private final OpenProblems problems = new OpenProblems();
+  private final Duration removal;
+
+  /** Since when a manager has said that this node was removed; null while none does. */
+  private volatile @Nullable Long removedSince;
+
+  private volatile boolean workEnded;
+
+  /**
+   * Whether to request a whole state instead of a delta. True at first: an older version of meshd
+   * may have written the state on disk without fields that it did not know.
+   */
+  private boolean wantFull = true;
+
+  /**
+   * Whether a request for the whole state also tells this node's version. From it, a manager with
+   * an older version learns that its disk was set back.
+   */
+  private boolean tellVersion;
+
+  private ClusterClient.@Nullable Stream reading;
+  private volatile boolean closed;
+  private @Nullable Thread thread;
+
+  /** Loads the state from the cache, if there is one. {@link #close} closes it too. */
+  public StateWatch(ManagerAddresses managers, ClusterClient client, @Nullable StateCache cache) {
+    this(managers, client, cache, REMOVAL);
+  }
+
+  public StateWatch(
+      ManagerAddresses managers,
+      ClusterClient client,
+      @Nullable StateCache cache,
+      Duration removal) {
+    this.removal = removal;
+    this.managers = managers;
+    this.client = client;
+    this.cache = cache;
+    this.state = cache == null ? ClusterState.empty() : cache.load();
+  }
+
+  /** Calls the listener with the newest state now, on this thread, and with every later one. */
+  public void subscribe(StateListener listener) {
+    synchronized (listeners) {
+      listeners.add(listener);
+      listener.onState(state);
+    }
+  }
+
+  public ClusterState state() {
+    return state;
+  }
+
+  /** Whether a manager's stream is open. */
+  public boolean connected() {
+    return connected;
+  }
+
+  /** How many times in a row all known managers were tried and none sent a state. */
+  public int failedRounds() {
+    return failedRounds.get();
+  }
+
+  /** Whether every manager refused the TCP connection in the last round: no daemon runs. */
+  public boolean connectionsRefused() {
+    return connectionsRefused;
+  }
+
+  /** Why the managers refuse this node (for example because it was removed), or empty. */
+  public String refusal() {
+    return refusal;
+  }
+
+  /** Whether a manager says that this node was removed from the cluster, and none sends a state. */
+  public boolean removed() {
+    return removedSince != null;
+  }
+
+  /** Whether this node was removed for so long that its state contains no work any more. */
+  public boolean workEnded() {
+    return workEnded;
+  }
+
+  public synchronized void start() {
+    thread =
+        Thread.ofPlatform().daemon().name("state-watch").start(Supervisor.restarting(this::run));
+  }
+
+  private void run() {
+    try {
+      while (!closed) {
+        boolean refused = true;
+        boolean removed = false;
+        for (String manager : managers.list()) {
+          End end = watch(manager);
+          refused &= end == End.CONNECTION_REFUSED;
+          removed |= end == End.REMOVED;
+        }
+        connectionsRefused = refused;
+        followRemoval(removed);
+        failedRounds.incrementAndGet();
+        Thread.sleep(backoff.next());
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void followRemoval(boolean removed) {
+    Long since = removedSince;
+    if (!removed) {
+      removedSince = null;
+    } else if (since == null) {
+      removedSince = System.nanoTime();
+    } else if (!workEnded && System.nanoTime() - since >= removal.toNanos()) {
+      LOG.warn("this node was removed from the cluster; stopping its tasks");
+      ClusterState none = ClusterState.empty();
+      publish(
+          new ClusterState(
+              state.version(),
+              state.cluster(),
+              state.nodes(),
+              none.networks(),
+              none.services(),
+              none.tasks(),
+              none.endpoints(),
+              none.nodeAddresses(),
+              none.allocation(),
+              none.payloads()));
+      wantFull = true;
+      workEnded = true;
+    }
+  }
+
+  private enum End {
+    CONNECTION_REFUSED,
+    REMOVED,
+    OTHER
+  }
+
+  /** Reads one manager's stream until it ends. */
+  private End watch(String manager) {
+    long since = wantFull && !tellVersion ? 0 : state.version();
+    try (ClusterClient.Stream stream =
+        client.stream(manager, AgentMessages.WATCH + "?since=" + since, SILENCE)) {
+      HttpAnswer answer = stream.answer();
+      if (answer.status() != 200) {
+        refusal = ErrorText.of(answer.status(), answer.body());
+        if (problems.isNew(manager, refusal)) {
+          LOG.warn("manager {} refused to send the cluster state: {}", manager, refusal);
+        }
+        return RemovedNodeException.isSaidBy(answer.status(), refusal) ? End.REMOVED : End.OTHER;
+      }
+      managers.prefer(manager);
+      read(stream);
+      LOG.info("manager {} stopped sending the cluster state", manager);
+    } catch (IOException e) {
+      String problem = ErrorText.of(e);
+      if (!closed && problems.isNew(manager, problem)) {
+        LOG.info("cannot watch the cluster state on manager {}: {}", manager, problem);
+      }
+      // A connect timeout is another exception, and its cause may be this node.
+      return e instanceof ConnectException ? End.CONNECTION_REFUSED : End.OTHER;
+    } catch (Heap.TooSmallException e) {
+      refusal = String.valueOf(e.getMessage());
+      if (problems.isNew(manager, refusal)) {
+        LOG.error("{}", refusal);
+      }
+    }
+    return End.OTHER;
+  }
+
+  private void read(ClusterClient.Stream stream) throws IOException {
+    synchronized (this) {
+      reading = stream;
+    }
+    if (closed) {
+      return;
+    }
+    try {
+      BufferedInputStream lines = new BufferedInputStream(stream.answer().body());
+      for (WatchLine line = WatchLine.read(lines); line != null; line = WatchLine.read(lines)) {
+        apply(line);
+        connected = true;
+        failedRounds.set(0);
+        refusal = "";
+        removedSince = null;
+        workEnded = false;
+        backoff.reset();
+        if (problems.end()) {
+          LOG.info("receiving the cluster state from a manager again");
+        }
+      }
+    } finally {
+      connected = false;
+    }
+  }
+
+  private void apply(WatchLine line) throws IOException {
+    if (tellVersion && !(line instanceof WatchLine.Full)) {
+      tellVersion = false;
+      throw new IOException("the manager has caught up with this node");
+    }
+    switch (line) {
+      case WatchLine.Full full -> {
+        if (wantFull && !tellVersion && full.state().version() < state.version()) {
+          tellVersion = true;
+          throw new IOException("the manager has an older cluster state than this node");
+        }
+        publish(full.state());
+      }
+      case WatchLine.Delta delta -> {
+        try {
+          publish(delta.delta().applyTo(state));
+        } catch (IllegalArgumentException e) {
+          wantFull = true;
+          throw new IOException(e.getMessage());
+        }
+      }
+      case WatchLine.Beat beat -> {
+        if (beat.version() != state.version()) {
+          wantFull = true;
+          throw new IOException("the manager's cluster state version differs from this node's");
+        }
+      }
+    }
+  }
+
+  private void publish(ClusterState next) {
+    wantFull = false;
+    tellVersion = false;
+    managers.learn(next);
+    if (cache != null) {
+      cache.keep(next);
+    }
+    synchronized (listeners) {
+      state = next;
+      for (StateListener listener : listeners) {
+        Failures.isolate("a cluster state listener", () -> listener.onState(next));
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+    ClusterClient.Stream open;
+    Thread running;
+    synchronized (this) {
+      open = reading;
+      running = thread;
+    }
+    if (running != null) {
+      running.interrupt();
+    }
+    try {
+      if (open != null) {
+        open.close();
+      }
+    } catch (IOException e) {
+      LOG.debug("closing the watch failed", e);
+    }
+    if (cache != null) {
+      cache.close();
+    }
+  }
+}

@@ -1,8 +1,0 @@
-/**
- * Proposes commands to the managers' log, waits for their outcome, and writes the audit log. Knows
- * state and raft; of HTTP only the request that a change came with.
- */
-@NullMarked
-package io.meshd.daemon.command;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,17 @@
+package io.meshd.daemon.host.link;
+
+/** An option of an address on an interface. */
+public enum AddressOption {
+  /** Sets the prefix's last address as broadcast address; IPv4 only. */
+  BROADCAST("broadcast +"),
+  /** Adds no route to the address's prefix. */
+  NO_PREFIX_ROUTE("noprefixroute"),
+  /** Makes an IPv6 address usable at once, without a search for duplicates. */
+  NO_DUPLICATE_DETECTION("nodad");
+
+  final String word;
+
+  AddressOption(String word) {
+    this.word = word;
+  }
+}

@@ -1,0 +1,51 @@
+package io.meshd.daemon.host.link;
+
+/**
+ * A rule that chooses the routing table for packets (ip-rule(8)).
+ *
+ * @param source a prefix; 0.0.0.0/0 or ::/0 for any
+ * @param inbound matches only packets that come in from outside, not those that start here
+ * @param protocol number of the IP protocol, 0 for all
+ * @param port the source port, 0 for all
+ * @param skipsDefault ignores the table's default route; the next rule applies then
+ */
+record IpRule(
+    int priority,
+    IpPrefix source,
+    boolean inbound,
+    int protocol,
+    int port,
+    int table,
+    boolean skipsDefault) {
+  private static final int MAIN = 254;
+
+  /** Sends packets that come in from outside to the table. */
+  static IpRule forInbound(int priority, String source, int table) {
+    return new IpRule(priority, IpPrefix.parse(source), true, 0, 0, table, false);
+  }
+
+  /** Sends a server's packets to the table; {@code port} 0 for all ports of the protocol. */
+  static IpRule forServer(int priority, IpPrefix source, int protocol, int port, int table) {
+    return new IpRule(priority, source, false, protocol, port, table, false);
+  }
+
+  /** Sends a server's packets to the main table, unless only its default route matches. */
+  static IpRule forSpecificRoutes(int priority, IpPrefix source, int protocol, int port) {
+    return new IpRule(priority, source, false, protocol, port, MAIN, true);
+  }
+
+  @Override
+  public String toString() {
+    return "priority "
+        + priority
+        + (inbound ? " not" : "")
+        + " from "
+        + (source.length() == 0 ? "all" : source)
+        + (inbound ? " iif lo" : "")
+        + (protocol == 0 ? "" : " ipproto " + protocol)
+        + (port == 0 ? "" : " sport " + port)
+        + " lookup "
+        + table
+        + (skipsDefault ? " suppress_prefixlength 0" : "");
+  }
+}

@@ -1,0 +1,27 @@
+package io.meshd.daemon.network.dns;
+
+import java.util.List;
+
+/** The records of a name in a zone. A name has records of one kind only. */
+sealed interface NameRecords {
+
+  /**
+   * A records (RFC 1035), and in a zone with IPv6 an AAAA record (RFC 3596) for each. May be empty:
+   * the name exists, but no backend is ready.
+   */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  record Addresses(int[] addresses) implements NameRecords {}
+
+  /** A PTR record (RFC 1035). */
+  record Pointer(DomainName target) implements NameRecords {}
+
+  /** SRV records (RFC 2782). */
+  record Ports(List<Port> ports) implements NameRecords {}
+
+  /**
+   * One target of an SRV name.
+   *
+   * @param address of {@code target}, sent as an additional record
+   */
+  record Port(int port, DomainName target, int address) {}
+}

@@ -1,0 +1,243 @@
+package io.meshd.daemon.network.forwarding;
+
+import io.meshd.daemon.host.NodePlumbing;
+import io.meshd.daemon.host.link.DockerBridges;
+import io.meshd.daemon.host.linux.ErrorList;
+import io.meshd.daemon.host.linux.LinuxException;
+import io.meshd.daemon.network.ingress.Ingress;
+import io.meshd.daemon.network.ingress.IngressPort;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.StateListener;
+import io.meshd.daemon.state.view.StateHolder;
+import io.meshd.dataplane.Dataplane;
+import io.meshd.dataplane.ForwardingSpec;
+import io.meshd.ipam.Cidr;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes the node's forwarding match the newest live state and the {@link TaskFacts} of its tasks.
+ * Every step can be repeated, and waits for nothing but the kernel. In this order:
+ *
+ * <ol>
+ *   <li>the switch's tables, with the policy
+ *   <li>the node's own device on each of its networks
+ *   <li>the announcement to the other nodes
+ *   <li>allow-lists, then published ports
+ *   <li>removal of the devices of networks that the node has left
+ * </ol>
+ *
+ * <p>Closing leaves everything in place, and the next start takes it over. Thread-safe.
+ */
+public final class ForwardingLoop implements StateListener, AutoCloseable {
+  /** Time between checks of all devices, which ask the kernel several times for each. */
+  private static final long DEVICE_CHECK_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  /** Learns what the switch forwards for; must not block. */
+  @FunctionalInterface
+  public interface Observer {
+    /** {@code tasks}: by task ID. */
+    void onTables(ClusterState state, ForwardingSpec spec, Map<String, TaskFacts> tasks);
+  }
+
+  private final Dataplane dataplane;
+  private final NodePlumbing plumbing;
+  private final Ingress ingress;
+  private final Observer observer;
+  private final PassLoop passes = new PassLoop("forwarding", this::update);
+  private final StateHolder served = new StateHolder();
+  private final AtomicBoolean forced = new AtomicBoolean();
+  private volatile @Nullable ClusterState newest;
+  private volatile @Nullable Supplier<Map<String, TaskFacts>> tasks;
+
+  // Guarded by this.
+  private final PreservedPorts preservedPorts = new PreservedPorts();
+  private final RemovedServices removedServices = new RemovedServices();
+  private final DockerBridges dockerBridges = new DockerBridges();
+  private final CompiledNetworks networks;
+  private final CompiledPorts ports;
+  private final NodeTaps nodeTaps;
+  private final AllowLists allowLists;
+  private @Nullable ForwardingSpec applied;
+  private @Nullable List<IngressPort> published;
+  private Set<String> lostTasks = Set.of();
+  private long devicesCheckedNanos = System.nanoTime();
+  private boolean closed;
+
+  /** {@link Dataplane#lostPorts} before the last check of the devices. */
+  private long lostPorts;
+
+  /** The input of the last pass; null if that failed somewhere. */
+  private @Nullable Input matched;
+
+  private record Input(ClusterState state, Map<String, TaskFacts> tasks, long nanos) {
+    /** Not for long: devices are checked, and preserved ports expire, without any change. */
+    boolean covers(Input next) {
+      return next.nanos - nanos < TimeUnit.SECONDS.toNanos(2)
+          && state.hasSameRecords(next.state)
+          && tasks.equals(next.tasks);
+    }
+  }
+
+  /** Does nothing before it has both a state and the facts of {@link #follow}. */
+  public ForwardingLoop(
+      String nodeId,
+      NodePlumbing plumbing,
+      Dataplane dataplane,
+      Ingress ingress,
+      Observer observer) {
+    this.dataplane = dataplane;
+    this.plumbing = plumbing;
+    this.ingress = ingress;
+    this.observer = observer;
+    networks = new CompiledNetworks(nodeId);
+    ports = new CompiledPorts(nodeId);
+    nodeTaps = new NodeTaps(dataplane, plumbing.node().path());
+    allowLists = new AllowLists(plumbing.allowLists());
+    passes.start();
+  }
+
+  @Override
+  public void onState(ClusterState state) {
+    if (state.cluster() != null) {
+      newest = state;
+      passes.wake();
+    }
+  }
+
+  /** Sets the source of the facts, by task ID. It must not block. */
+  public void follow(Supplier<Map<String, TaskFacts>> source) {
+    tasks = source;
+    passes.wake();
+  }
+
+  /** The facts that forwarding follows at present; after a restart, the previous daemon's. */
+  public Map<String, TaskFacts> taskFacts() {
+    Supplier<Map<String, TaskFacts>> source = tasks;
+    return source == null ? Map.of() : source.get();
+  }
+
+  /** Runs a pass soon although nothing has changed here, for the observer. */
+  public void repeat() {
+    forced.set(true);
+    passes.wake();
+  }
+
+  /** For waking the loop after a change of the facts, and for its supervision. */
+  public PassLoop passes() {
+    return passes;
+  }
+
+  /** The state whose tables and ports are in place. */
+  public StateHolder served() {
+    return served;
+  }
+
+  /** Runs a pass on the calling thread, unless forwarding matches the newest state and facts. */
+  public synchronized void update() throws IOException {
+    ClusterState state = newest;
+    if (state == null || tasks == null || closed) {
+      return;
+    }
+    Input input = new Input(state, taskFacts(), System.nanoTime());
+    if (!forced.getAndSet(false) && matched != null && matched.covers(input)) {
+      served.onState(state);
+      return;
+    }
+    matched = null;
+    pass(state, input.tasks);
+    matched = input;
+  }
+
+  private void pass(ClusterState state, Map<String, TaskFacts> facts) throws IOException {
+    ErrorList problems = new ErrorList();
+    long began = System.nanoTime();
+    long lost = dataplane.lostPorts();
+    boolean checkDevices = lost != lostPorts || began - devicesCheckedNanos >= DEVICE_CHECK_NANOS;
+
+    preservedPorts.update(state, began);
+    ClusterState forwarded = removedServices.keep(state);
+    ForwardingSpec spec =
+        networks.compile(forwarded, task -> TaskFacts.hasPlaceHere(task, facts), preservedPorts);
+    if (!spec.equals(applied)) {
+      dataplane.apply(spec);
+      applied = spec;
+    }
+    problems.attempt(() -> plumbing.bridges().isolateContainers(PolicyCompiler.enforces(spec)));
+    problems.attempt(() -> nodeTaps.attach(spec, forwarded, checkDevices));
+    observer.onTables(state, spec, facts);
+    if (!preservedPorts.all().isEmpty()) {
+      problems.attempt(dockerBridges::refresh);
+    }
+    List<IngressPort> compiled = ports.compile(state, bridgeSubnets());
+    problems.attempt(() -> allowLists.enforce(state, notEnded(facts), compiled));
+    publish(allowLists.newest(state, compiled), IngressCompiler.lost(state));
+    served.onState(state);
+    problems.attempt(() -> nodeTaps.removeOthers(spec));
+
+    problems.throwIfAny();
+    if (checkDevices) {
+      // Only now: a check that failed somewhere is repeated by the next pass.
+      devicesCheckedNanos = began;
+      lostPorts = lost;
+    }
+  }
+
+  private List<Cidr> bridgeSubnets() {
+    List<Cidr> all = new ArrayList<>(dockerBridges.subnets());
+    all.add(Cidr.parse(plumbing.subnets().gateway()));
+    all.add(Cidr.parse(plumbing.subnets().local()));
+    return all;
+  }
+
+  private static List<String> notEnded(Map<String, TaskFacts> facts) {
+    return facts.entrySet().stream()
+        .filter(each -> !each.getValue().ended())
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  private void publish(List<IngressPort> compiled, Set<String> lost) {
+    if (!compiled.equals(published) || !lost.equals(lostTasks)) {
+      ingress.apply(compiled, lost);
+      published = compiled;
+      lostTasks = lost;
+    }
+  }
+
+  /** False for a task whose allow-lists may be missing in the kernel or on disk. */
+  public synchronized boolean mayStart(String taskId) {
+    return allowLists.mayStart(taskId);
+  }
+
+  /** For a node that leaves its cluster: stops the passes, and closes the published ports. */
+  public void unpublish() {
+    close();
+    ingress.apply(List.of());
+  }
+
+  /** For a node that leaves its cluster, after its tasks have ended: removes devices and tables. */
+  public synchronized void remove() throws LinuxException {
+    ErrorList problems = new ErrorList();
+    problems.attempt(() -> nodeTaps.removeOthers(ForwardingSpec.EMPTY));
+    dataplane.apply(ForwardingSpec.EMPTY);
+    problems.attempt(plumbing::remove);
+    problems.throwIfAny();
+  }
+
+  /** Stops the passes; removes nothing. */
+  @Override
+  public void close() {
+    passes.close();
+    synchronized (this) {
+      closed = true;
+    }
+  }
+}

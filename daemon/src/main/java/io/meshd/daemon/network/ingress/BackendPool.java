@@ -1,0 +1,110 @@
+package io.meshd.daemon.network.ingress;
+
+import io.meshd.daemon.network.ingress.IngressPort.Backend;
+import io.meshd.daemon.network.ingress.IngressPort.Balancing;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The ready backends of one published port.
+ *
+ * <p>{@link #replace} is called by one thread; {@link #choose} by any.
+ */
+final class BackendPool {
+  private final Map<BackendHealth.Key, BackendHealth> known = new HashMap<>();
+  private volatile boolean ejects = Balancing.DEFAULT.ejectOutliers();
+  private volatile BackendPicker all = new BackendPicker(List.of(), Balancing.DEFAULT);
+
+  private final AtomicInteger version = new AtomicInteger();
+
+  /** Backends on this node, where the port prefers them; else empty. */
+  private volatile BackendPicker local = all;
+
+  /** Sets the list. A backend that stays keeps its load and history; weight 0 excludes one. */
+  void replace(List<Backend> backends, Balancing balancing) {
+    Map<BackendHealth.Key, BackendHealth> next = new HashMap<>();
+    List<BackendHealth> ready = new ArrayList<>();
+    List<BackendHealth> onThisNode = new ArrayList<>();
+    long now = System.nanoTime();
+    for (Backend backend : backends) {
+      if (backend.weight() <= 0) {
+        continue;
+      }
+      BackendHealth.Key key = BackendHealth.Key.of(backend);
+      BackendHealth health = known.get(key);
+      if (health == null) {
+        health = new BackendHealth(backend, now);
+      } else {
+        health.update(backend);
+      }
+      next.put(key, health);
+      ready.add(health);
+      if (balancing.preferLocal() && backend.local()) {
+        onThisNode.add(health);
+      }
+    }
+    known.clear();
+    known.putAll(next);
+    ejects = balancing.ejectOutliers();
+    local = new BackendPicker(onThisNode, balancing);
+    all = new BackendPicker(ready, balancing);
+    version.incrementAndGet();
+  }
+
+  /**
+   * The view of a backend that the previous daemon chose; a new one if it is not in the list, such
+   * as a draining task. Not during {@link #replace}.
+   */
+  BackendHealth healthOf(Backend backend) {
+    BackendHealth health = known.get(BackendHealth.Key.of(backend));
+    return health == null ? new BackendHealth(backend, System.nanoTime()) : health;
+  }
+
+  int size() {
+    return all.size();
+  }
+
+  /** Grows with each {@link #replace}. */
+  int version() {
+    return version.get();
+  }
+
+  boolean has(BackendHealth backend) {
+    return all.backends().contains(backend);
+  }
+
+  /**
+   * The backend for the next attempt of a connection, or null when all were tried.
+   *
+   * @param tried backends on which this connection already failed
+   * @param client hash of the client's address
+   */
+  @Nullable BackendHealth choose(Collection<BackendHealth> tried, long client, long nowNanos) {
+    BackendHealth localBackend =
+        local.size() == 0 ? null : local.pickHealthy(tried, client, nowNanos);
+    return localBackend == null ? all.pickAny(tried, client, nowNanos) : localBackend;
+  }
+
+  /** What {@link #choose} would return for a new connection; uses up no turn. */
+  @Nullable BackendHealth previewChoice(long client, long nowNanos) {
+    BackendPicker localCopy = local.copy();
+    BackendHealth localBackend =
+        localCopy.size() == 0 ? null : localCopy.pickHealthy(List.of(), client, nowNanos);
+    return localBackend == null ? all.copy().pickAny(List.of(), client, nowNanos) : localBackend;
+  }
+
+  List<PortStatus.BackendStats> statuses() {
+    long now = System.nanoTime();
+    return all.backends().stream().map(load -> load.status(ejects && load.avoided(now))).toList();
+  }
+
+  /** Backends that may be chosen. */
+  List<BackendHealth> backends() {
+    return all.backends();
+  }
+}

@@ -1,0 +1,245 @@
+package io.meshd.daemon.network.ingress;
+
+import io.meshd.daemon.host.epoll.Poller;
+import io.meshd.dataplane.sys.Libc;
+import io.meshd.dataplane.sys.socket.SocketAddress;
+import io.netty.channel.IoEventLoop;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** One thread that proxies connections, with its own buffers, pipes, connection list and timer. */
+final class ProxyLoop {
+  /** Timer interval while a connection waits with a time-out. */
+  private static final long WAITING_TICK_MILLIS = 100;
+
+  /** Timer interval otherwise. A connection this old is worth the system calls for keep-alive. */
+  private static final long OPEN_TICK_MILLIS = 20_000;
+
+  final LongAdder bytesToBackend;
+  final LongAdder bytesToClient;
+
+  private final IoEventLoop executor;
+  private final Poller poller;
+  private final IngressCounters counters;
+  private final List<Consumer<ConnectionInfo>> watchers;
+  private final BufferPool buffers;
+  private final Pipes pipes;
+  private final SocketAddress localAddress = new SocketAddress();
+  private long buffer;
+
+  /** Replaces {@link #buffer} when a relay keeps that one. */
+  private long spare = BufferPool.NONE;
+
+  private @Nullable ProxiedConnection first;
+  private int count;
+
+  /** Copy of {@link #count} for other threads. */
+  private volatile int size;
+
+  private long nextTickNanos;
+  private boolean ticking;
+
+  /**
+   * @param watchers told when connections open and end; other threads change the list
+   * @param buffers used by this loop alone
+   */
+  ProxyLoop(
+      IoEventLoop executor,
+      Poller poller,
+      IngressCounters counters,
+      List<Consumer<ConnectionInfo>> watchers,
+      BufferPool buffers,
+      Pipes pipes) {
+    this.pipes = pipes;
+    this.watchers = watchers;
+    this.buffers = buffers;
+    buffer = buffers.take();
+    if (buffer == BufferPool.NONE) {
+      throw new IllegalStateException(
+          "out of memory: cannot allocate a proxy buffer for published ports");
+    }
+    this.executor = executor;
+    this.poller = poller;
+    this.counters = counters;
+    bytesToBackend = counters.adder(IngressCounter.BYTES_TO_BACKEND);
+    bytesToClient = counters.adder(IngressCounter.BYTES_TO_CLIENT);
+  }
+
+  IoEventLoop executor() {
+    return executor;
+  }
+
+  Poller poller() {
+    return poller;
+  }
+
+  IngressCounters counters() {
+    return counters;
+  }
+
+  Pipes pipes() {
+    return pipes;
+  }
+
+  /** The buffer for the next read; valid until then. */
+  long buffer() {
+    return buffer;
+  }
+
+  /** Whether a relay can keep the buffer of the next read with {@link #keep}. */
+  boolean hasSpare() {
+    if (spare == BufferPool.NONE) {
+      spare = buffers.take();
+    }
+    return spare != BufferPool.NONE;
+  }
+
+  /** Gives the read buffer to the caller, who checked {@link #hasSpare} before reading. */
+  long keep() {
+    long filled = buffer;
+    buffer = spare;
+    spare = BufferPool.NONE;
+    return filled;
+  }
+
+  /** Takes a buffer back and reads into it next: it is probably still in the CPU's cache. */
+  void giveBack(long returned) {
+    buffers.giveBack(buffer);
+    buffer = returned;
+  }
+
+  /**
+   * Writes the PROXY header of a connection into the read buffer.
+   *
+   * @return its length
+   */
+  int writeProxyHeader(Client client) {
+    return ProxyHeader.write(buffers.memory(buffer), client, localAddress(client));
+  }
+
+  /** The local address and port that a client connected to; valid until the next call. */
+  SocketAddress localAddress(Client client) {
+    localAddress.prepare();
+    Libc.getsockname(client.fd(), localAddress.address(), localAddress.lengthAddress());
+    return localAddress;
+  }
+
+  /** Number of connections; any thread. */
+  int size() {
+    return size;
+  }
+
+  /** Visits the newest connections of matching services; on the loop. */
+  void forEach(int most, Predicate<String> ofService, Consumer<ConnectionInfo> visitor) {
+    long now = System.nanoTime();
+    int shown = 0;
+    for (ProxiedConnection connection = first;
+        connection != null && shown < most;
+        connection = connection.next) {
+      if (ofService.test(connection.service())) {
+        visitor.accept(connection.info(now));
+        shown++;
+      }
+    }
+  }
+
+  /** Whether anybody watches connections open and end. */
+  boolean isWatched() {
+    return !watchers.isEmpty();
+  }
+
+  void notifyWatchers(ConnectionInfo info) {
+    watchers.forEach(watcher -> watcher.accept(info));
+  }
+
+  void add(ProxiedConnection connection) {
+    ProxiedConnection head = first;
+    connection.next = head;
+    if (head != null) {
+      head.previous = connection;
+    }
+    first = connection;
+    size = ++count;
+    tickIn(OPEN_TICK_MILLIS);
+  }
+
+  void remove(ProxiedConnection connection) {
+    ProxiedConnection before = connection.previous;
+    ProxiedConnection after = connection.next;
+    if (before == null) {
+      first = after;
+    } else {
+      before.next = after;
+    }
+    if (after != null) {
+      after.previous = before;
+    }
+    size = --count;
+  }
+
+  /** Checks time-outs soon, because a connection now waits with one. */
+  void tickSoon() {
+    tickIn(WAITING_TICK_MILLIS);
+  }
+
+  private void tickIn(long millis) {
+    long nanos = TimeUnit.MILLISECONDS.toNanos(millis);
+    long at = System.nanoTime() + nanos;
+    if (!ticking || at - nextTickNanos < 0) {
+      ticking = true;
+      nextTickNanos = at;
+      var _ = executor.schedule(() -> tick(at), nanos, TimeUnit.NANOSECONDS);
+    }
+  }
+
+  private void tick(long scheduled) {
+    if (scheduled != nextTickNanos) {
+      return; // replaced by an earlier tick
+    }
+    ticking = false;
+    long now = System.nanoTime();
+    boolean waiting = false;
+    ProxiedConnection connection = first;
+    while (connection != null) {
+      ProxiedConnection after = connection.next;
+      ProxiedConnection each = connection;
+      Poller.guard(each, () -> each.tick(now));
+      waiting |= connection.hasTimeout();
+      connection = after;
+    }
+    if (first != null) {
+      tickIn(waiting ? WAITING_TICK_MILLIS : OPEN_TICK_MILLIS);
+    }
+  }
+
+  /** Resets the connections to these tasks; on the loop. */
+  void abort(Set<String> taskIds) {
+    forEach(connection -> connection.abort(taskIds));
+  }
+
+  /** Resets the port's connections that use their client's address; on the loop. */
+  void resetPreserved(PortContext port) {
+    forEach(connection -> connection.resetPreserved(port));
+  }
+
+  void close() {
+    forEach(connection -> connection.failed(IngressCounter.FAILED_INTERNAL));
+    pipes.close();
+  }
+
+  /** Runs a task for each connection; an exception ends only the connection that caused it. */
+  void forEach(Consumer<ProxiedConnection> task) {
+    ProxiedConnection connection = first;
+    while (connection != null) {
+      ProxiedConnection after = connection.next;
+      ProxiedConnection each = connection;
+      Poller.guard(each, () -> task.accept(each));
+      connection = after;
+    }
+  }
+}

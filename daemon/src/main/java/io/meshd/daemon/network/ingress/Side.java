@@ -1,0 +1,57 @@
+package io.meshd.daemon.network.ingress;
+
+import io.meshd.dataplane.sys.EpollEvents;
+
+/** One of a connection's two sockets, and what is known of its state. */
+final class Side {
+  final int fd;
+
+  /** Identifies the socket in poll events. */
+  final int tag;
+
+  /** A read may return bytes, the end or an error. */
+  boolean readable;
+
+  /** A write may take bytes. */
+  boolean writable;
+
+  /** An end or an error follows the bytes that can be read now. */
+  boolean endPending;
+
+  /** Everything up to the peer's FIN has arrived. */
+  boolean endReceived;
+
+  /** A write failed for good; bytes received before can still be read. */
+  boolean writeFailed;
+
+  /** Whether the socket is registered for events, and whether for EPOLLOUT too. */
+  boolean watched;
+
+  boolean watchedForWrite;
+
+  /** TCP_NODELAY is not set. The first write does not need it: nothing is unacknowledged yet. */
+  boolean nagle;
+
+  boolean written;
+
+  Side(int fd, int tag) {
+    this.fd = fd;
+    this.tag = tag;
+  }
+
+  /** Updates the flags from an event. They are hints; the system calls decide. */
+  void update(int events) {
+    if ((events & (EpollEvents.RDHUP | EpollEvents.HUP | EpollEvents.ERR)) != 0) {
+      endPending = true;
+      readable = true;
+      endReceived =
+          (events & EpollEvents.ERR) == 0 && (endReceived || (events & EpollEvents.RDHUP) != 0);
+    }
+    if ((events & EpollEvents.IN) != 0) {
+      readable = true;
+    }
+    if ((events & (EpollEvents.OUT | EpollEvents.HUP | EpollEvents.ERR)) != 0) {
+      writable = true;
+    }
+  }
+}

@@ -1,0 +1,81 @@
+package io.meshd.daemon.network.peers;
+
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeRecord;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the nodes announced about themselves. Immutable.
+ *
+ * @param nodes by node ID; has no entry for nodes not heard of since this daemon started
+ * @param announced endpoints by {@link Announcer#key} and by their IDs; has no entry until a node's
+ *     complete list for a network is known
+ * @param unattended IDs of nodes whose kernel carries frames without a daemon. What they do not
+ *     announce is there all the same
+ * @param draining IDs of this node's own tasks that it announced for existing connections only
+ * @param recentlyDead IDs of nodes that gossip declared dead so recently that they may only be
+ *     stalled
+ */
+public record PeerFacts(
+    Map<String, Life> nodes,
+    Map<String, Map<String, Presence>> announced,
+    Set<String> unattended,
+    Set<String> draining,
+    Set<String> recentlyDead) {
+
+  public static final PeerFacts NONE = new PeerFacts(Map.of(), Map.of());
+
+  /** Makes facts without unattended or recently dead nodes and draining tasks. */
+  public PeerFacts(Map<String, Life> nodes, Map<String, Map<String, Presence>> announced) {
+    this(nodes, announced, Set.of(), Set.of(), Set.of());
+  }
+
+  /** Gossip's verdict on a node. */
+  public enum Life {
+    ALIVE,
+    /** The node does not answer. If it is alive, it refutes this within seconds. */
+    SUSPECTED,
+    /** The node is dead or left. Its endpoints are remembered in case it returns, but not used. */
+    GONE
+  }
+
+  /** Identifies a node's announcements on a network. */
+  public record Announcer(String node, String network) {
+    public String key() {
+      return node + " " + network;
+    }
+  }
+
+  /**
+   * These facts without the dead nodes that the leader still hears. It notices a real death sooner
+   * than gossip does, so it is this node whose gossip is blocked, and the state has to count.
+   *
+   * @param current the leader's present state
+   */
+  PeerFacts overruledBy(ClusterState current) {
+    Map<String, Life> others = new HashMap<>(nodes);
+    for (NodeRecord node : current.nodes().values()) {
+      if (node.up()) {
+        others.remove(node.id(), Life.GONE);
+      }
+    }
+    Map<String, Map<String, Presence>> heard = new HashMap<>(announced);
+    heard.keySet().removeIf(key -> !others.containsKey(key.substring(0, key.indexOf(' '))));
+    return new PeerFacts(others, heard, unattended, draining, recentlyDead);
+  }
+
+  /** Whether {@link #overruledBy} changes anything. */
+  boolean contradicts(ClusterState current) {
+    return nodes.containsValue(Life.GONE)
+        && current.nodes().values().stream()
+            .anyMatch(node -> node.up() && nodes.get(node.id()) == Life.GONE);
+  }
+
+  /** All endpoints of a node on a network; null while the list is incomplete. */
+  @Nullable Map<String, Presence> announced(String nodeId, String networkId) {
+    return announced.get(new Announcer(nodeId, networkId).key());
+  }
+}

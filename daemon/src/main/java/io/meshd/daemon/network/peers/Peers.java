@@ -1,0 +1,439 @@
+package io.meshd.daemon.network.peers;
+
+import io.meshd.api.Mesh;
+import io.meshd.daemon.network.peers.PeerFacts.Life;
+import io.meshd.daemon.state.Assignment;
+import io.meshd.daemon.state.ClusterRecord;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.StateListener;
+import io.meshd.daemon.state.view.ChangePace;
+import io.meshd.dataplane.loop.EventLoopGuard;
+import io.meshd.dataplane.sys.thread.Failures;
+import io.meshd.dataplane.sys.thread.Supervisor;
+import io.meshd.gossip.Gossip;
+import io.meshd.gossip.GossipConfig;
+import io.meshd.gossip.membership.Timing;
+import io.meshd.gossip.protocol.Reachability;
+import io.meshd.gossip.wire.Address;
+import io.meshd.gossip.wire.Bytes;
+import io.meshd.gossip.wire.KeyRing;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import java.util.function.LongFunction;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * This node's part in gossip. Passes its part of each version of the state, corrected by what other
+ * nodes announce ({@link LocalStateView}), to one listener, and again after each announcement, at a
+ * {@link ChangePace}, but immediately when a node fails or returns. Announces what this node has.
+ *
+ * <p>Sends nothing before the first {@link #announce}, because the first announcement replaces what
+ * the others know from the last run. Also sends nothing until the state has keys: gossip is never
+ * sent in clear.
+ */
+public final class Peers implements StateListener, AutoCloseable {
+
+  /** Default port for UDP and TCP, the same as Docker Swarm's. */
+  public static final int PORT = 7946;
+
+  private static final long LEAVE_SECONDS = 5;
+
+  private static final String VTEP_TAG = "vtep";
+
+  /** {@link ClusterRecord#ringsDigest} of the keys that the node holds. */
+  static final String RINGS_TAG = "rings";
+
+  private final String self;
+  private final int port;
+  private final String vtep;
+  private final Consumer<PeerView> listener;
+  private final PeerTable table;
+
+  // Used on the thread only.
+  private final LocalStateView own;
+
+  private final Gossip gossip;
+  private final Thread thread;
+
+  /** Has permits while changes wait for the next round. */
+  private final Semaphore changes = new Semaphore(0);
+
+  /** Has permits while one of these changes is urgent, which ends the pause before the round. */
+  private final Semaphore urgent = new Semaphore(0);
+
+  /**
+   * The last announcement, by network and endpoint ID; used by the thread that calls {@link
+   * #announce}.
+   */
+  private final Map<String, Map<String, Presence>> announced = new HashMap<>();
+
+  // Guarded by this.
+  private final NewestState states = new NewestState();
+  private List<String> keys = List.of();
+  private String rings = "";
+
+  /** The record whose keys {@link #rings} stands for. */
+  private @Nullable ClusterRecord ringsOf;
+
+  private Duration lease = Duration.ZERO;
+  private boolean hasAnnounced;
+  private boolean started;
+
+  private volatile boolean followsLeader;
+  private volatile Collection<Address> seeds = List.of();
+
+  /**
+   * Binds UDP and TCP, and sends nothing yet.
+   *
+   * @param self node ID
+   * @param address where other nodes reach this one, without port
+   * @param port UDP and TCP, the same on every node
+   * @param vtep underlay address for VXLAN
+   * @param listener gets the views, on a thread of this class
+   * @throws IOException when the port is taken
+   */
+  public Peers(String self, String address, int port, String vtep, Consumer<PeerView> listener)
+      throws IOException {
+    this(self, address, port, vtep, listener, new ChangePace(System.nanoTime())::next);
+  }
+
+  /** {@code pace} returns the pause before a round, given {@link System#nanoTime}. */
+  Peers(
+      String self,
+      String address,
+      int port,
+      String vtep,
+      Consumer<PeerView> listener,
+      LongFunction<Duration> pace)
+      throws IOException {
+    this.self = self;
+    this.port = port;
+    this.vtep = vtep;
+    this.listener = listener;
+    this.own = new LocalStateView(self);
+    this.table = new PeerTable(self, changes::release, this::urgentChange, PeerTable.STALL_LIMIT);
+    gossip =
+        Gossip.open(
+            new GossipConfig(
+                self,
+                new InetSocketAddress(port),
+                addressOf(address),
+                System.currentTimeMillis(),
+                Map.of(VTEP_TAG, vtep),
+                "",
+                null,
+                () -> seeds,
+                Timing.lan()),
+            table);
+    EventLoopGuard.exitOnDeath("gossip", gossip.thread());
+    thread =
+        Thread.ofPlatform().daemon().name("peers").start(Supervisor.restarting(() -> run(pace)));
+  }
+
+  private Address addressOf(String ip) {
+    return Address.of(new InetSocketAddress(InetAddress.ofLiteral(ip), port));
+  }
+
+  /** Continues with the previous daemon's {@link PeerView}. Call it before any other state. */
+  public synchronized void resume(
+      ClusterState part, List<Assignment> assignments, Set<String> withdrawn) {
+    own.resume(part, assignments, withdrawn);
+    states.resume(part);
+    follow(null);
+  }
+
+  @Override
+  public synchronized void onState(ClusterState state) {
+    ClusterState before = states.newest();
+    states.give(state);
+    follow(before);
+  }
+
+  /** Sets whether every change of the state reaches this node at present. */
+  public void setFollowsLeader(boolean now) {
+    if (now != followsLeader) {
+      followsLeader = now;
+      urgentChange();
+    }
+  }
+
+  /** Notes that a manager confirms this version of the state. */
+  @SuppressWarnings("ReferenceEquality") // whether another state was chosen
+  public synchronized void onCurrent(long version) {
+    ClusterState before = states.newest();
+    states.confirm(version);
+    if (states.newest() != before) {
+      follow(before);
+    }
+  }
+
+  @SuppressWarnings("ReferenceEquality") // versions share unchanged maps
+  private void follow(@Nullable ClusterState before) {
+    ClusterState state = Objects.requireNonNull(states.newest());
+    boolean otherNodes = before == null || before.nodes() != state.nodes();
+    if (otherNodes) {
+      seeds =
+          state.nodes().values().stream()
+              .filter(node -> !node.id().equals(self))
+              .map(node -> addressOf(node.address()))
+              .toList();
+    }
+    useKeys(state.cluster());
+    if (otherNodes && before != null && hasOtherStatus(before, state)) {
+      urgentChange();
+    } else {
+      changes.release();
+    }
+  }
+
+  /** Whether a node of both states has another status in the second. */
+  private static boolean hasOtherStatus(ClusterState before, ClusterState state) {
+    for (NodeRecord node : state.nodes().values()) {
+      NodeRecord former = before.nodes().get(node.id());
+      if (former != null && (former.status() != node.status() || former.lost() != node.lost())) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private synchronized void useKeys(@Nullable ClusterRecord cluster) {
+    if (cluster == null || cluster.gossipKeys().equals(keys)) {
+      return;
+    }
+    keys = cluster.gossipKeys();
+    List<Bytes> ring = new ArrayList<>();
+    for (String key : keys) {
+      ring.add(Bytes.owning(Base64.getDecoder().decode(key)));
+    }
+    if (!ring.isEmpty()) {
+      gossip.keys(KeyRing.of(ring));
+    }
+    startWhenReady();
+  }
+
+  /**
+   * Announces which keys this node holds: gossip's, which are used as soon as a state arrives, and
+   * the switch's, which use this state's keys by now.
+   */
+  @SuppressWarnings("ReferenceEquality") // versions share a record that has not changed
+  public synchronized void holdsKeysOf(ClusterState state) {
+    ClusterRecord cluster = state.cluster();
+    if (cluster == ringsOf) {
+      return;
+    }
+    ringsOf = cluster;
+    String digest = cluster == null ? "" : cluster.ringsDigest();
+    if (!digest.equals(rings)) {
+      rings = digest;
+      retag();
+    }
+  }
+
+  /**
+   * Announces how long this node's kernel carries the frames of open flows without the daemon. The
+   * other nodes keep its endpoints for so long.
+   */
+  public synchronized void leaseKernel(Duration time) {
+    if (!time.equals(lease)) {
+      lease = time;
+      retag();
+    }
+  }
+
+  private void retag() {
+    Map<String, String> tags = new HashMap<>(Map.of(VTEP_TAG, vtep));
+    if (!rings.isEmpty()) {
+      tags.put(RINGS_TAG, rings);
+    }
+    if (!lease.isZero()) {
+      tags.put(KernelLease.TAG, KernelLease.text(lease));
+    }
+    var _ = gossip.retag(tags);
+  }
+
+  /** The announced digest of a node's keys, also for this node; null if there is none. */
+  public @Nullable String rings(String nodeId) {
+    if (!nodeId.equals(self)) {
+      return table.rings(nodeId);
+    }
+    synchronized (this) {
+      return rings;
+    }
+  }
+
+  private synchronized void startWhenReady() {
+    if (!started && hasAnnounced && !keys.isEmpty()) {
+      started = true;
+      var _ = gossip.start();
+    }
+  }
+
+  private void urgentChange() {
+    urgent.release();
+    changes.release();
+  }
+
+  private void run(LongFunction<Duration> pace) {
+    try {
+      for (; ; ) {
+        changes.acquire();
+        var _ = urgent.tryAcquire(pace.apply(System.nanoTime()).toNanos(), TimeUnit.NANOSECONDS);
+        // Drained before the state is read, so a later change causes another round.
+        urgent.drainPermits();
+        changes.drainPermits();
+        Failures.isolate("thread peers", this::passOn);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // closed
+    }
+  }
+
+  private void passOn() {
+    ClusterState newest;
+    ClusterState given;
+    synchronized (this) {
+      newest = states.newest();
+      given = states.given();
+    }
+    if (newest != null) {
+      PeerFacts facts = table.facts();
+      boolean overruled = followsLeader && facts.contradicts(newest);
+      listener.accept(own.view(newest, given, overruled ? facts.overruledBy(newest) : facts));
+    }
+  }
+
+  /**
+   * Announces everything that this node has. Call it from one thread at a time.
+   *
+   * @param here endpoints by network ID and endpoint ID, with an entry for each network of this
+   *     node
+   */
+  public void announce(Map<String, Map<String, Presence>> here) {
+    for (String network : new HashSet<>(announced.keySet())) {
+      if (!here.containsKey(network)) {
+        announced.remove(network);
+        var _ = gossip.unfollow(network).thenRun(() -> table.forgetNetwork(network));
+      }
+    }
+    here.forEach(
+        (network, presences) -> {
+          if (!announced.containsKey(network)) {
+            announced.put(network, new HashMap<>());
+            var _ = gossip.follow(network);
+          }
+          announceNetwork(network, announced.get(network), presences);
+        });
+    table.draining(draining(here));
+    synchronized (this) {
+      hasAnnounced = true;
+      startWhenReady();
+    }
+  }
+
+  private static Set<String> draining(Map<String, Map<String, Presence>> here) {
+    return here.values().stream()
+        .flatMap(network -> network.entrySet().stream())
+        .filter(each -> each.getValue().answers() == Presence.Answers.OLD_FLOWS)
+        .map(Map.Entry::getKey)
+        .collect(Collectors.toSet());
+  }
+
+  private void announceNetwork(
+      String network, Map<String, Presence> before, Map<String, Presence> presences) {
+    for (String id : new HashSet<>(before.keySet())) {
+      if (!presences.containsKey(id)) {
+        before.remove(id);
+        var _ = gossip.withdraw(network, PresenceCodec.BACKEND + id);
+        var _ = gossip.withdraw(network, PresenceCodec.ENDPOINT + id);
+      }
+    }
+    presences.forEach(
+        (id, presence) -> {
+          if (presence.equals(before.put(id, presence))) {
+            return;
+          }
+          var _ =
+              gossip.publish(
+                  network, PresenceCodec.ENDPOINT + id, PresenceCodec.endpoint(presence));
+          Bytes backend = PresenceCodec.backend(presence);
+          var _ =
+              backend == null
+                  ? gossip.withdraw(network, PresenceCodec.BACKEND + id)
+                  : gossip.publish(network, PresenceCodec.BACKEND + id, backend);
+        });
+  }
+
+  /** Announces a text for each floating address of the cluster, and withdraws all others. */
+  public void announceFloating(Map<String, String> byAddress) {
+    table.floating().publish(gossip, byAddress);
+  }
+
+  /** What the other nodes have announced for a floating address, by node ID. */
+  public Map<String, String> floating(String address) {
+    return table.floating().of(address);
+  }
+
+  /** Gossip's verdict on a node; null if it was not heard of since this daemon started. */
+  public @Nullable Life life(String nodeId) {
+    return table.facts().nodes().get(nodeId);
+  }
+
+  /** Checks whether another node's gossip answers this node's packets, and its streams. */
+  public CompletableFuture<Reachability> reach(String nodeId, Duration timeout) {
+    return gossip.reach(nodeId, timeout);
+  }
+
+  /**
+   * The newest state as the managers agreed on it; null before there is one. After a restart it may
+   * be only this node's part.
+   */
+  public synchronized @Nullable ClusterState wholeState() {
+    return states.newest();
+  }
+
+  /** A snapshot of gossip's state; null before there is a cluster state. */
+  public Mesh.@Nullable Gossip view() {
+    ClusterState state = wholeState();
+    Map<String, Long> counters = new HashMap<>(table.counters());
+    counters.put("assignments_rejected", own.rejectedAssignments());
+    return state == null ? null : GossipView.of(self, gossip.status().join(), counters, state);
+  }
+
+  /** Announces that this node leaves for good; waits 5 s at most until the others know. */
+  public void leave() {
+    try {
+      gossip.leave().get(LEAVE_SECONDS, TimeUnit.SECONDS);
+    } catch (java.util.concurrent.ExecutionException | TimeoutException e) {
+      return; // the others will declare this node dead
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Ends without an announcement: this node's tasks keep running without the daemon. */
+  @Override
+  public void close() {
+    thread.interrupt();
+    gossip.close();
+    table.close();
+  }
+}

@@ -1,0 +1,216 @@
+package io.meshd.daemon.node;
+
+import io.meshd.api.Swarm;
+import io.meshd.daemon.cluster.backup.Backup;
+import io.meshd.daemon.cluster.command.Ids;
+import io.meshd.daemon.cluster.control.SelfDescription;
+import io.meshd.daemon.cluster.join.ClusterBootstrap;
+import io.meshd.daemon.cluster.join.JoinClient;
+import io.meshd.daemon.cluster.join.PendingJoin;
+import io.meshd.daemon.host.disk.DurableFiles;
+import io.meshd.daemon.http.ApiException;
+import io.meshd.daemon.node.config.AdvertiseAddress;
+import io.meshd.daemon.node.config.MeshdConfig;
+import io.meshd.daemon.node.role.ControlListener;
+import io.meshd.daemon.node.role.ManagerMember;
+import io.meshd.daemon.node.role.MembershipRequests;
+import io.meshd.daemon.node.role.RestoreRequest;
+import io.meshd.daemon.security.IdentityStore;
+import io.meshd.daemon.security.NodeIdentity;
+import io.meshd.daemon.security.UnlockKey;
+import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.Outcome;
+import io.meshd.daemon.state.StateMachine;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Takes a node that is in no cluster into one: by init, join or restore. The caller holds the lock
+ * of the {@link NodeMembership}.
+ */
+final class ClusterEntry {
+  private static final Logger LOG = LoggerFactory.getLogger(ClusterEntry.class);
+
+  /** How long Docker lets the caller of a join wait for a manager's response. */
+  private static final Duration JOIN_PATIENCE = Duration.ofSeconds(20);
+
+  private final NodeMembership node;
+  private final MeshdConfig config;
+  private final IdentityStore identities;
+  private final ControlListener control;
+  private final SelfDescription.Source description;
+  private final Ids ids = Ids.random();
+  private volatile @Nullable PendingJoin lastJoin;
+
+  ClusterEntry(
+      NodeMembership node,
+      MeshdConfig config,
+      IdentityStore identities,
+      ControlListener control,
+      SelfDescription.Source description) {
+    this.node = node;
+    this.config = config;
+    this.identities = identities;
+    this.control = control;
+    this.description = description;
+  }
+
+  String init(Swarm.InitRequest request) throws IOException, InterruptedException {
+    node.requireInactive();
+    String listen =
+        MembershipRequests.otherListenAddress(request.listenAddr(), config.listenAddr());
+    int port = node.listenAddress(listen).getPort();
+    ClusterBootstrap bootstrap =
+        ClusterBootstrap.of(MembershipRequests.plan(request, description.read(), port), ids);
+    NodeIdentity identity = located(bootstrap.identity()).withListenAddress(listen);
+    List<Command> entries = new ArrayList<>(List.of(bootstrap.init(), bootstrap.node()));
+    UnlockKey lock = Boolean.TRUE.equals(request.autoLockManagers()) ? UnlockKey.drawn() : null;
+    if (lock != null) {
+      entries.add(new Command.SetUnlockKey(bootstrap.init().at(), lock.toString()));
+    }
+    // Tried first, so that a refused request changes nothing on the host.
+    if (new StateMachine().apply(bootstrap.init()) instanceof Outcome.Refused refused) {
+      throw new ApiException(refused.reason().httpStatus(), refused.message());
+    }
+    return startFirstManager(identity, lock, entries, "created");
+  }
+
+  /** Begins a join, which takes the lock itself once a manager has admitted the node. */
+  PendingJoin join(Swarm.JoinRequest request) throws IOException {
+    node.requireInactive();
+    String listen =
+        MembershipRequests.otherListenAddress(request.listenAddr(), config.listenAddr());
+    int port = node.listenAddress(listen).getPort();
+    JoinClient.Applicant applicant =
+        MembershipRequests.applicant(request, description.read(), port);
+    requireFreePorts(listen);
+    PendingJoin join = new PendingJoin(() -> tryJoin(request, applicant, listen), JOIN_PATIENCE);
+    lastJoin = join;
+    join.start();
+    return join;
+  }
+
+  /** The join in progress, or null. Needs no lock. */
+  @Nullable PendingJoin pendingJoin() {
+    PendingJoin join = lastJoin;
+    return join != null && join.isPending() ? join : null;
+  }
+
+  /** Returns whether there was a join to cancel. */
+  boolean cancelJoin() {
+    PendingJoin join = pendingJoin();
+    if (join != null) {
+      join.cancel();
+    }
+    return join != null;
+  }
+
+  private List<String> tryJoin(
+      Swarm.JoinRequest request, JoinClient.Applicant applicant, @Nullable String listen)
+      throws IOException, InterruptedException {
+    JoinClient.Joined joined =
+        JoinClient.join(MembershipRequests.managers(request), request.joinToken(), applicant);
+    synchronized (node) {
+      if (Thread.interrupted()) {
+        throw new InterruptedException("the join was cancelled");
+      }
+      try {
+        return finishJoin(request, joined, listen);
+      } finally {
+        lastJoin = null;
+      }
+    }
+  }
+
+  private List<String> finishJoin(
+      Swarm.JoinRequest request, JoinClient.Joined joined, @Nullable String listen)
+      throws IOException, InterruptedException {
+    NodeIdentity identity = located(joined.identity()).withListenAddress(listen);
+    deleteOldFiles();
+    // Saved before the log counts on this node's vote, which has to return after a crash.
+    identities.save(identity);
+    try {
+      node.enter(identity, node::member);
+    } catch (IOException | InterruptedException | RuntimeException e) {
+      identities.delete();
+      throw e;
+    }
+    LOG.info("node {} joined cluster {}", identity.nodeId(), identity.clusterId());
+    return MembershipRequests.warnings(request, identity.advertiseAddress(), joined.seenAddress());
+  }
+
+  String restore(byte[] file, @Nullable String advertiseAddr, @Nullable String unlockKey)
+      throws IOException, InterruptedException {
+    node.requireInactive();
+    Backup backup =
+        RestoreRequest.read(file, advertiseAddr, unlockKey, config.listenAddr().getPort());
+    String listen =
+        MembershipRequests.restoredListenAddress(
+            backup.head().controlAddress(), config.listenAddr());
+    return startFirstManager(
+        located(backup.identity()).withListenAddress(listen),
+        backup.unlockKey(),
+        RestoreRequest.commands(backup),
+        "restored");
+  }
+
+  /**
+   * Starts the first manager of a cluster. Saves the identity last: after a crash before that, the
+   * log on disk belongs to no node and is deleted by the next membership.
+   */
+  private String startFirstManager(
+      NodeIdentity identity, @Nullable UnlockKey lock, List<Command> entries, String verb)
+      throws IOException, InterruptedException {
+    requireFreePorts(identity.listenAddress());
+    deleteOldFiles();
+    var _ = identities.lock(lock);
+    node.enter(
+        identity,
+        context -> {
+          ManagerMember member = control.openFirstManager(context, node.logFolder());
+          if (member.write(entries) instanceof Outcome.Refused refused) {
+            member.close();
+            DurableFiles.deleteFolder(node.logFolder());
+            throw new ApiException(refused.reason().httpStatus(), refused.message());
+          }
+          return member;
+        });
+    ActiveNode now = node.requireActive();
+    try {
+      identities.save(identity.withManagers(now.member().managers()));
+    } catch (IOException e) {
+      node.end(now); // otherwise the node would forget its cluster at the next start
+      throw e;
+    }
+    LOG.info("node {} {} cluster {}", identity.nodeId(), verb, identity.clusterId());
+    return identity.nodeId();
+  }
+
+  /** Notes in a new identity whether the node has its address only by translation. */
+  private static NodeIdentity located(NodeIdentity identity) {
+    return identity.withTranslated(!AdvertiseAddress.isHere(identity.vtep()));
+  }
+
+  /** Deletes the files of an earlier membership. */
+  private void deleteOldFiles() throws IOException {
+    identities.begin();
+    DurableFiles.deleteFolder(node.logFolder());
+    node.files().delete();
+  }
+
+  /**
+   * Checks that no other program, such as a Docker Swarm on this machine, has the ports for control
+   * and gossip. This comes before a join: if the node could not start after it, the managers would
+   * list a node that is down.
+   */
+  private void requireFreePorts(@Nullable String listen) throws IOException {
+    ControlListener.requireFree(node.listenAddress(listen));
+    ControlListener.requireFree(new InetSocketAddress(config.gossipPort()));
+  }
+}

@@ -1,0 +1,182 @@
+package io.meshd.daemon.node;
+
+import io.meshd.daemon.host.NodePlumbing;
+import io.meshd.daemon.host.linux.ErrorList;
+import io.meshd.daemon.host.linux.LinuxException;
+import io.meshd.daemon.node.config.MeshdConfig;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.view.StateHolder;
+import io.meshd.daemon.tasks.container.ContainerSupervisor;
+import io.meshd.daemon.tasks.container.SwarmSocket;
+import io.meshd.daemon.tasks.engine.Engine;
+import io.meshd.daemon.tasks.plugin.ManagedPlugin;
+import io.meshd.daemon.tasks.plugin.NetworkPlugin;
+import io.meshd.daemon.tasks.process.LocalTasks;
+import io.meshd.daemon.tasks.process.TaskSupervisor;
+import io.meshd.daemon.tasks.reconcile.ContainerTaps;
+import io.meshd.daemon.tasks.reconcile.NamespaceEndpoints;
+import io.meshd.daemon.tasks.reconcile.Reconciler;
+import io.meshd.daemon.tasks.reconcile.TaskReports;
+import io.meshd.daemon.tasks.runtime.NodeTasks;
+import io.meshd.daemon.tasks.runtime.PayloadFolders;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The parts of a node that run its tasks and connect its containers: both runtimes, the reconciler
+ * that drives them, and the Engine's network plugin. Closing leaves the tasks running.
+ */
+final class NodeComponents implements AutoCloseable {
+  private final OpenParts opened = new OpenParts();
+  private final TaskSupervisor processes;
+  private final Engine engine;
+  private final ContainerSupervisor containers;
+  private final NodeTasks tasks;
+  private final PayloadFolders payloads;
+  private final Reconciler reconciler;
+  private final StateHolder states = new StateHolder();
+  private final NetworkPlugin plugin;
+
+  /**
+   * Opens all parts, with what an earlier daemon left; nothing runs before {@link #start}.
+   *
+   * @param swarmSocket for tasks that mount the Docker Engine's
+   * @param sink where the tasks' states are reported
+   * @param registryAuth finds the registry credentials for a task's image, by the task's ID, in the
+   *     newest state
+   * @param payloadFiles finds a task's secrets and configs in the newest state
+   * @throws IOException in one sentence
+   */
+  NodeComponents(
+      MeshdConfig config,
+      String nodeId,
+      NodeForwarding forwarding,
+      SwarmSocket swarmSocket,
+      TaskReports.Sink sink,
+      Function<String, @Nullable String> registryAuth,
+      PayloadFolders.Source payloadFiles)
+      throws IOException {
+
+    payloads = new PayloadFolders(config.runDir().resolve("payloads"), payloadFiles);
+    NodePlumbing plumbing = forwarding.plumbing();
+    try {
+      TaskReports reports = opened.add(new TaskReports(sink));
+      processes =
+          opened.add(
+              new TaskSupervisor(
+                  Files.createDirectories(config.dataDir().resolve("tasks")),
+                  plumbing.namespaces(),
+                  plumbing.hostNetns(),
+                  plumbing.bridges().tables(),
+                  plumbing.subnets(),
+                  payloads,
+                  config.hostname(),
+                  reports));
+      engine = new Engine(config.dockerSocket(), config.socket());
+      containers =
+          opened.add(
+              new ContainerSupervisor(
+                  config.dataDir().resolve("containers"),
+                  engine,
+                  registryAuth,
+                  payloads,
+                  swarmSocket,
+                  config.hostPermissions(),
+                  reports));
+      tasks = new NodeTasks(processes, containers);
+
+      reconciler =
+          new Reconciler(
+              nodeId,
+              config.dataDir(),
+              plumbing,
+              forwarding.dataplane(),
+              tasks,
+              reports,
+              forwarding.loop());
+      reconciler.endpoints().detachThrough(config.socket());
+      plugin =
+          new NetworkPlugin(
+              nodeId,
+              new NetworkPlugin.Locations(
+                  config.pluginSocket(),
+                  config.dockerSocket(),
+                  config.socket(),
+                  config.dataDir().resolve("docker-networks.json"),
+                  config.dataDir().resolve("docker-plugin.json")),
+              states,
+              forwarding.loop().served(),
+              new ContainerTaps(forwarding.dataplane(), plumbing.hostNetns()),
+              forwarding.names());
+    } catch (IOException | RuntimeException e) {
+      opened.close();
+      throw e;
+    }
+  }
+
+  void start() {
+    opened.add(reconciler).start();
+    opened.add(plugin).start();
+  }
+
+  /** Takes the node's part of each state. */
+  void onState(ClusterState part) {
+    states.onState(part);
+    reconciler.onState(part);
+  }
+
+  Reconciler reconciler() {
+    return reconciler;
+  }
+
+  /** The network plugin that a Docker Swarm on this node's Engine uses. */
+  ManagedPlugin managedPlugin() {
+    return plugin.managed();
+  }
+
+  NamespaceEndpoints endpoints() {
+    return reconciler.endpoints();
+  }
+
+  LocalTasks tasks() {
+    return processes;
+  }
+
+  /** Process tasks and container tasks. */
+  NodeTasks allTasks() {
+    return tasks;
+  }
+
+  Engine engine() {
+    return engine;
+  }
+
+  /** Starts nothing new. */
+  void windDown() {
+    plugin.close();
+    reconciler.close();
+  }
+
+  /** Takes the user's containers off the cluster's networks. */
+  void disconnectContainers() {
+    plugin.disconnectContainers();
+  }
+
+  /** Ends the tasks and removes everything that was made for them. */
+  void leave() throws LinuxException {
+    ErrorList errors = new ErrorList();
+    // In this order: the Engine tells the plugin which endpoints the tasks' containers release.
+    errors.attempt(reconciler::leave);
+    containers.close();
+    errors.attempt(plugin::leave);
+    errors.attempt(payloads::close);
+    errors.throwIfAny();
+  }
+
+  @Override
+  public void close() {
+    opened.close();
+  }
+}

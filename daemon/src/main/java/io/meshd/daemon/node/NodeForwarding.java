@@ -1,0 +1,384 @@
+package io.meshd.daemon.node;
+
+import io.meshd.daemon.host.NodePlumbing;
+import io.meshd.daemon.host.firewall.AllowListFilter;
+import io.meshd.daemon.host.firewall.HostFirewall;
+import io.meshd.daemon.host.firewall.VxlanGuard;
+import io.meshd.daemon.host.link.NeighbourTable;
+import io.meshd.daemon.host.linux.ErrorList;
+import io.meshd.daemon.host.linux.LinuxException;
+import io.meshd.daemon.host.linux.Sysctls;
+import io.meshd.daemon.host.socket.PortConflict;
+import io.meshd.daemon.host.socket.SocketKeeper;
+import io.meshd.daemon.host.systemd.Watchdog;
+import io.meshd.daemon.network.dns.NodeNames;
+import io.meshd.daemon.network.floating.FloatingAddresses;
+import io.meshd.daemon.network.forwarding.ForwardingCompiler;
+import io.meshd.daemon.network.forwarding.ForwardingLoop;
+import io.meshd.daemon.network.forwarding.OwnAssignments;
+import io.meshd.daemon.network.forwarding.OwnPresences;
+import io.meshd.daemon.network.forwarding.StoredView;
+import io.meshd.daemon.network.forwarding.TaskFacts;
+import io.meshd.daemon.network.forwarding.ViewFile;
+import io.meshd.daemon.network.ingress.BindError;
+import io.meshd.daemon.network.ingress.Ingress;
+import io.meshd.daemon.network.ingress.PortStatus;
+import io.meshd.daemon.network.peers.PeerView;
+import io.meshd.daemon.network.peers.Peers;
+import io.meshd.daemon.node.config.MeshdConfig;
+import io.meshd.daemon.node.role.ManagerMember;
+import io.meshd.daemon.observe.doctor.DropLogger;
+import io.meshd.daemon.observe.overview.HealthRoutes;
+import io.meshd.daemon.security.NodeIdentity;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.StateListener;
+import io.meshd.daemon.state.TaskRecord;
+import io.meshd.dataplane.Dataplane;
+import io.meshd.dataplane.ForwardingSpec;
+import io.meshd.dataplane.IpAddress;
+import io.meshd.dataplane.sys.Netns;
+import io.meshd.dataplane.sys.thread.CarrierThreads;
+import io.meshd.dataplane.sys.thread.Failures;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The parts of a node that carry traffic: switch, published ports, DNS, floating addresses, and the
+ * gossip that keeps them current. They open before the membership and close after it, and need
+ * neither it nor the tasks' runtimes.
+ *
+ * <p>After a restart they continue with the previous daemon's {@link StoredView}; frames and
+ * connections have waited in the sockets. After a boot or a long stop there is none, and nothing is
+ * forwarded before the {@link StateGate} opens.
+ */
+final class NodeForwarding implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeForwarding.class);
+
+  /** How long the rest of the daemon leaves the CPUs to forwarding that resumes. */
+  private static final Duration HEAD_START = Duration.ofSeconds(2);
+
+  /**
+   * Lost probes in a row until a path is silent for floating addresses, which wait on after that.
+   */
+  private static final int SILENT_PROBES = 2;
+
+  /** The same for health checks, which must not fail by chance on a path with some loss. */
+  private static final int DEAD_PROBES = 5;
+
+  private final OpenParts opened = new OpenParts();
+  private final String nodeId;
+  private final SocketKeeper keeper;
+  private final ViewFile viewFile;
+  private final Dataplane dataplane;
+  private final NodePlumbing plumbing;
+  private final NodeNames names;
+  private final Ingress ingress;
+  private final Peers peers;
+  private final ForwardingLoop loop;
+  private final OwnAssignments assignments;
+  private final OwnPresences presences;
+  private final FloatingAddresses floating;
+  private volatile @Nullable PeerView view;
+  private volatile StateListener tasks = _ -> {};
+  private volatile boolean succeeded;
+
+  /**
+   * @param cached the state on disk, for the restart from a version that stored no view
+   * @throws IOException in one sentence: a port that is taken, a device that cannot be made
+   */
+  NodeForwarding(MeshdConfig config, NodeIdentity identity, Supplier<ClusterState> cached)
+      throws IOException {
+    nodeId = identity.nodeId();
+    keeper = SocketKeeper.open(config.runDir().resolve("sockets.json"));
+    boolean successor = keeper.isSuccessor(ManagerMember.NODE_GRACE);
+    StoredView stored;
+    try {
+      viewFile = opened.add(new ViewFile(config.runDir().resolve("view"), nodeId, keeper));
+      // Read in parallel: loading the classes of the view and of the data plane takes time.
+      CompletableFuture<Previous> reading =
+          CompletableFuture.supplyAsync(() -> previous(successor ? cached : ClusterState::empty));
+      String local = NodeDataplane.localAddress(identity);
+      dataplane = opened.add(NodeDataplane.open(config, identity, local, keeper));
+      Previous previous = reading.join();
+      stored = previous.view;
+      if (previous.tables != null) {
+        dataplane.apply(previous.tables);
+        LOG.info("forwarding resumed with the previous daemon's tables");
+      }
+      var _ = opened.add(new DropLogger(dataplane::counters));
+
+      NeighbourTable.raiseLimits(Sysctls.NET);
+      plumbing =
+          NodePlumbing.ensure(
+              config.runDir().resolve("netns"), null, config.dataDir(), config.ipForwardNoDrop());
+      var _ = opened.add(plumbing.allowLists());
+      HostFirewall firewall = opened.add(plumbing.bridges().firewall().watch());
+      firewall.guard(new VxlanGuard(local, identity.dataPathPort()));
+      // Names and ingress have threads in the node namespace that wake virtual threads, whose
+      // carrier threads must exist before: a new one would be born in that namespace.
+      CarrierThreads.makeAll();
+      // Opened before the ingress, closed after it: the ingress calls keeper.settle(), which closes
+      // sockets that are not taken yet.
+      names =
+          opened.add(
+              NodeNames.open(
+                  nodeId,
+                  plumbing.namespaces(),
+                  Netns.threadFactory(plumbing.node().path()),
+                  plumbing.subnets(),
+                  plumbing.bridges().tables(),
+                  keeper));
+      ingress =
+          opened.add(
+              Ingress.open(
+                  Netns.threadFactory(plumbing.node().path()),
+                  config.ingressLoops(),
+                  keeper,
+                  InetAddress.ofLiteral(identity.advertiseAddress())));
+      ingress.reportPortsTo(firewall::filter);
+      peers = opened.add(openPeers(config, identity, this::onView));
+      loop = opened.add(new ForwardingLoop(nodeId, plumbing, dataplane, ingress, this::onTables));
+      assignments = opened.add(new OwnAssignments(nodeId, loop::repeat));
+      presences = new OwnPresences(nodeId, assignments);
+      floating =
+          opened.add(new FloatingAddresses(nodeId, peers, this::appliedPorts, this::silentPaths));
+    } catch (IOException | RuntimeException e) {
+      opened.close();
+      throw e;
+    }
+    if (stored != null) {
+      resume(stored);
+    }
+  }
+
+  /** What the previous daemon has left. Version 0.3 leaves enough for the switch only. */
+  private record Previous(@Nullable StoredView view, @Nullable ForwardingSpec tables) {}
+
+  private Previous previous(Supplier<ClusterState> cached) {
+    try {
+      StoredView stored = viewFile.read();
+      if (stored != null) {
+        return new Previous(stored, stored.tables(nodeId));
+      }
+      ClusterState state = cached.get();
+      if (state.version() > 0) {
+        return new Previous(null, ForwardingCompiler.compile(state, nodeId, TaskRecord::reachable));
+      }
+    } catch (RuntimeException e) {
+      Failures.record("the previous daemon's tables", e);
+    }
+    return new Previous(null, null);
+  }
+
+  private static Peers openPeers(
+      MeshdConfig config, NodeIdentity identity, Consumer<PeerView> listener) throws IOException {
+    try {
+      return new Peers(
+          identity.nodeId(),
+          identity.advertiseAddress(),
+          config.gossipPort(),
+          identity.vtep(),
+          listener);
+    } catch (IOException e) {
+      throw PortConflict.explain(e, config.gossipPort(), "gossip-port in meshd.yaml", "tcp", "udp");
+    }
+  }
+
+  private void resume(StoredView stored) {
+    names.setContainers(stored.containers());
+    loop.follow(stored.notes()::tasks);
+    peers.resume(stored.part(), stored.notes().assignments(), stored.notes().withdrawn());
+    try {
+      if (loop.served().await(_ -> true, HEAD_START)) {
+        LOG.info(
+            "published ports and DNS resumed with cluster state version {}",
+            stored.part().version());
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /**
+   * Connects the rest of the node. Call it before {@link #peers} gets a state.
+   *
+   * @param listener gets the node's part of each state, after forwarding; must not block
+   */
+  void serve(StateListener listener, OwnAssignments.Source managers) {
+    tasks = listener;
+    assignments.start(managers);
+  }
+
+  private void onView(PeerView next) {
+    view = next;
+    names.onState(next.live());
+    loop.onState(next.live());
+    floating.onState(next.live());
+    ClusterState fromManagers = next.fromManagers();
+    if (fromManagers != null) {
+      tasks.onState(fromManagers);
+      assignments.onState(fromManagers);
+    }
+  }
+
+  private void onTables(ClusterState state, ForwardingSpec spec, Map<String, TaskFacts> facts) {
+    peers.holdsKeysOf(state);
+    peers.leaseKernel(dataplane.kernelLease());
+    peers.announce(presences.of(state, spec, facts));
+    keepView(facts);
+  }
+
+  private void keepView(Map<String, TaskFacts> facts) {
+    viewFile.keep(StoredView.of(Objects.requireNonNull(view), facts, names.containers()));
+  }
+
+  private Set<IpAddress> silentPaths() {
+    return dataplane.watchPaths(SILENT_PROBES);
+  }
+
+  /** Null before the first pass. */
+  private @Nullable List<PortStatus> appliedPorts() {
+    return loop.served().get() == null ? null : ingress.ports();
+  }
+
+  Dataplane dataplane() {
+    return dataplane;
+  }
+
+  NodePlumbing plumbing() {
+    return plumbing;
+  }
+
+  NodeNames names() {
+    return names;
+  }
+
+  Ingress ingress() {
+    return ingress;
+  }
+
+  ForwardingLoop loop() {
+    return loop;
+  }
+
+  FloatingAddresses floating() {
+    return floating;
+  }
+
+  /** The other nodes, by gossip. Takes every new version of the cluster's state. */
+  Peers peers() {
+    return peers;
+  }
+
+  /** The state that this node has applied, or null before the first pass. */
+  HealthRoutes.@Nullable Served served() {
+    ClusterState state = loop.served().get();
+    ClusterState whole = peers.wholeState();
+    if (state == null || whole == null) {
+      return null;
+    }
+    Map<String, List<String>> unanswered = new TreeMap<>();
+    for (BindError error : ingress.bindErrors()) {
+      if (!error.clients().mainAnswers()) {
+        unanswered
+            .computeIfAbsent(error.serviceName(), name -> new ArrayList<>())
+            .add(error.message());
+      }
+    }
+    return new HealthRoutes.Served(
+        state, whole, nodeId, unanswered, dataplane.watchPaths(DEAD_PROBES));
+  }
+
+  /** Threads that the watchdog checks. */
+  List<Watchdog.Part> parts() {
+    List<Watchdog.Part> parts = new ArrayList<>(Watchdog.partsOf("data", dataplane.loops()));
+    parts.addAll(Watchdog.partsOf("ingress", ingress.loops()));
+    parts.add(new Watchdog.Part("forwarding", loop.passes()::runIfAlive));
+    return parts;
+  }
+
+  /** Counters of the data plane, the ingress and the name server. */
+  Map<String, Long> counters() {
+    Map<String, Long> all = new TreeMap<>(dataplane.counters());
+    all.putAll(ingress.counters());
+    all.put(AllowListFilter.DROPPED, plumbing.allowLists().dropped());
+    all.putAll(names.counters());
+    all.putAll(floating.counters());
+    return all;
+  }
+
+  /**
+   * Prepares the daemon's end. New connections are refused from now on, unless another daemon is to
+   * follow ({@code followed}): then everything works until {@link #close} hands it over.
+   */
+  void windDown(boolean followed) {
+    succeeded = followed;
+    if (followed) {
+      keeper.announceSuccessor();
+    } else {
+      loop.close();
+      ingress.stopListening();
+    }
+  }
+
+  /** For a start that has failed: the next one may fail too, and must not open the ports again. */
+  void abandon() {
+    loop.close();
+    try {
+      viewFile.delete();
+    } catch (IOException e) {
+      LOG.warn("cannot delete the stored view: {}", e.getMessage());
+    }
+    opened.close();
+  }
+
+  /**
+   * Leaves the cluster, and removes everything that was made for it.
+   *
+   * @param endTasks run while the overlays still work
+   */
+  void leave(ErrorList.Step endTasks) {
+    ErrorList errors = new ErrorList();
+    peers.leave();
+    loop.unpublish();
+    errors.attempt(endTasks);
+    errors.attempt(loop::remove);
+    errors.attempt(names::remove);
+    errors.attempt(viewFile::delete);
+    keeper.release();
+    opened.close();
+    try {
+      errors.throwIfAny();
+    } catch (LinuxException e) {
+      LOG.warn("left the swarm, but cleanup was incomplete: {}", e.getMessage());
+    }
+  }
+
+  /** Leaves devices, addresses and the view to the next daemon. */
+  @Override
+  public void close() {
+    loop.close();
+    if (loop.served().get() != null) {
+      keepView(loop.taskFacts());
+    }
+    viewFile.flush();
+    if (succeeded) {
+      floating.stop(true);
+      ingress.handOver();
+    }
+    opened.close();
+  }
+}

@@ -1,0 +1,186 @@
+package io.meshd.daemon.node;
+
+import io.meshd.api.Checkups.Finding;
+import io.meshd.api.Mesh;
+import io.meshd.api.Overviews;
+import io.meshd.daemon.cluster.certs.CertificateRenewal;
+import io.meshd.daemon.host.link.NodeBridges;
+import io.meshd.daemon.host.socket.ListeningSockets;
+import io.meshd.daemon.node.config.MeshdConfig;
+import io.meshd.daemon.node.role.ClusterMember;
+import io.meshd.daemon.observe.doctor.CheckContext;
+import io.meshd.daemon.observe.doctor.NodeDoctor;
+import io.meshd.daemon.observe.doctor.TaskHost;
+import io.meshd.daemon.observe.metrics.MetricsSnapshot;
+import io.meshd.daemon.observe.overview.NodeReading;
+import io.meshd.daemon.observe.trace.NodeTrace;
+import io.meshd.daemon.observe.traffic.NodeTraffic;
+import io.meshd.daemon.rest.HostNetworks;
+import io.meshd.daemon.tasks.process.LocalTasks;
+import io.meshd.daemon.tasks.runtime.TaskStatus;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the parts of an active node for doctor, trace, the metrics and the dashboard. */
+record NodeInspection(
+    MeshdConfig config,
+    NodeForwarding forwarding,
+    NodeComponents components,
+    ClusterMember member) {
+  /** Explains the way of a packet through this node. */
+  NodeTrace trace() {
+    return new NodeTrace(
+        forwarding.dataplane(),
+        forwarding.names(),
+        forwarding.ingress(),
+        this::missingServer,
+        this::runningNetns,
+        forwarding.floating().statuses(),
+        forwarding.plumbing().bridges().firewall());
+  }
+
+  /** Says why no process of the task accepts packets to that port, or null if one does. */
+  private @Nullable String missingServer(
+      String taskId, String protocol, int port, @Nullable InetAddress destination) {
+    Path netns = components.allTasks().netns(taskId);
+    try {
+      return netns == null ? null : ListeningSockets.of(netns).missing(protocol, port, destination);
+    } catch (IOException e) {
+      return null; // the task has just ended
+    }
+  }
+
+  /** Null unless the task runs, in a network namespace of its own. */
+  private @Nullable Path runningNetns(String taskId) {
+    var task = components.allTasks().task(taskId);
+    TaskStatus status = components.allTasks().status(taskId);
+    boolean runs = status != null && status.phase() == TaskStatus.Phase.RUNNING;
+    return runs && task != null && !task.onHostNetwork()
+        ? components.allTasks().netns(taskId)
+        : null;
+  }
+
+  /** Names a DNS client: an address on a node's bridge becomes its task's name. */
+  private String named(String client) {
+    return components.tasks().list().stream()
+        .filter(task -> task.addresses().stream().anyMatch(a -> a.startsWith(client + "/")))
+        .findFirst()
+        .map(LocalTasks.LocalTask::name)
+        .orElse(client);
+  }
+
+  NodeTraffic traffic() {
+    return new NodeTraffic(
+        member.identity().nodeId(),
+        forwarding.dataplane(),
+        forwarding.ingress(),
+        forwarding.plumbing().allowLists()::refused,
+        () -> member.state());
+  }
+
+  /** {@code counters}: those of the whole daemon. */
+  Overviews.Reading reading(Map<String, Long> counters) {
+    return NodeReading.of(
+        forwarding.dataplane(),
+        forwarding.ingress().ports(),
+        forwarding.peers().view(),
+        counters,
+        forwarding.floating().statuses(),
+        traffic().denials());
+  }
+
+  /**
+   * Runs the checks of {@code meshctl doctor} on this node.
+   *
+   * @param clocks asks another node for the time
+   * @param alone whether no other node is examined now; then this one asks all others
+   */
+  List<Finding> examine(CheckContext.Clocks clocks, boolean alone) throws InterruptedException {
+    return NodeDoctor.examine(
+        new CheckContext(
+            member.identity().nodeId(),
+            member.state(),
+            forwarding.dataplane(),
+            forwarding.ingress().ports(),
+            forwarding.ingress().bindErrors(),
+            forwarding.floating().statuses(),
+            this::counters,
+            member.credentials().certificate(),
+            member.identity().dataPathPort(),
+            config.gossipPort(),
+            (id, timeout) ->
+                forwarding
+                    .peers()
+                    .reach(id, timeout)
+                    .thenApply(reach -> new CheckContext.Reached(reach.packets(), reach.streams())),
+            clocks,
+            config.dataDir(),
+            this::missingServer,
+            new TaskHost(
+                null,
+                Path.of("/run"),
+                forwarding.plumbing().subnets(),
+                components.tasks().list().stream()
+                    .flatMap(task -> task.addresses().stream())
+                    .toList(),
+                this::runningNetns),
+            components.engine(),
+            forwarding.names().limitedClients().stream()
+                .map(
+                    held ->
+                        new CheckContext.LimitedClient(
+                            named(held.client()), held.refusedQueries(), held.sinceLast()))
+                .toList(),
+            forwarding.plumbing().bridges().firewall(),
+            components.reconciler().problem(),
+            this::isLeaderless,
+            alone,
+            member.identity().locked()));
+  }
+
+  private boolean isLeaderless() {
+    MetricsSnapshot.Log log = member.log();
+    return log != null && !log.status().leaderKnown();
+  }
+
+  Map<String, Long> counters() {
+    Map<String, Long> all = new TreeMap<>(forwarding.counters());
+    all.putAll(member.counters());
+    return all;
+  }
+
+  Mesh.@Nullable Gossip gossip() {
+    return forwarding.peers().view();
+  }
+
+  /** All that the metrics show except the counters. */
+  MetricsSnapshot.Node readings() {
+    X509Certificate certificate = member.credentials().certificate();
+    return new MetricsSnapshot.Node(
+        member.identity().nodeId(),
+        member.state(),
+        member.proposer() != null,
+        forwarding.ingress().ports(),
+        components.reconciler().status(),
+        gossip(),
+        member.log(),
+        new MetricsSnapshot.Certificate(
+            CertificateRenewal.dueAt(certificate, member.state()),
+            certificate.getNotAfter().toInstant()));
+  }
+
+  HostNetworks hostNetworks() {
+    NodeBridges.Subnets subnets = forwarding.plumbing().subnets();
+    return new HostNetworks(
+        subnets.local(),
+        NodeBridges.gatewayOf(subnets.local()),
+        subnets.gateway(),
+        NodeBridges.gatewayOf(subnets.gateway()));
+  }
+}

@@ -1,0 +1,315 @@
+package io.meshd.daemon.node.config;
+
+import io.meshd.api.HostPermissions;
+import io.meshd.api.Version;
+import io.meshd.daemon.network.peers.Peers;
+import io.meshd.daemon.node.config.ConfigFile.Value;
+import io.meshd.daemon.node.config.MeshdConfig.FlowCache;
+import io.meshd.daemon.node.config.MeshdConfig.LogLevel;
+import io.meshd.daemon.node.config.MeshdConfig.TaskSocket;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParseResult;
+
+/** Reads the {@link MeshdConfig}: defaults, overridden by the file, overridden by the flags. */
+public final class ConfigReader {
+  private static final Path DEFAULT_FILE = Path.of("/etc/meshd/meshd.yaml");
+  private static final String CONFIG = "--config";
+  private static final String CHECK = "--check";
+  private static final String STOP_TASKS = "--stop-tasks";
+  private static final int MAX_LOOPS = 64;
+  private static final int LAST_PORT = 65_535;
+  private static final int DEFAULT_LOOPS = 4;
+
+  private final Path defaultFile;
+  private final String machineName;
+  private final int processors;
+
+  /** Reads for this machine. */
+  public ConfigReader() {
+    this(DEFAULT_FILE, machineName(), Runtime.getRuntime().availableProcessors());
+  }
+
+  ConfigReader(Path defaultFile, String machineName, int processors) {
+    this.defaultFile = defaultFile;
+    this.machineName = machineName;
+    this.processors = processors;
+  }
+
+  /**
+   * Returns what {@code --help}, {@code --version} or {@code --check} print; empty when meshd is to
+   * start.
+   *
+   * @throws StartupException naming what is wrong with the flags or, with {@code --check}, with the
+   *     configuration
+   */
+  public Optional<String> answer(String... arguments) throws StartupException {
+    ParseResult flags = parse(arguments);
+    if (flags.hasMatchedOption("--help")) {
+      return Optional.of(new CommandLine(spec()).getUsageMessage());
+    }
+    if (flags.hasMatchedOption("--version")) {
+      return Optional.of("meshd version " + Version.TEXT + "\n");
+    }
+    return flags.hasMatchedOption(CHECK) ? Optional.of(check(arguments)) : Optional.empty();
+  }
+
+  /** Whether to stop the node's tasks instead of running the daemon. */
+  public boolean stopsTasks(String... arguments) throws StartupException {
+    return parse(arguments).hasMatchedOption(STOP_TASKS);
+  }
+
+  private String check(String... arguments) throws StartupException {
+    ConfigCheck.check(read(arguments));
+    Path file = Path.of(flags(arguments).getOrDefault(CONFIG, defaultFile.toString()));
+    return "the configuration is valid: "
+        + (Files.exists(file) ? file : file + " does not exist, using the defaults")
+        + "\n";
+  }
+
+  /**
+   * Reads file and flags.
+   *
+   * @throws StartupException naming the flag, or the file, line and key, that is wrong
+   */
+  public MeshdConfig read(String... arguments) throws StartupException {
+    Map<String, String> flags = flags(arguments);
+    Map<ConfigKey, Value> values = new EnumMap<>(ConfigKey.class);
+    String named = flags.get(CONFIG);
+    if (named != null) {
+      values.putAll(ConfigFile.read(Path.of(named)));
+    } else if (Files.exists(defaultFile)) {
+      values.putAll(ConfigFile.read(defaultFile));
+    }
+    for (ConfigKey key : ConfigKey.values()) {
+      String text = flags.get(key.flag());
+      if (text != null) {
+        values.put(key, new Value(text, key.flag()));
+      }
+    }
+    return typed(values);
+  }
+
+  private Map<String, String> flags(String... arguments) throws StartupException {
+    Map<String, String> flags = new HashMap<>();
+    for (OptionSpec option : parse(arguments).matchedOptions()) {
+      flags.put(option.longestName(), String.valueOf(option.<Object>getValue()));
+    }
+    return flags;
+  }
+
+  private ParseResult parse(String... arguments) throws StartupException {
+    try {
+      return new CommandLine(spec()).parseArgs(arguments);
+    } catch (CommandLine.UnmatchedArgumentException e) {
+      String first = e.getUnmatched().getFirst();
+      throw new StartupException(
+          (first.startsWith("-") ? "unknown flag " : "unexpected argument ")
+              + first
+              + "; see meshd --help");
+    } catch (CommandLine.ParameterException e) {
+      throw new StartupException(e.getMessage() + "; see meshd --help");
+    }
+  }
+
+  /** All flags: the configuration's keys, and the flags that name the file or only print. */
+  public CommandSpec spec() {
+    CommandSpec spec = CommandSpec.create().name("meshd");
+    spec.usageMessage().description("Run the meshd daemon on this node.");
+    spec.addOption(
+        option(CONFIG, "PATH", "Configuration file (default: " + defaultFile + ")").build());
+    for (ConfigKey key : ConfigKey.values()) {
+      spec.addOption(option(key.flag(), key.placeholder(), key.help()).build());
+    }
+    spec.addOption(
+        OptionSpec.builder(CHECK)
+            .type(boolean.class)
+            .arity("0")
+            .description("Validate the configuration and exit")
+            .build());
+    spec.addOption(
+        OptionSpec.builder(STOP_TASKS)
+            .type(boolean.class)
+            .arity("0")
+            .description(
+                "Stop this node's tasks for a shutdown and exit; meshd then starts no tasks until"
+                    + " it is restarted")
+            .build());
+    spec.addOption(
+        OptionSpec.builder("-h", "--help")
+            .usageHelp(true)
+            .description("Print usage and exit")
+            .build());
+    spec.addOption(
+        OptionSpec.builder("-v", "--version")
+            .versionHelp(true)
+            .description("Print the version and exit")
+            .build());
+    return spec;
+  }
+
+  private static OptionSpec.Builder option(String name, String placeholder, String help) {
+    return OptionSpec.builder(name)
+        .type(String.class)
+        .arity("1")
+        .paramLabel(placeholder)
+        .description(help);
+  }
+
+  private MeshdConfig typed(Map<ConfigKey, Value> values) throws StartupException {
+    Path runDir = path(values.get(ConfigKey.RUN_DIR), Path.of("/run/meshd"));
+    int dataLoops =
+        loops(values.get(ConfigKey.DATA_LOOPS), Math.clamp(processors, 1, DEFAULT_LOOPS));
+    return new MeshdConfig(
+        path(values.get(ConfigKey.DATA_DIR), Path.of("/var/lib/meshd")),
+        runDir,
+        path(values.get(ConfigKey.SOCKET), runDir.resolve("meshd.sock")),
+        address(values.get(ConfigKey.LISTEN_ADDR)),
+        number(values.get(ConfigKey.GOSSIP_PORT), Peers.PORT, LAST_PORT, "a port"),
+        dataLoops,
+        loops(values.get(ConfigKey.INGRESS_LOOPS), dataLoops),
+        word(values.get(ConfigKey.LOG_LEVEL), LogLevel.INFO, "error, warn, info, debug or trace"),
+        name(values.get(ConfigKey.HOSTNAME)),
+        optionalAddress(values.get(ConfigKey.HEALTH_ADDR)),
+        optionalAddress(values.get(ConfigKey.METRICS_ADDR)),
+        optionalAddress(values.get(ConfigKey.PAGE_ADDR)),
+        path(values.get(ConfigKey.DOCKER_SOCKET), Path.of("/var/run/docker.sock")),
+        path(values.get(ConfigKey.PLUGIN_SOCKET), Path.of("/run/docker/plugins/meshd.sock")),
+        word(values.get(ConfigKey.TASK_SOCKET), TaskSocket.SWARM, "swarm or engine"),
+        word(values.get(ConfigKey.FLOW_CACHE), FlowCache.OFF, "off or kernel"),
+        isTrue(values.get(ConfigKey.IP_FORWARD_NO_DROP)),
+        new HostPermissions(
+            devices(values.get(ConfigKey.ALLOW_DEVICES)),
+            isTrue(values.get(ConfigKey.ALLOW_PRIVILEGED))));
+  }
+
+  private static List<String> devices(@Nullable Value value) throws StartupException {
+    if (value == null) {
+      return List.of();
+    }
+    List<String> patterns =
+        Arrays.stream(value.text().split("[,\\s]+")).filter(each -> !each.isEmpty()).toList();
+    for (String pattern : patterns) {
+      if (!HostPermissions.isPattern(pattern)) {
+        throw error(
+            new Value(pattern, value.origin()),
+            "a list of absolute paths without \"..\" and \":\", or of CDI names, such as"
+                + " /dev/ttyUSB* or nvidia.com/gpu=*");
+      }
+    }
+    return patterns;
+  }
+
+  private static boolean isTrue(@Nullable Value value) throws StartupException {
+    if (value != null && !value.text().matches("(?i)true|false")) {
+      throw error(value, "true or false");
+    }
+    return value != null && Boolean.parseBoolean(value.text());
+  }
+
+  private static Path path(@Nullable Value value, Path otherwise) throws StartupException {
+    if (value == null) {
+      return otherwise;
+    }
+    if (!value.text().startsWith("/") || value.text().indexOf('\0') >= 0) {
+      throw error(value, "an absolute path");
+    }
+    return Path.of(value.text());
+  }
+
+  /** A number from 1 to {@code most}; {@code noun} names it in the error. */
+  private static int number(@Nullable Value value, int otherwise, int most, String noun)
+      throws StartupException {
+    if (value == null) {
+      return otherwise;
+    }
+    String digits = "[0-9]{1," + String.valueOf(most).length() + "}";
+    int number = value.text().matches(digits) ? Integer.parseInt(value.text()) : 0;
+    if (number < 1 || number > most) {
+      throw error(value, noun + " from 1 to " + most);
+    }
+    return number;
+  }
+
+  private static int loops(@Nullable Value value, int otherwise) throws StartupException {
+    return number(value, otherwise, MAX_LOOPS, "a whole number");
+  }
+
+  private static @Nullable InetSocketAddress optionalAddress(@Nullable Value value)
+      throws StartupException {
+    return value == null ? null : address(value);
+  }
+
+  private static InetSocketAddress address(@Nullable Value value) throws StartupException {
+    String text = value == null ? "0.0.0.0:2377" : value.text();
+    int colon = text.lastIndexOf(':');
+    try {
+      int port = Integer.parseInt(text.substring(colon + 1));
+      String host = text.substring(0, Math.max(colon, 0));
+      if (host.startsWith("[") && host.endsWith("]")) {
+        host = host.substring(1, host.length() - 1);
+      } else if (host.indexOf(':') >= 0) {
+        throw new IllegalArgumentException("an IPv6 address without its brackets");
+      }
+      if (port >= 1 && port <= 65535) {
+        return new InetSocketAddress(InetAddress.ofLiteral(host), port);
+      }
+    } catch (IllegalArgumentException e) {
+      // thrown below, in the same words for every mistake
+    }
+    throw new StartupException(
+        (value == null ? "listen-addr" : value.origin())
+            + " must be an address and a port, such as 10.0.0.5:2377 or [::]:2377, not \""
+            + text
+            + "\"");
+  }
+
+  private static <E extends Enum<E>> E word(@Nullable Value value, E otherwise, String allowed)
+      throws StartupException {
+    if (value == null) {
+      return otherwise;
+    }
+    for (E each : otherwise.getDeclaringClass().getEnumConstants()) {
+      if (each.name().equalsIgnoreCase(value.text())) {
+        return each;
+      }
+    }
+    throw error(value, allowed);
+  }
+
+  private String name(@Nullable Value value) throws StartupException {
+    if (value == null) {
+      return machineName;
+    }
+    if (!value.text().matches("[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?")) {
+      throw error(value, "a host name of at most 63 letters, digits, '.', '_' and '-'");
+    }
+    return value.text();
+  }
+
+  private static StartupException error(Value value, String wanted) {
+    return new StartupException(
+        value.origin() + " must be " + wanted + ", not \"" + value.text() + "\"");
+  }
+
+  private static String machineName() {
+    try {
+      return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
+    } catch (IOException e) {
+      return "localhost";
+    }
+  }
+}

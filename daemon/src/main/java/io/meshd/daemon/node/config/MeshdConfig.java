@@ -1,0 +1,87 @@
+package io.meshd.daemon.node.config;
+
+import io.meshd.api.HostPermissions;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * meshd's settings, by flags ({@code --data-dir X}) or by the same keys in /etc/meshd/meshd.yaml
+ * ({@code data-dir: X}); flags win. Read by {@link ConfigReader}.
+ *
+ * @param dataDir {@code data-dir}: state that outlives a restart; default /var/lib/meshd
+ * @param runDir {@code run-dir}: state that a reboot ends; default /run/meshd
+ * @param socket {@code socket}: unix socket of the API; default meshd.sock in the run-dir
+ * @param listenAddr {@code listen-addr}: literal IP:port of the control channel, once this node is
+ *     in a cluster; default 0.0.0.0:2377
+ * @param gossipPort {@code gossip-port}: UDP and TCP port of the gossip between nodes, the same on
+ *     every node of a cluster; default 7946
+ * @param dataLoops {@code data-loops}: threads that forward frames, 1-64; default one per processor
+ *     and at most 4, because more than that contend for one underlay
+ * @param ingressLoops {@code ingress-loops}: threads that carry connections to published ports,
+ *     1-64; default as data-loops
+ * @param logLevel {@code log-level}: the least severe message that is logged; default info
+ * @param hostname {@code hostname}: this node's name in the cluster; default the machine's
+ * @param healthAddr {@code health-addr}: literal IP:port where load balancers ask whether this node
+ *     can serve (docs/NETWORKING.md); default null, not served
+ * @param metricsAddr {@code metrics-addr}: literal IP:port where Prometheus finds the metrics
+ *     (docs/OBSERVING.md); default null, not served
+ * @param pageAddr {@code page-addr}: literal IP:port of the page that shows the cluster in a
+ *     browser (docs/OBSERVING.md); default null, not served
+ * @param dockerSocket {@code docker-socket}: unix socket of this node's Docker Engine, which need
+ *     not exist; default /var/run/docker.sock
+ * @param pluginSocket {@code plugin-socket}: unix socket of the network plugin, in the folder where
+ *     the Engine looks for plugins, named like the driver; default /run/docker/plugins/meshd.sock
+ * @param taskSocket {@code task-socket}: what a container task finds where it mounts the Engine's
+ *     socket; default swarm
+ * @param flowCache {@code flow-cache}: who carries the frames of open flows; default off
+ * @param ipForwardNoDrop {@code ip-forward-no-drop}: leaves FORWARD's policy alone when meshd turns
+ *     IP forwarding on; default false
+ * @param hostPermissions {@code allow-devices} and {@code allow-privileged}: what container tasks
+ *     may have of the host; default nothing
+ */
+public record MeshdConfig(
+    Path dataDir,
+    Path runDir,
+    Path socket,
+    InetSocketAddress listenAddr,
+    int gossipPort,
+    int dataLoops,
+    int ingressLoops,
+    LogLevel logLevel,
+    String hostname,
+    @Nullable InetSocketAddress healthAddr,
+    @Nullable InetSocketAddress metricsAddr,
+    @Nullable InetSocketAddress pageAddr,
+    Path dockerSocket,
+    Path pluginSocket,
+    TaskSocket taskSocket,
+    FlowCache flowCache,
+    boolean ipForwardNoDrop,
+    HostPermissions hostPermissions) {
+
+  /** Whether the kernel carries frames by itself; lower case in the file. */
+  public enum FlowCache {
+    /** meshd carries every frame. */
+    OFF,
+    /** The kernel does, where it can. */
+    KERNEL
+  }
+
+  /** The API behind the Engine's socket in a task; lower case in the file. */
+  public enum TaskSocket {
+    /** meshd's: the swarm, with the Engine behind it. */
+    SWARM,
+    /** The Engine's own. */
+    ENGINE
+  }
+
+  /** Logback's levels; lower case in the file and on the command line. */
+  public enum LogLevel {
+    ERROR,
+    WARN,
+    INFO,
+    DEBUG,
+    TRACE
+  }
+}

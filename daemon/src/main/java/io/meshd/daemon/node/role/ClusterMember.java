@@ -1,0 +1,147 @@
+package io.meshd.daemon.node.role;
+
+import io.meshd.daemon.cluster.command.Proposer;
+import io.meshd.daemon.cluster.control.AgentMessages;
+import io.meshd.daemon.cluster.control.ErrorText;
+import io.meshd.daemon.cluster.control.LeaderForwarder;
+import io.meshd.daemon.cluster.control.Managers;
+import io.meshd.daemon.observe.metrics.MetricsSnapshot;
+import io.meshd.daemon.security.NodeCredentials;
+import io.meshd.daemon.security.NodeIdentity;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.StateListener;
+import io.meshd.daemon.tasks.reconcile.TaskReports;
+import java.io.IOException;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * This node's membership in a cluster, in one of its roles: where it gets the state from, and how
+ * it reaches the managers. Methods for managers only return nothing by default.
+ */
+public abstract sealed class ClusterMember implements AutoCloseable
+    permits ManagerMember, WorkerMember, LockedMember {
+  private static final Logger LOG = LoggerFactory.getLogger(ClusterMember.class);
+
+  private final NodeIdentity identity;
+  private final NodeCredentials credentials;
+
+  ClusterMember(NodeContext context) {
+    identity = context.identity();
+    credentials = context.credentials();
+    context.store().restorePrevious(credentials);
+  }
+
+  public final NodeIdentity identity() {
+    return identity;
+  }
+
+  /** This node's certificate and key, renewed while it runs. */
+  public final NodeCredentials credentials() {
+    return credentials;
+  }
+
+  public abstract ClusterState state();
+
+  /** Tells the listener the newest state at once, if any, and every later one, in order. */
+  public abstract void subscribe(StateListener listener);
+
+  /** Whether the state is the cluster's current one, not an old one from disk. */
+  public abstract boolean upToDate();
+
+  /** Whether to use the old state, {@code waited} after the start: no manager answers. */
+  public abstract boolean worksAlone(Duration waited);
+
+  /** Starts the work that belongs to the role. */
+  public abstract void start();
+
+  /** Writes commands to the log; null unless this node leads. */
+  public @Nullable Proposer proposer() {
+    return null;
+  }
+
+  /** Counters of the connections between managers, name to value. */
+  public Map<String, Long> counters() {
+    return Map.of();
+  }
+
+  /** The managers' log as this node sees it; null for a worker. */
+  public MetricsSnapshot.@Nullable Log log() {
+    return null;
+  }
+
+  /** Forwards API calls to the leader. */
+  public abstract LeaderForwarder forwarder();
+
+  /** The managers as the leader sees them; null unless this node leads. */
+  public @Nullable Managers managersSeen() {
+    return null;
+  }
+
+  /**
+   * Asks another manager for a certificate. Its role is the one that the state gives this node.
+   *
+   * @param request PKCS #10 as PEM
+   */
+  public abstract X509Certificate askCertificate(String request)
+      throws IOException, InterruptedException;
+
+  /** Has a manager sign what this node was given. */
+  public abstract AgentMessages.AssignmentsAnswer askAssignments(AgentMessages.AssignmentsCall call)
+      throws IOException, InterruptedException;
+
+  /** The routes that other nodes call on :2377; null unless this node is a manager. */
+  public @Nullable ControlRoutes controlRoutes() {
+    return null;
+  }
+
+  /** Host:port of the leader, or null while it is unknown. */
+  public abstract @Nullable String leaderAddress();
+
+  /** Control addresses of all managers. */
+  public abstract List<String> managers();
+
+  /** Describes what is wrong with the membership; empty when nothing is. */
+  public abstract String error();
+
+  /** Delivers reports of this node's tasks, as {@link TaskReports.Sink} describes it. */
+  public abstract void report(List<Command.Report> reports)
+      throws IOException, InterruptedException;
+
+  /**
+   * Tells the managers, as far as they can be reached, that this daemon ends while its tasks run
+   * on.
+   *
+   * @param followed whether another daemon takes its place at once
+   */
+  public abstract void announcePause(boolean followed);
+
+  /** Tells the managers, as far as they can be reached, that this node leaves for good. */
+  public abstract void announceLeave();
+
+  @Override
+  public abstract void close();
+
+  /** A message to the managers. */
+  @FunctionalInterface
+  interface Message {
+    void send() throws IOException, InterruptedException;
+  }
+
+  /** Tells the managers {@code what} happens, as far as they can be reached. */
+  static void sendOrLog(Message message, String what) {
+    try {
+      message.send();
+    } catch (IOException e) {
+      LOG.info("cannot notify a manager that {}: {}", what, ErrorText.of(e));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

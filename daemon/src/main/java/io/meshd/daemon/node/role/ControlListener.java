@@ -1,0 +1,245 @@
+package io.meshd.daemon.node.role;
+
+import io.meshd.daemon.cluster.control.AgentMessages;
+import io.meshd.daemon.cluster.control.NodeAuthorizer;
+import io.meshd.daemon.cluster.control.RemoteReports;
+import io.meshd.daemon.http.ApiServer;
+import io.meshd.daemon.node.config.StartupChecks;
+import io.meshd.daemon.node.config.StartupException;
+import io.meshd.daemon.raft.AtomixLog;
+import io.meshd.daemon.raft.RaftTransport;
+import io.meshd.daemon.raft.ReplicatedLog;
+import io.meshd.daemon.raft.transport.ManagerTransport;
+import io.meshd.daemon.security.NodeCredentials;
+import io.meshd.daemon.security.TlsContexts;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.StateListener;
+import io.meshd.daemon.state.StateMachine;
+import io.netty.channel.Channel;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Listens on :2377, and opens the managers' log, whose members connect there too. */
+public final class ControlListener {
+  private final ApiServer server;
+  private volatile @Nullable ManagerTransport transport;
+
+  public ControlListener(ApiServer server) {
+    this.server = server;
+  }
+
+  /**
+   * @param member gives null while the membership is being opened
+   * @throws IOException in one sentence when the port is taken
+   */
+  public void open(
+      InetSocketAddress address,
+      NodeCredentials credentials,
+      Supplier<@Nullable ClusterMember> member)
+      throws IOException {
+    requireFree(address);
+    server.openTls(
+        address,
+        TlsContexts.server(credentials, List.of(ManagerTransport.PROTOCOL, ControlRoutes.BEATS)),
+        new NodeAuthorizer(new KnownNodes(member), () -> isCurrent(member.get())),
+        Map.of(
+            ManagerTransport.PROTOCOL,
+            this::serve,
+            ControlRoutes.BEATS,
+            channel -> serveBeats(channel, member.get())));
+  }
+
+  /**
+   * Checks that a TCP port can be bound.
+   *
+   * @throws IOException if it cannot; the message is one sentence and names the program that has
+   *     the port
+   */
+  public static void requireFree(InetSocketAddress address) throws IOException {
+    try {
+      StartupChecks.checkPort(address);
+    } catch (StartupException e) {
+      String text = String.valueOf(e.getMessage());
+      // Docker's clients match the system's words.
+      throw new IOException(
+          text.contains(" is already in use") ? text + " (address already in use)" : text, e);
+    }
+  }
+
+  /** Hands over a node's connection for beats; closes it while this node is no manager. */
+  private static void serveBeats(Channel channel, @Nullable ClusterMember member) {
+    ControlRoutes routes = member == null ? null : member.controlRoutes();
+    if (routes == null) {
+      var _ = channel.close();
+    } else {
+      routes.serveBeats(channel);
+    }
+  }
+
+  /** Hands a manager's connection to the log's transport; closes it while this node has none. */
+  private void serve(Channel channel) {
+    ManagerTransport current = transport;
+    if (current == null) {
+      var _ = channel.close();
+    } else {
+      current.acceptor().accept(channel);
+    }
+  }
+
+  /** Returns a listener for every state: it closes connections of nodes that left the cluster. */
+  public StateListener watch() {
+    return NodeAuthorizer.onChange(server::recheck);
+  }
+
+  /**
+   * Whether this node receives every change of the state now. If not, it may not know nodes that
+   * have joined.
+   */
+  private static boolean isCurrent(@Nullable ClusterMember member) {
+    return member != null
+        && member.upToDate()
+        && (!(member instanceof ManagerMember manager) || manager.hasLeader());
+  }
+
+  /**
+   * The state by which calling nodes are accepted or refused. Empty, which refuses no node, until
+   * this node has seen the cluster's current state once: an old state must not keep anybody out.
+   */
+  private static final class KnownNodes implements Supplier<ClusterState> {
+    private final Supplier<@Nullable ClusterMember> member;
+    private volatile boolean seen;
+
+    /** {@code member}: gives null while the membership is being opened. */
+    KnownNodes(Supplier<@Nullable ClusterMember> member) {
+      this.member = member;
+    }
+
+    @Override
+    public ClusterState get() {
+      ClusterMember current = member.get();
+      if (current == null) {
+        return ClusterState.empty();
+      }
+      seen |= current.upToDate();
+      return seen ? current.state() : ClusterState.empty();
+    }
+  }
+
+  public void close() {
+    server.closeTls();
+  }
+
+  /** Opens the first manager of a cluster, with a new log. */
+  public ManagerMember openFirstManager(NodeContext context, Path folder)
+      throws IOException, InterruptedException {
+    return new ManagerMember(
+        context,
+        (machine, states, others) ->
+            open(context, folder, machine, states, Map.of(), new AtomixLog.Start.First()));
+  }
+
+  /** Opens a manager with the log on its disk or, if there is none, by joining the others' log. */
+  public ManagerMember openManager(NodeContext context, Path folder)
+      throws IOException, InterruptedException {
+    return new ManagerMember(
+        context, (machine, states, others) -> openLog(context, folder, machine, states, others));
+  }
+
+  private ManagersLog openLog(
+      NodeContext context,
+      Path folder,
+      StateMachine machine,
+      StateRelay states,
+      RemoteReports others)
+      throws IOException, InterruptedException {
+    if (AtomixLog.holds(folder)) {
+      return open(context, folder, machine, states, Map.of(), new AtomixLog.Start.Again());
+    }
+    AgentMessages.MembersAnswer known = others.members();
+    return open(
+        context,
+        folder,
+        machine,
+        states,
+        known.addresses(),
+        new AtomixLog.Start.Join(known.members()));
+  }
+
+  private ManagersLog open(
+      NodeContext context,
+      Path folder,
+      StateMachine machine,
+      StateRelay states,
+      Map<String, String> seeds,
+      AtomixLog.Start start)
+      throws IOException {
+    Directory directory = new Directory(states, seeds);
+    ManagerTransport newTransport =
+        new ManagerTransport(
+            context.identity().nodeId(),
+            context.credentials(),
+            directory::addressOf,
+            directory::admits);
+    transport = newTransport;
+    try {
+      AtomixLog log =
+          AtomixLog.open(
+              AtomixLog.Settings.of(folder, context.store().dataKeys()),
+              newTransport,
+              machine,
+              start);
+      directory.follow(log);
+      log.onMembers(_ -> newTransport.recheck());
+      return new ManagersLog(log, newTransport);
+    } catch (IOException | RuntimeException e) {
+      newTransport.close();
+      throw e;
+    }
+  }
+
+  /** Knows the managers' addresses, and which nodes may connect to the log. */
+  private static final class Directory {
+    private final StateRelay states;
+    private final Map<String, String> seeds;
+    private volatile @Nullable ReplicatedLog log;
+
+    /** {@code seeds}: node ID to host:port, used until there is a state. */
+    Directory(StateRelay states, Map<String, String> seeds) {
+      this.states = states;
+      this.seeds = seeds;
+    }
+
+    void follow(ReplicatedLog opened) {
+      log = opened;
+    }
+
+    @Nullable String addressOf(String nodeId) {
+      NodeRecord node = states.state().nodes().get(nodeId);
+      return node == null ? seeds.get(nodeId) : node.controlAddress();
+    }
+
+    /**
+     * Whether a node may connect to the log. While this node's state may be old, every node may:
+     * the leader can be one that became a manager meanwhile. A demoted manager may until it is out
+     * of the log: it can be the leader, which has to hand over first.
+     */
+    boolean admits(String nodeId) {
+      ReplicatedLog current = log;
+      NodeRecord node = states.state().nodes().get(nodeId);
+      return current == null
+          || !states.live()
+          || current.leader() == null
+          || (node != null && (node.manager() || isMember(current, nodeId)));
+    }
+
+    private static boolean isMember(ReplicatedLog log, String nodeId) {
+      return log.members().stream().anyMatch(member -> RaftTransport.nodeOf(member).equals(nodeId));
+    }
+  }
+}

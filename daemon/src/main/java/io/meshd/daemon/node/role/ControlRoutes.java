@@ -1,0 +1,395 @@
+package io.meshd.daemon.node.role;
+
+import io.meshd.api.Nodes;
+import io.meshd.daemon.cluster.command.AuditLog;
+import io.meshd.daemon.cluster.command.Change;
+import io.meshd.daemon.cluster.command.Ids;
+import io.meshd.daemon.cluster.command.Proposer;
+import io.meshd.daemon.cluster.command.RaftProposer;
+import io.meshd.daemon.cluster.command.Requester;
+import io.meshd.daemon.cluster.control.AgentMessages;
+import io.meshd.daemon.cluster.control.AssignmentSigner;
+import io.meshd.daemon.cluster.control.Authorities;
+import io.meshd.daemon.cluster.control.HeartbeatConnection;
+import io.meshd.daemon.cluster.control.HeartbeatReceiver;
+import io.meshd.daemon.cluster.control.LeaderForwarder;
+import io.meshd.daemon.cluster.control.Managers;
+import io.meshd.daemon.cluster.control.NodeLiveness;
+import io.meshd.daemon.cluster.control.TaskReportHandler;
+import io.meshd.daemon.cluster.join.JoinHandler;
+import io.meshd.daemon.cluster.watch.StateFeed;
+import io.meshd.daemon.cluster.watch.WatchStreams;
+import io.meshd.daemon.http.ApiException;
+import io.meshd.daemon.http.Caller;
+import io.meshd.daemon.http.Exchange;
+import io.meshd.daemon.http.Routes;
+import io.meshd.daemon.http.Routes.Access;
+import io.meshd.daemon.security.NodeRole;
+import io.meshd.daemon.security.Pem;
+import io.meshd.daemon.state.ClusterRecord;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.Outcome;
+import io.netty.channel.Channel;
+import java.io.IOException;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Serves {@code /mesh/v1/agent} on a manager's :2377. */
+public final class ControlRoutes {
+  private static final Logger LOG = LoggerFactory.getLogger(ControlRoutes.class);
+
+  /** The ALPN name of the protocol that {@link #serveBeats} speaks. */
+  public static final String BEATS = HeartbeatConnection.PROTOCOL;
+
+  private static final Duration CONTACT_LIMIT = Duration.ofSeconds(1);
+  private static final Duration CONTACT_POLL = Duration.ofMillis(20);
+
+  /** Bounds the work for a node that names a version which no cluster has had. */
+  private static final int MOST_SKIPS = 50;
+
+  private final StateFeed feed;
+  private final NodeLiveness liveness;
+  private final TaskReportHandler reports;
+  private final AssignmentSigner signer;
+  private final WatchStreams watches;
+  private final JoinHandler joins;
+  private final Supplier<@Nullable Proposer> proposer;
+  private final BooleanSupplier hasLeader;
+  private final LeaderForwarder forwarder;
+  private final Supplier<List<String>> members;
+  private final Supplier<@Nullable Managers> managers;
+
+  /**
+   * @param feed subscribed to the state machine
+   * @param liveness started
+   * @param proposer null while this node does not lead
+   * @param forwarder passes calls to the leader that only the leader can answer
+   * @param members of the managers' log
+   * @param managers null while this node does not lead
+   * @param hasLeader whether this manager applies a leader's log, so that its state is the newest
+   */
+  public ControlRoutes(
+      StateFeed feed,
+      NodeLiveness liveness,
+      TaskReportHandler reports,
+      AssignmentSigner signer,
+      Ids ids,
+      Supplier<@Nullable Proposer> proposer,
+      LeaderForwarder forwarder,
+      Supplier<List<String>> members,
+      Supplier<@Nullable Managers> managers,
+      BooleanSupplier hasLeader) {
+    this.feed = feed;
+    this.proposer = proposer;
+    this.liveness = liveness;
+    this.reports = reports;
+    this.signer = signer;
+    this.hasLeader = hasLeader;
+    this.watches = new WatchStreams(feed, liveness, hasLeader);
+    this.forwarder = forwarder;
+    this.members = members;
+    this.managers = managers;
+    this.joins = new JoinHandler(ids, proposer);
+  }
+
+  /**
+   * Registers the calls. {@code parts} is read on every call; null means that this node is no
+   * manager, and the call is refused.
+   */
+  public static void register(Routes routes, Supplier<@Nullable ControlRoutes> parts) {
+    routes.add(Access.ANYONE, "POST", AgentMessages.JOIN, call -> of(parts).join(call));
+    routes.add(Access.NODES, "GET", AgentMessages.WATCH, call -> of(parts).watch(call));
+    routes.add(Access.NODES, "POST", AgentMessages.REPORT, call -> of(parts).report(call));
+    routes.add(Access.NODES, "POST", AgentMessages.RENEW, call -> of(parts).renew(call));
+    routes.add(Access.NODES, "POST", AgentMessages.ASSIGNMENTS, call -> of(parts).sign(call));
+    routes.add(Access.NODES, "POST", AgentMessages.DESCRIBE, call -> of(parts).describe(call));
+    routes.add(Access.NODES, "POST", AgentMessages.LEAVE, call -> of(parts).leave(call));
+    routes.add(Access.NODES, "POST", AgentMessages.PAUSE, call -> of(parts).pause(call));
+    routes.add(Access.NODES, "GET", AgentMessages.LEADER, call -> of(parts).leader(call));
+    routes.add(Access.MANAGERS, "GET", AgentMessages.MEMBERS, call -> of(parts).members(call));
+  }
+
+  private static ControlRoutes of(Supplier<@Nullable ControlRoutes> parts) {
+    ControlRoutes routes = parts.get();
+    if (routes == null) {
+      // moby daemon/cluster/errors.go
+      throw new ApiException(503, "This node is not a swarm manager.");
+    }
+    return routes;
+  }
+
+  /** The refused joins: {@code control.refused.token} and {@code control.refused.join}. */
+  public Map<String, Long> counters() {
+    return Map.of(
+        "control.refused.token", joins.refused().tokens(),
+        "control.refused.join", joins.refused().others());
+  }
+
+  private void join(Exchange exchange) throws InterruptedException {
+    if (proposer.get() == null) {
+      forwarder.forward(exchange);
+      return;
+    }
+    String joiningAddress = joiningAddress(exchange);
+    AgentMessages.JoinAnswer answer =
+        joins.join(exchange.json(AgentMessages.JoinCall.class), joiningAddress);
+    liveness.joined(answer.nodeId());
+    exchange.respond(200, answer);
+  }
+
+  /** The joining node's address; of a forwarded call the one that the forwarding manager saw. */
+  private String joiningAddress(Exchange exchange) {
+    if (!(exchange.peer() instanceof Caller.Remote remote)) {
+      return "";
+    }
+    String seen = exchange.header(LeaderForwarder.SEEN);
+    NodeRecord node = remote.nodeId() == null ? null : feed.current().nodes().get(remote.nodeId());
+    return seen != null && node != null && node.manager() ? seen : remote.address();
+  }
+
+  private void leader(Exchange exchange) {
+    if (proposer.get() == null) {
+      throw new ApiException(LeaderForwarder.NOT_LEADER, RaftProposer.NO_LEADER);
+    }
+    exchange.respond(200, null);
+  }
+
+  private void members(Exchange exchange) {
+    ClusterState state = feed.current();
+    NodeRecord caller = state.nodes().get(member(exchange));
+    if (caller == null || !caller.manager()) {
+      throw new ApiException(403, "this node is no longer a manager of the swarm");
+    }
+    Map<String, String> addresses = new TreeMap<>();
+    for (NodeRecord node : state.nodes().values()) {
+      if (node.manager()) {
+        addresses.put(node.id(), node.controlAddress());
+      }
+    }
+    exchange.respond(200, new AgentMessages.MembersAnswer(members.get(), addresses));
+  }
+
+  private void watch(Exchange exchange) {
+    String nodeId = member(exchange);
+    skipForgottenVersions(WatchStreams.since(exchange));
+    watches.serve(exchange, nodeId);
+  }
+
+  /**
+   * Raises the version of the state above the one that a node has, if the only manager has a lower
+   * one. That manager's disk was set back to an older copy, as when a virtual machine returns to a
+   * snapshot. If it used the same version numbers again, nodes would take its new states for
+   * outdated and start no tasks.
+   *
+   * @param known the node's version
+   */
+  private synchronized void skipForgottenVersions(long known) {
+    Proposer leading = proposer.get();
+    ClusterState state = leading == null ? ClusterState.empty() : leading.state();
+    List<String> all =
+        state.nodes().values().stream().filter(NodeRecord::manager).map(NodeRecord::id).toList();
+    if (leading != null && known > state.version() && all.size() == 1) {
+      LOG.warn(
+          "a node has cluster state version {}, but this manager has only version {}: this"
+              + " manager's disk was rolled back to an older copy, and changes made after that"
+              + " copy are lost",
+          known,
+          state.version());
+      // Nodes that followed earlier returns to the same copy are several gaps ahead of it.
+      for (int i = 0; i < MOST_SKIPS && leading.state().version() <= known; i++) {
+        Command skip = new Command.TakeOver(Instant.now().toString(), all.getFirst());
+        if (leading.propose(skip) instanceof Outcome.Refused) {
+          return;
+        }
+      }
+    }
+  }
+
+  private void report(Exchange exchange) {
+    String nodeId = member(exchange);
+    AgentMessages.ReportCall call = exchange.json(AgentMessages.ReportCall.class);
+    if (call.reports().isEmpty()) {
+      heartbeat(nodeId, call);
+    } else {
+      liveness.heard(nodeId);
+    }
+    reports.accept(nodeId, call.reports());
+    exchange.respond(200, null);
+  }
+
+  private void heartbeat(String nodeId, AgentMessages.ReportCall call) {
+    Map<String, NodeRecord> nodes = feed.current().nodes();
+    NodeRecord caller = nodes.get(nodeId);
+    boolean manager = caller != null && caller.manager();
+    String impairment = Objects.requireNonNullElse(call.impairment(), "");
+    liveness.setImpairment(nodeId, impairment);
+    liveness.returned(nodeId);
+    if (proposer.get() == null && hasLeader.getAsBoolean() && !impairment.isEmpty()) {
+      liveness.relayImpairment(nodeId, impairment);
+    }
+    if (proposer.get() == null && !manager) {
+      liveness.relay(nodeId); // not a manager's, which gets no state unless it reaches the leader
+    }
+    var _ = leading(); // a follower refuses heartbeats, so that the node finds the leader
+    if (manager) {
+      Map<String, String> relayed =
+          new HashMap<>(Objects.requireNonNullElse(call.relayedImpairments(), Map.of()));
+      Objects.requireNonNullElse(call.relayed(), List.<String>of())
+          .forEach(worker -> relayed.putIfAbsent(worker, ""));
+      relayed.keySet().retainAll(nodes.keySet());
+      relayed.forEach(liveness::setImpairment);
+      // They may be a second old, so they do not end a pause that the node announced since.
+      relayed.keySet().forEach(liveness::heard);
+    }
+  }
+
+  /**
+   * Takes over a connection of :2377, after the handshake, whose node has chosen {@link #BEATS}.
+   */
+  public void serveBeats(Channel channel) {
+    HeartbeatReceiver.open(
+        channel,
+        node -> proposer.get() != null && feed.current().nodes().containsKey(node),
+        node -> {
+          liveness.setImpairment(node, "");
+          liveness.returned(node);
+        });
+  }
+
+  private void renew(Exchange exchange) {
+    String nodeId = member(exchange);
+    Proposer leading = proposer.get();
+    ClusterState state = leading == null ? ClusterState.empty() : leading.state();
+    NodeRecord node = state.nodes().get(nodeId);
+    ClusterRecord cluster = state.cluster();
+    if (node == null || cluster == null) {
+      throw new ApiException(503, RaftProposer.NO_LEADER);
+    }
+    NodeRole role = node.manager() ? NodeRole.MANAGER : NodeRole.WORKER;
+    try {
+      X509Certificate certificate =
+          Authorities.signing(state)
+              .sign(
+                  exchange.json(AgentMessages.RenewCall.class).csr(),
+                  nodeId,
+                  role,
+                  cluster.id(),
+                  cluster.certificateLife());
+      exchange.respond(200, new AgentMessages.RenewAnswer(Pem.of(certificate)));
+    } catch (IOException e) {
+      throw new ApiException(400, String.valueOf(e.getMessage()));
+    }
+  }
+
+  private void sign(Exchange exchange) {
+    exchange.respond(
+        200, signer.sign(member(exchange), exchange.json(AgentMessages.AssignmentsCall.class)));
+  }
+
+  private void describe(Exchange exchange) {
+    describe(member(exchange), exchange.json(AgentMessages.DescribeCall.class).description());
+    exchange.respond(200, null);
+  }
+
+  /**
+   * Stores a node's description of itself in the state.
+   *
+   * @throws ApiException 503 when this manager has no leader; 400 for a manager with an older
+   *     command format than the others
+   */
+  public void describe(String nodeId, Nodes.NodeDescription own) {
+    Outcome outcome =
+        reports.writer().propose(new Command.DescribeNode(Instant.now().toString(), nodeId, own));
+    if (outcome instanceof Outcome.Refused refused) {
+      throw new ApiException(refused.reason().httpStatus(), refused.message());
+    }
+  }
+
+  private void leave(Exchange exchange) throws InterruptedException {
+    String nodeId = member(exchange);
+    Proposer leading = leading();
+    ClusterState state = leading.state();
+    NodeRecord node = state.nodes().get(nodeId);
+    AuditLog.accepted(
+        Requester.of(exchange, ""),
+        new Change("leave", "node", node == null ? "" : node.hostname(), nodeId),
+        state.version());
+    if (node != null && node.manager() && canLose(nodeId)) {
+      // Demoted first, so that the managers' log does not count it as an unreachable member.
+      demote(leading, nodeId);
+    }
+    liveness.left(nodeId);
+    exchange.respond(200, null);
+  }
+
+  private static void demote(Proposer leading, String nodeId) {
+    NodeRecord node = leading.state().nodes().get(nodeId);
+    if (node != null) {
+      Nodes.NodeSpec spec = node.spec();
+      var _ =
+          leading.propose(
+              new Command.UpdateNodeSpec(
+                  Instant.now().toString(),
+                  nodeId,
+                  node.version(),
+                  new Nodes.NodeSpec(
+                      spec.name(), spec.labels(), NodeRole.WORKER.word(), spec.availability())));
+    }
+  }
+
+  /** Waits up to a second for answers: a new leader has not heard from all managers yet. */
+  private boolean canLose(String nodeId) throws InterruptedException {
+    long end = System.nanoTime() + CONTACT_LIMIT.toNanos();
+    while (true) {
+      Managers now = managers.get();
+      if (now == null || now.canLose(nodeId)) {
+        return now != null;
+      }
+      if (System.nanoTime() - end >= 0) {
+        return false;
+      }
+      Thread.sleep(CONTACT_POLL);
+    }
+  }
+
+  private Proposer leading() {
+    Proposer leading = proposer.get();
+    if (leading == null) {
+      throw new ApiException(503, RaftProposer.NO_LEADER);
+    }
+    return leading;
+  }
+
+  private void pause(Exchange exchange) {
+    String nodeId = member(exchange);
+    var _ = leading();
+    liveness.paused(nodeId, "true".equals(exchange.query(AgentMessages.FOLLOWED)));
+    exchange.respond(200, null);
+  }
+
+  /** The calling node's ID, checked against the state: a removed node's certificate stays valid. */
+  private String member(Exchange exchange) {
+    String nodeId = exchange.peer() instanceof Caller.Remote remote ? remote.nodeId() : null;
+    if (nodeId == null || !feed.current().nodes().containsKey(nodeId)) {
+      if (!hasLeader.getAsBoolean()) {
+        // The node may have joined while this manager was cut off.
+        throw new ApiException(503, RaftProposer.NO_LEADER);
+      }
+      throw new ApiException(403, "Permission denied: node " + nodeId + " was removed from swarm");
+    }
+    return nodeId;
+  }
+}

@@ -1,0 +1,537 @@
+package io.meshd.daemon.node.role;
+
+import io.meshd.api.Nodes;
+import io.meshd.daemon.cluster.backup.Backup;
+import io.meshd.daemon.cluster.certs.AuthorityFollower;
+import io.meshd.daemon.cluster.certs.AuthorityRotation;
+import io.meshd.daemon.cluster.certs.CertificateRenewal;
+import io.meshd.daemon.cluster.certs.KeyRotator;
+import io.meshd.daemon.cluster.certs.ManagerLock;
+import io.meshd.daemon.cluster.command.Ids;
+import io.meshd.daemon.cluster.command.Proposer;
+import io.meshd.daemon.cluster.command.RaftProposer;
+import io.meshd.daemon.cluster.control.AgentMessages;
+import io.meshd.daemon.cluster.control.AssignmentSigner;
+import io.meshd.daemon.cluster.control.Authorities;
+import io.meshd.daemon.cluster.control.ClusterClient;
+import io.meshd.daemon.cluster.control.Heartbeat;
+import io.meshd.daemon.cluster.control.LeaderForwarder;
+import io.meshd.daemon.cluster.control.ManagerAddresses;
+import io.meshd.daemon.cluster.control.Managers;
+import io.meshd.daemon.cluster.control.NodeLiveness;
+import io.meshd.daemon.cluster.control.OpenProblems;
+import io.meshd.daemon.cluster.control.RemoteReports;
+import io.meshd.daemon.cluster.control.SelfDescription;
+import io.meshd.daemon.cluster.control.TaskReportHandler;
+import io.meshd.daemon.cluster.orchestrate.Orchestrator;
+import io.meshd.daemon.cluster.watch.StateFeed;
+import io.meshd.daemon.host.disk.DiskProbe;
+import io.meshd.daemon.http.ApiException;
+import io.meshd.daemon.observe.metrics.MetricsSnapshot;
+import io.meshd.daemon.raft.AtomixLog;
+import io.meshd.daemon.raft.RaftTransport;
+import io.meshd.daemon.security.NodeCredentials;
+import io.meshd.daemon.security.NodeIdentity;
+import io.meshd.daemon.security.NodeRole;
+import io.meshd.daemon.state.ClusterRecord;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.Outcome;
+import io.meshd.daemon.state.StateListener;
+import io.meshd.daemon.state.StateMachine;
+import io.meshd.dataplane.sys.thread.Supervisor;
+import java.io.IOException;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A manager: takes part in the log and applies it to the state. While it leads, it also runs the
+ * orchestrator, watches which nodes are alive, and keeps the log's members equal to the managers.
+ * While another manager leads, it reports and forwards calls there, as a worker does.
+ *
+ * <p>Longer than most: everything that leading starts is stopped here, in the opposite order.
+ */
+public final class ManagerMember extends ClusterMember {
+  private static final Logger LOG = LoggerFactory.getLogger(ManagerMember.class);
+
+  /** Silence after which traffic avoids a node that gossip suspects. */
+  public static final Duration NODE_GRACE = Duration.ofSeconds(3);
+
+  /** After so long without the other managers, the node works with the state on disk. */
+  private static final Duration ALONE_LIMIT = Duration.ofSeconds(10);
+
+  private static final Duration DISK_RETRY = Duration.ofSeconds(1);
+
+  private final StateMachine machine = new StateMachine();
+  private final AssignmentSigner signer = new AssignmentSigner(machine::state);
+  private final StateRelay states;
+  private final ManagersLog managersLog;
+  private final AtomixLog log;
+  private final RaftProposer proposer;
+  private final NodeLiveness liveness;
+  private final KeyRotator keys;
+  private final Orchestrator orchestrator;
+  private final RoleKeeper roles;
+  private final ControlRoutes controlRoutes;
+  private final ClusterClient client;
+  private final ManagerAddresses managers;
+  private final RemoteReports remote;
+  private final TaskReportHandler reportHandler;
+  private final Heartbeat heartbeat;
+  private final LeaderForwarder forwarder;
+  private final CertificateRenewal renewal;
+  private final SelfDescription self;
+  private final AuthorityRotation rotation;
+  private final RoleProbe probe;
+  private final ManagerExit exit;
+  private final ManagerLock lock;
+  private final DiskProbe disk;
+  private final FallbackWatch fallback;
+  private volatile String halted = "";
+  private volatile boolean closed;
+
+  /** Opens the log that drives the state machine. */
+  @FunctionalInterface
+  interface LogOpener {
+    ManagersLog open(StateMachine machine, StateRelay states, RemoteReports others)
+        throws IOException, InterruptedException;
+  }
+
+  /**
+   * Opens the log. Returns when the log takes part or, after a restart without the other managers,
+   * when it is ready to.
+   *
+   * @throws IOException in one sentence when the log is damaged, or cannot be joined
+   */
+  ManagerMember(NodeContext context, LogOpener opener) throws IOException, InterruptedException {
+    super(context);
+    NodeIdentity identity = identity();
+    NodeCredentials credentials = credentials();
+    states = new StateRelay(context.cache());
+    client = ClusterClient.ofManagers(credentials);
+    managers = new ManagerAddresses(identity.managers(), context::keepManagers);
+    managers.learn(states.state());
+    remote = new RemoteReports(managers, client);
+    try {
+      managersLog = opener.open(machine, states, remote);
+    } catch (IOException | InterruptedException | RuntimeException e) {
+      client.close();
+      states.close();
+      throw e;
+    }
+    log = managersLog.log();
+    log.abstain(RoleProbe.FIRST_LIMIT);
+    proposer = new RaftProposer(log, machine::state);
+    liveness = new NodeLiveness(identity.nodeId(), this::proposer, NODE_GRACE);
+    liveness.onUnfit(log::resign);
+    keys = new KeyRotator(this::proposer, InstantSource.system());
+    Ids ids = Ids.random();
+    orchestrator = new Orchestrator(proposer, machine::subscribe, InstantSource.system(), ids);
+    roles = new RoleKeeper(log, machine::state);
+    StateFeed feed = new StateFeed();
+    machine.subscribe(feed);
+    reportHandler = new TaskReportHandler(this::reportProposer);
+    disk = new DiskProbe(context.files().dataDir());
+    states.subscribe(_ -> disk.request());
+    heartbeat = new Heartbeat(remote, this::impairment, log::isLeader, liveness::takeRelayed);
+    forwarder = new LeaderForwarder(this::leaderFirst, this::leaderAddress, client);
+    controlRoutes =
+        new ControlRoutes(
+            feed,
+            liveness,
+            reportHandler,
+            signer,
+            ids,
+            this::proposer,
+            forwarder,
+            log::members,
+            this::managersSeen,
+            () -> !closed && hasLeader() && states.live());
+    AuthorityFollower authority = new AuthorityFollower(credentials, context.store()::saveRoots);
+    renewal = new CertificateRenewal(credentials, this::sign, context.store()::saveCertificate);
+    rotation = new AuthorityRotation(this::proposer);
+    self =
+        new SelfDescription(
+            identity.nodeId(), context.description(), credentials, this::state, this::describe);
+    lock = new ManagerLock(context.store());
+    states.subscribe(authority);
+    states.subscribe(renewal);
+    machine.subscribe(rotation);
+    machine.subscribe(managers::learn);
+    machine.subscribe(roles);
+    machine.subscribe(states);
+    states.subscribe(state -> managersLog.transport().recheck());
+    states.subscribe(_ -> followLock());
+    probe = new RoleProbe(this, log, context.onRole());
+    fallback = new FallbackWatch(states, client, this::needsFallback);
+    log.onBroken(
+        words -> {
+          LOG.error("reopening the Raft log after a failure: {}", words);
+          Thread.ofPlatform()
+              .daemon()
+              .name("log-disk-wait")
+              .start(Supervisor.restarting(() -> onceWritable(context.reopenLog())));
+        });
+    log.onHalted(words -> halted = words);
+    exit = new ManagerExit(identity.nodeId(), log, proposer, remote);
+    log.onRemoved(() -> context.onRole().accept(NodeRole.WORKER));
+  }
+
+  /** Waits for the log's disk. Meanwhile this member's heartbeats keep the node's tasks. */
+  private void onceWritable(Runnable reopen) {
+    OpenProblems problems = new OpenProblems();
+    while (!closed) {
+      String problem = DiskProbe.tryWrite(log.directory());
+      if (problem.isEmpty()) {
+        reopen.run();
+        return;
+      }
+      if (problems.isNew("disk", problem)) {
+        LOG.error("cannot open the Raft log: {}", problem);
+      }
+      LockSupport.parkNanos(DISK_RETRY.toNanos());
+    }
+  }
+
+  /** False while a healthy manager replays its log, which a second state would only slow down. */
+  private boolean needsFallback() {
+    return !hasLeader()
+        && !probe.removed()
+        && (states.live() || log.leader() == null || !disk.problem().isEmpty());
+  }
+
+  /** Why this node cannot start tasks, or empty. */
+  private String impairment() {
+    String ofLog = log.problem();
+    if (!ofLog.isEmpty()) {
+      disk.request();
+    }
+    String ofDisk = disk.problem();
+    return ofDisk.isEmpty() ? ofLog : ofDisk;
+  }
+
+  /** Sets where the leader learns which nodes hold which keys, for their rotation. */
+  public void setKeyHolderSource(Function<String, KeyRotator.NodeRings> rings) {
+    keys.observe(rings);
+  }
+
+  /** Sets where the leader learns what gossip says of each node. */
+  public void setLivenessSource(Function<String, NodeLiveness.GossipStatus> status) {
+    liveness.useGossip(status);
+  }
+
+  /**
+   * Writes entries into the log in order, and stops at the first refusal.
+   *
+   * @return the outcome of the last entry written
+   */
+  public Outcome write(List<Command> entries) {
+    Outcome outcome = new Outcome.Done(0, "");
+    for (Command entry : entries) {
+      outcome = proposer.propose(entry);
+      if (outcome instanceof Outcome.Refused) {
+        break;
+      }
+    }
+    return outcome;
+  }
+
+  /**
+   * Returns a backup of this manager and the current state.
+   *
+   * @throws IOException in words when no majority confirms that the state is the newest
+   */
+  public Backup backup() throws IOException {
+    if (!proposer.confirm()) {
+      throw new IOException(RaftProposer.NO_LEADER);
+    }
+    return Backup.of(identity(), machine.state(), Instant.now().toString());
+  }
+
+  /** Renews this node's certificate. The leader signs its own. */
+  private X509Certificate sign(String request) throws IOException, InterruptedException {
+    ClusterRecord cluster = machine.state().cluster();
+    if (!log.isLeader() || cluster == null) {
+      X509Certificate renewed = remote.renew(request);
+      if (NodeCredentials.roleOf(renewed) != NodeRole.MANAGER) {
+        // Without a manager's certificate, this node could not leave the log in order.
+        throw new IOException("this node is no longer a manager");
+      }
+      return renewed;
+    }
+    return Authorities.signing(machine.state())
+        .sign(
+            request,
+            identity().nodeId(),
+            identity().role(),
+            cluster.id(),
+            cluster.certificateLife());
+  }
+
+  @Override
+  public AgentMessages.AssignmentsAnswer askAssignments(AgentMessages.AssignmentsCall call)
+      throws IOException {
+    try {
+      return signer.sign(identity().nodeId(), call);
+    } catch (ApiException e) {
+      throw new IOException(e.text(), e);
+    }
+  }
+
+  @Override
+  public X509Certificate askCertificate(String request) throws IOException, InterruptedException {
+    return remote.renew(request);
+  }
+
+  @Override
+  public void report(List<Command.Report> reports) throws IOException, InterruptedException {
+    if (!log.isLeader()) {
+      // If the reports of a removed node failed, it would restart tasks by itself.
+      if (!probe.removed()) {
+        remote.send(reports);
+      }
+      return;
+    }
+    try {
+      reportHandler.accept(identity().nodeId(), reports);
+    } catch (ApiException e) {
+      throw new IOException(e.text());
+    }
+  }
+
+  private void describe(Nodes.NodeDescription own) throws IOException, InterruptedException {
+    if (!log.isLeader()) {
+      remote.describe(own);
+      return;
+    }
+    try {
+      controlRoutes.describe(identity().nodeId(), own);
+    } catch (ApiException e) {
+      throw new IOException(e.text());
+    }
+  }
+
+  /** Starts to lead whenever the log elects this node. */
+  @Override
+  public void start() {
+    liveness.start();
+    keys.start();
+    renewal.start();
+    self.start();
+    heartbeat.start();
+    roles.start();
+    probe.start();
+    fallback.start();
+    Thread.ofVirtual().name("state-relay").start(Supervisor.restarting(this::goLive));
+    log.onRole(
+        leads -> {
+          if (leads) {
+            lead();
+          } else {
+            orchestrator.stop();
+          }
+        });
+  }
+
+  private void goLive() {
+    while (!closed && !states.live()) {
+      catchUp();
+    }
+  }
+
+  private void lead() {
+    liveness.lead();
+    orchestrator.start();
+    Thread.ofVirtual().name("authority-rotation").start(Supervisor.restarting(rotation::finish));
+  }
+
+  @Override
+  public ClusterState state() {
+    return states.state();
+  }
+
+  @Override
+  public void subscribe(StateListener listener) {
+    states.subscribe(listener);
+  }
+
+  @Override
+  public boolean upToDate() {
+    return states.live();
+  }
+
+  /** A removed node does not start its old tasks again: others have replaced them. */
+  @Override
+  public boolean worksAlone(Duration waited) {
+    return !probe.removed() && waited.compareTo(ALONE_LIMIT) >= 0;
+  }
+
+  @Override
+  public @Nullable Proposer proposer() {
+    return log.isLeader() ? proposer : null;
+  }
+
+  /**
+   * Writes the reports of nodes. A follower does so too, as in Swarm: a node may reach it and not
+   * the leader.
+   */
+  private @Nullable Proposer reportProposer() {
+    return !closed && hasLeader() ? proposer : null;
+  }
+
+  @Override
+  public ControlRoutes controlRoutes() {
+    return controlRoutes;
+  }
+
+  @Override
+  public LeaderForwarder forwarder() {
+    return forwarder;
+  }
+
+  @Override
+  public @Nullable String leaderAddress() {
+    String leader = log.leader();
+    NodeRecord node = leader == null ? null : state().nodes().get(RaftTransport.nodeOf(leader));
+    return node == null ? null : node.controlAddress();
+  }
+
+  private List<String> leaderFirst() {
+    List<String> all = new ArrayList<>(managers());
+    String leader = leaderAddress();
+    if (leader != null && all.remove(leader)) {
+      all.addFirst(leader);
+    }
+    return all;
+  }
+
+  @Override
+  public @Nullable Managers managersSeen() {
+    Map<String, Boolean> voters = log.reachable();
+    if (voters.isEmpty()) {
+      return null;
+    }
+    Map<String, Boolean> nodes = new HashMap<>();
+    voters.forEach(
+        (member, answers) -> nodes.merge(RaftTransport.nodeOf(member), answers, (a, b) -> a || b));
+    return new Managers(nodes);
+  }
+
+  @Override
+  public List<String> managers() {
+    return managers.list();
+  }
+
+  @Override
+  public String error() {
+    if (!halted.isEmpty()) {
+      return "this manager has stopped participating in Raft: " + halted;
+    }
+    if (log.leader() != null) {
+      return log.problem();
+    }
+    String invalid = credentials().invalidity();
+    if (!invalid.isEmpty()) {
+      return invalid;
+    }
+    return probe.refusal().isEmpty() ? RaftProposer.NO_LEADER : probe.refusal();
+  }
+
+  @Override
+  public Map<String, Long> counters() {
+    return managersLog.transport().counters();
+  }
+
+  @Override
+  public MetricsSnapshot.Log log() {
+    return new MetricsSnapshot.Log(log.status(), proposer.times().read());
+  }
+
+  /** What the orchestrator could not do, by service ID; empty unless this node leads. */
+  public Map<String, String> schedulingProblems() {
+    return orchestrator.problems();
+  }
+
+  /** Why this manager does not take part until it is restarted, or empty. */
+  public String halted() {
+    return halted;
+  }
+
+  /** Whether the other managers have removed this one from the log. */
+  public boolean removed() {
+    return exit.removed();
+  }
+
+  /** Whether this node is surely no manager any more, by the log's members or the state. */
+  boolean demoted() {
+    NodeRecord self = state().nodes().get(identity().nodeId());
+    return removed() || (upToDate() && (self == null || !self.manager()));
+  }
+
+  public void catchUp() {
+    if (proposer.confirm()) {
+      states.goLive();
+      followLock();
+    }
+  }
+
+  /** Locks the keys as the state says. An old state is ignored: its unlock key may be outdated. */
+  private void followLock() {
+    if (states.live()) {
+      lock.onState(machine.state());
+    }
+  }
+
+  /** Whether this manager has a leader and applies its log, so that it can catch up. */
+  public boolean hasLeader() {
+    return log.problem().isEmpty();
+  }
+
+  /** Returns when the other managers have removed this one from the log, or after two seconds. */
+  public void awaitRemoved() throws InterruptedException {
+    exit.awaitRemoved();
+  }
+
+  @Override
+  public void announcePause(boolean followed) {
+    heartbeat.close();
+    fallback.close();
+    liveness.close();
+    exit.pause(followed);
+  }
+
+  @Override
+  public void announceLeave() {
+    heartbeat.close();
+    exit.leave();
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+    fallback.close();
+    probe.close();
+    roles.close();
+    orchestrator.stop();
+    self.close();
+    renewal.close();
+    heartbeat.close();
+    keys.close();
+    liveness.close();
+    managersLog.close();
+    client.close();
+    states.close();
+  }
+}

@@ -1,0 +1,132 @@
+package io.meshd.daemon.node.role;
+
+import io.meshd.daemon.cluster.control.ErrorText;
+import io.meshd.daemon.cluster.control.RemovedNodeException;
+import io.meshd.daemon.raft.AtomixLog;
+import io.meshd.daemon.security.NodeCredentials;
+import io.meshd.daemon.security.NodeKeys;
+import io.meshd.daemon.security.NodeRole;
+import io.meshd.dataplane.sys.thread.PeriodicCheck;
+import io.meshd.dataplane.sys.thread.Supervisor;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Asks the managers for this node's role at the start, and when it has had no leader for a while.
+ * The node may have been demoted or removed while it was away; then the others keep it out of the
+ * log, and no state says so. Until the first answer the node takes no part in elections: after
+ * {@code swarm init --force-new-cluster}, former managers that return together would form the old
+ * cluster again. A removed node gets no other role, and stays out of elections.
+ */
+final class RoleProbe implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(RoleProbe.class);
+  private static final Duration LEADERLESS_LIMIT = Duration.ofSeconds(3);
+
+  /**
+   * How long elections wait for the first question to end, with or without an answer. Long, because
+   * a busy node needs many seconds from opening its log to asking.
+   */
+  static final Duration FIRST_LIMIT = Duration.ofSeconds(60);
+
+  /**
+   * How long this node stays out of elections after each answer that it is no manager any more.
+   * Long, because the manager that answers may restart in that time.
+   */
+  private static final Duration FORMER_LIMIT = Duration.ofMinutes(10);
+
+  private final ManagerMember manager;
+  private final AtomixLog log;
+  private final Consumer<NodeRole> onRole;
+  private final Thread thread;
+
+  /** When this node last had a leader. Only for the own thread, and its checks while it waits. */
+  private long lastLeader;
+
+  private volatile String refusal = "";
+  private volatile boolean removed;
+
+  RoleProbe(ManagerMember manager, AtomixLog log, Consumer<NodeRole> onRole) {
+    this.manager = manager;
+    this.log = log;
+    this.onRole = onRole;
+    this.thread = Thread.ofVirtual().name("role-probe").unstarted(Supervisor.restarting(this::run));
+  }
+
+  void start() {
+    thread.start();
+  }
+
+  /** Why the other managers refuse this node, or empty. */
+  String refusal() {
+    return refusal;
+  }
+
+  /** Whether this node has no leader, and a manager says that it was removed. */
+  boolean removed() {
+    return removed && !manager.hasLeader();
+  }
+
+  private void run() {
+    String request = NodeKeys.request(NodeKeys.generate());
+    try {
+      if (manager.hasLeader() || !ask(request)) {
+        log.abstain(Duration.ZERO);
+      }
+      lastLeader = System.nanoTime();
+      while (true) {
+        PeriodicCheck.awaitTrue(this::lacksLeader);
+        var _ = ask(request);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // closed
+    }
+  }
+
+  /** Whether this node has had no leader for a while. */
+  private boolean lacksLeader() {
+    if (!manager.hasLeader()) {
+      return System.nanoTime() - lastLeader > LEADERLESS_LIMIT.toNanos();
+    }
+    lastLeader = System.nanoTime();
+    refusal = "";
+    if (removed) {
+      removed = false;
+      log.abstain(Duration.ZERO);
+    }
+    return false;
+  }
+
+  /**
+   * Asks for this node's role. Returns whether a manager has named it, or has said that the node
+   * was removed.
+   */
+  private boolean ask(String request) throws InterruptedException {
+    try {
+      NodeRole role = NodeCredentials.roleOf(manager.askCertificate(request));
+      if (role == null) {
+        return false;
+      }
+      removed = false;
+      log.abstain(role == NodeRole.MANAGER ? Duration.ZERO : FORMER_LIMIT);
+      onRole.accept(role);
+      return true;
+    } catch (RemovedNodeException e) {
+      refusal = ErrorText.of(e);
+      removed = true;
+      log.abstain(FORMER_LIMIT);
+      return true;
+    } catch (IOException e) {
+      refusal = ErrorText.of(e);
+      LOG.debug("cannot get this node's role from a manager: {}", refusal);
+      return false;
+    }
+  }
+
+  @Override
+  public void close() {
+    thread.interrupt();
+  }
+}

@@ -1,8 +1,0 @@
-/**
- * The page that shows the cluster in a browser: its files, and who may see it. Its data comes from
- * the API.
- */
-@NullMarked
-package io.meshd.daemon.observe.page;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,272 @@
+package io.meshd.daemon.tasks.container;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.api.HostPermissions;
+import io.meshd.daemon.host.disk.DurableFiles;
+import io.meshd.daemon.tasks.engine.Engine;
+import io.meshd.daemon.tasks.engine.EngineEvents;
+import io.meshd.daemon.tasks.runtime.AbstractTaskRuntime;
+import io.meshd.daemon.tasks.runtime.DesiredContainer;
+import io.meshd.daemon.tasks.runtime.DesiredTask;
+import io.meshd.daemon.tasks.runtime.PayloadFolders;
+import io.meshd.daemon.tasks.runtime.StoredTask;
+import io.meshd.daemon.tasks.runtime.TaskStatus;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The runtime for container tasks. */
+public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask> {
+  private static final Map<String, List<String>> EVENTS =
+      Map.of(
+          "type", List.of("container"),
+          "label", List.of(CreateRequest.LABEL),
+          "event", List.of("start", "die", "destroy", "health_status"));
+
+  private final Path folder;
+  private final Engine engine;
+  private final EngineContainers containers;
+  private final TaskStatus.Listener listener;
+  private final EngineEvents events;
+  private final OrphanContainers orphans;
+  private final PayloadFolders payloads;
+  private final SwarmSocket swarm;
+  private final ContainerTask.Limits limits;
+
+  /**
+   * Continues the tasks of an earlier daemon.
+   *
+   * @param folder holds a file for each task, below the data folder
+   * @param registryAuth finds the registry credentials for a task's image, by the task's ID: the
+   *     value of {@code X-Registry-Auth}, or null; secret
+   * @param payloads writes the tasks' secrets and configs
+   * @param swarm for tasks that mount the Engine's socket
+   * @param listener told only later changes; {@link #status} gives the present state
+   */
+  public ContainerSupervisor(
+      Path folder,
+      Engine engine,
+      Function<String, @Nullable String> registryAuth,
+      PayloadFolders payloads,
+      SwarmSocket swarm,
+      HostPermissions permissions,
+      TaskStatus.Listener listener)
+      throws IOException {
+    this(
+        folder,
+        engine,
+        registryAuth,
+        payloads,
+        swarm,
+        permissions,
+        listener,
+        ContainerTask.Limits.ORDINARY);
+  }
+
+  /** Continues the tasks with other limits. */
+  ContainerSupervisor(
+      Path folder,
+      Engine engine,
+      Function<String, @Nullable String> registryAuth,
+      PayloadFolders payloads,
+      SwarmSocket swarm,
+      HostPermissions permissions,
+      TaskStatus.Listener listener,
+      ContainerTask.Limits limits)
+      throws IOException {
+    this.folder = folder;
+    this.limits = limits;
+    this.engine = engine;
+    this.containers = new EngineContainers(engine, registryAuth, payloads, swarm, permissions);
+    this.swarm = swarm;
+    this.payloads = payloads;
+    this.listener = listener;
+    this.orphans = new OrphanContainers(containers, this::knows, this::networksInUse);
+    this.events =
+        new EngineEvents(
+            engine, "container-events", EVENTS, this::lookAtAll, event -> look(taskOf(event)));
+    for (ContainerFile file : ContainerFile.all(folder)) {
+      try {
+        manage(payloads.specs().restore(file.read(), file::write), file);
+      } catch (DurableFiles.CorruptFileException _) {
+        recover(file);
+      }
+    }
+    events.start();
+    orphans.start();
+  }
+
+  /**
+   * Replaces a corrupt file. A container that may be running stays a task, and so keeps its
+   * allow-lists. Its name stands for its ID until the Engine responds.
+   */
+  private void recover(ContainerFile file) throws IOException {
+    DesiredTask task = payloads.specs().find(file.taskId());
+    DurableFiles.setAside(file.path(), file.path());
+    if (task == null) {
+      file.delete();
+      return;
+    }
+    StoredTask stored =
+        StoredTask.accepted(task, null)
+            .withContainer(task.name())
+            .to(TaskStatus.Phase.STARTING, "starting", null);
+    file.write(stored);
+    manage(stored, file);
+  }
+
+  private void manage(StoredTask stored, ContainerFile file) {
+    ContainerTask managed = new ContainerTask(stored, file, containers, listener, limits);
+    put(managed);
+    if (!stored.phase().terminal()) {
+      managed.begin();
+    }
+  }
+
+  private void look(String taskId) {
+    with(taskId, ContainerTask::look);
+  }
+
+  private static String taskOf(JsonNode event) {
+    return event.path("Actor").path("Attributes").path(CreateRequest.LABEL).asText();
+  }
+
+  /**
+   * Looks at all containers when the Engine answers again, as any may differ, and when it goes: a
+   * dockerd that stops closes its API first, and then ends its containers without events.
+   */
+  private void lookAtAll(boolean answers) {
+    all().forEach(ContainerTask::look);
+    if (answers) {
+      orphans.soon();
+    }
+  }
+
+  private List<String> networksInUse() {
+    List<String> ids = new ArrayList<>();
+    for (StoredTask stored : allStored()) {
+      if (stored.devices()) {
+        stored.task().networks().forEach(network -> ids.add(network.networkId()));
+      }
+      DesiredContainer container = stored.task().container();
+      if (container != null && !stored.phase().terminal()) {
+        ids.addAll(container.nodeLocal().keySet());
+      }
+    }
+    return ids;
+  }
+
+  @Override
+  public @Nullable Path netns(String taskId) {
+    ContainerTask managed = find(taskId);
+    return managed == null ? null : managed.netns();
+  }
+
+  @Override
+  public boolean attachesInterfaces(String taskId) {
+    return true;
+  }
+
+  @Override
+  public void prepare(DesiredTask task) throws IOException {
+    if (!knows(task.id())) {
+      StoredTask stored = StoredTask.accepted(task, null);
+      ContainerFile file = ContainerFile.of(folder, task.id());
+      payloads.specs().keep(task);
+      file.write(stored);
+      listener.onStatus(task.id(), stored.status());
+      manage(stored, file);
+    }
+  }
+
+  @Override
+  public void connect(String taskId) {
+    // The Engine connects the container, by meshd's network plugin.
+  }
+
+  @Override
+  public void release(String taskId) throws IOException {
+    if (findEnded(taskId) != null) {
+      payloads.empty(taskId);
+    }
+    with(taskId, ContainerTask::release);
+  }
+
+  @Override
+  public void forget(String taskId) throws IOException {
+    if (findEnded(taskId) != null) {
+      payloads.remove(taskId);
+      ContainerFile.of(folder, taskId).delete();
+      payloads.specs().remove(taskId);
+      remove(taskId);
+      orphans.soon();
+    }
+  }
+
+  @Override
+  public void reset(String taskId) throws IOException {
+    ContainerTask ended = findEnded(taskId);
+    if (ended == null) {
+      return;
+    }
+    StoredTask stored = ended.stored().again(null);
+    ContainerFile file = ContainerFile.of(folder, taskId);
+    file.write(stored);
+    listener.onStatus(taskId, stored.status());
+    manage(stored, file);
+  }
+
+  @Override
+  public void logs(String taskId, Selection selection, LogSink sink) throws IOException {
+    StoredTask stored = require(taskId).stored();
+    var container = stored.task().container();
+    if (container == null) {
+      return;
+    }
+    List<String> runs = new ArrayList<>();
+    if (!stored.earlierRuns().isEmpty()) {
+      runs.addAll(containers.earlierRuns(taskId, stored.containerId()));
+    }
+    if (stored.containerId() != null) {
+      runs.add(stored.containerId());
+    }
+    read(runs, Boolean.TRUE.equals(container.spec().containerSpec().tty()), selection, sink);
+  }
+
+  /** Reads the logs of these containers, the oldest first, as if they were one. */
+  private void read(List<String> runs, boolean tty, Selection selection, LogSink sink)
+      throws IOException {
+    if (runs.isEmpty()) {
+      return;
+    }
+    ContainerLog last = new ContainerLog(engine, runs.getLast(), tty);
+    int tail = selection.tail();
+    if (tail > 0 && runs.size() > 1) {
+      AtomicInteger lines = new AtomicInteger();
+      last.read(selection.withoutFollow(), _ -> lines.incrementAndGet());
+      tail = Math.max(0, tail - lines.get());
+    }
+    if (tail != 0) {
+      read(runs.subList(0, runs.size() - 1), tty, selection.withoutFollow().withTail(tail), sink);
+    }
+    last.read(selection, sink);
+  }
+
+  /** Stops watching the containers, which run on. */
+  @Override
+  public void close() {
+    events.close();
+    orphans.close();
+    all().forEach(ContainerTask::close);
+    swarm.keepFor(
+        () ->
+            allStored().stream()
+                .filter(stored -> !stored.phase().terminal())
+                .map(StoredTask::task));
+  }
+}

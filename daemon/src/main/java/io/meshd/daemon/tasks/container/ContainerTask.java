@@ -1,0 +1,459 @@
+package io.meshd.daemon.tasks.container;
+
+import io.meshd.daemon.tasks.container.EngineContainers.ContainerState;
+import io.meshd.daemon.tasks.runtime.DesiredContainer;
+import io.meshd.daemon.tasks.runtime.ManagedTask;
+import io.meshd.daemon.tasks.runtime.Readiness;
+import io.meshd.daemon.tasks.runtime.StoredTask;
+import io.meshd.daemon.tasks.runtime.TaskSockets;
+import io.meshd.daemon.tasks.runtime.TaskStatus;
+import io.meshd.daemon.tasks.runtime.TaskStatus.Phase;
+import io.meshd.dataplane.sys.thread.Failures;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A task that is a container.
+ *
+ * <p>Each task has a thread. It prepares image, networks and container, and starts the container
+ * when the task's port in the switch exists. Then it asks the Engine for the container's state,
+ * after each event and from time to time. The Engine starts and stops the container, so meshd need
+ * not run when that happens. While the Engine does not answer, the task keeps its state, unless its
+ * process is gone. The Engine knows the exit code of such a task: where that decides whether the
+ * task is replaced, the task waits for it.
+ *
+ * <p>A health check of the image or the service decides when the task is ready, and ends the task
+ * when it fails. Without one, the task is ready when it listens on its published ports ({@link
+ * Readiness}).
+ */
+final class ContainerTask extends ManagedTask {
+  private static final Logger LOG = LoggerFactory.getLogger(ContainerTask.class);
+  private static final long RETRY_MILLIS = 500;
+
+  /** How long a new task waits for an Engine that does not answer, without the time of pulls. */
+  private static final Duration PREPARE_LIMIT = Duration.ofSeconds(20);
+
+  /**
+   * How long a task whose process is gone waits for its exit code. Docker Swarm gives up a node
+   * whose Engine is away after the same time.
+   */
+  private static final Duration EXIT_CODE_LIMIT = Duration.ofSeconds(15);
+
+  /**
+   * How long an unhealthy container runs on without new connections, until all nodes know that.
+   * Docker Swarm waits for the same time.
+   */
+  private static final Duration UNHEALTHY_DELAY = Duration.ofSeconds(2);
+
+  private static final String UNHEALTHY = "dockerexec: unhealthy container";
+
+  /**
+   * How long a task waits.
+   *
+   * @param prepare for an Engine that does not answer, {@link #PREPARE_LIMIT}
+   * @param exitCode for the exit code of a process that is gone, {@link #EXIT_CODE_LIMIT}
+   * @param poll for an event, before it looks after its process, {@link EnginePolls#MILLIS}
+   */
+  record Limits(Duration prepare, Duration exitCode, Duration poll) {
+    static final Limits ORDINARY =
+        new Limits(PREPARE_LIMIT, EXIT_CODE_LIMIT, Duration.ofMillis(EnginePolls.MILLIS));
+  }
+
+  private final ContainerFile file;
+  private final EngineContainers engine;
+  private final Limits limits;
+  private final EnginePolls polls = new EnginePolls();
+  private final Thread thread;
+
+  /** Decides when the running container is ready; used by the task's thread only. */
+  private @Nullable Readiness readiness;
+
+  /** When the process was found gone without an exit code; used by the task's thread only. */
+  private @Nullable Long lostNanos;
+
+  // Guarded by this.
+  private boolean launched;
+  private boolean hasEvent;
+  private boolean endsUnhealthy;
+  private boolean closed;
+
+  ContainerTask(
+      StoredTask stored,
+      ContainerFile file,
+      EngineContainers engine,
+      TaskStatus.Listener listener,
+      Limits limits) {
+    super(stored, listener);
+    this.file = file;
+    this.engine = engine;
+    this.limits = limits;
+    this.thread = Thread.ofVirtual().name("container-" + stored.task().id()).unstarted(this::run);
+  }
+
+  void begin() {
+    thread.start();
+  }
+
+  /** The network namespace of the container's first process, while that runs. */
+  synchronized @Nullable Path netns() {
+    Integer pid = stored().pid();
+    boolean there = stored().phase() == Phase.STARTING || stored().phase() == Phase.RUNNING;
+    return there && pid != null && stored().isProcessAlive()
+        ? Path.of("/proc/" + pid + "/ns/net")
+        : null;
+  }
+
+  /** Lets the container start: the task's port in the switch exists. */
+  @Override
+  public synchronized void launch() {
+    launched = true;
+    notifyAll();
+  }
+
+  /** Asks the Engine for the container's state soon, after an event. */
+  synchronized void look() {
+    hasEvent = true;
+    notifyAll();
+  }
+
+  private synchronized void clearEvent() {
+    hasEvent = false;
+  }
+
+  private void run() {
+    try {
+      if (stored().phase().compareTo(Phase.STARTING) < 0) {
+        prepare();
+        awaitLaunch();
+        startIfUntouched();
+      }
+      while (isActive()) {
+        follow();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // closed, or stopped before it started
+    } catch (RuntimeException e) {
+      Failures.record("task " + task().name(), e);
+      end(Phase.FAILED, "internal error, see the meshd log", null);
+    }
+  }
+
+  private synchronized boolean isActive() {
+    return !closed && !stored().phase().terminal();
+  }
+
+  private void prepare() throws InterruptedException {
+    // A restarted daemon prepares the task again, and replaces its container.
+    advance(stored().to(Phase.PREPARING, "preparing", null));
+    LongAdder pulling = new LongAdder();
+    Long failing = null;
+    while (isActive()) {
+      clearEvent();
+      try {
+        String id = engine.create(task(), pulling::add);
+        advance(stored().withContainer(id));
+        return;
+      } catch (RefusedException e) {
+        reject(e);
+        return;
+      } catch (IOException e) {
+        long now = System.nanoTime() - pulling.sum(); // a clock that stands still during pulls
+        failing = Objects.requireNonNullElse(failing, now);
+        // An interrupt by close() is no error of the Engine: the next daemon goes on.
+        if (isActive() && now - failing >= limits.prepare().toNanos()) {
+          reject(e);
+          return;
+        }
+        var _ = pause(RETRY_MILLIS);
+      }
+    }
+  }
+
+  private synchronized void awaitLaunch() throws InterruptedException {
+    while (isActive() && !launched) {
+      wait();
+    }
+    if (isActive() && !isStopping()) {
+      change(stored().to(Phase.STARTING, "starting", null));
+    }
+  }
+
+  /** Starts the new container without asking for its state, unless it has had an event. */
+  private void startIfUntouched() {
+    synchronized (this) {
+      if (!isActive() || isStopping() || hasEvent) {
+        return;
+      }
+    }
+    try {
+      start(Objects.requireNonNull(stored().containerId()));
+    } catch (IOException e) {
+      LOG.debug("task {}: {}", task().id(), e.toString()); // follow() tries again
+    }
+  }
+
+  /** Asks the Engine for the container's state once, acts on it, and waits for the next time. */
+  private void follow() throws InterruptedException {
+    clearEvent();
+    String id = Objects.requireNonNull(stored().containerId());
+    ContainerState container;
+    try {
+      container = engine.inspect(id);
+      if (container != null && id.equals(task().name())) {
+        adopt(container);
+        return;
+      }
+      if (container != null && container.fresh() && !isStopping()) {
+        start(id);
+        return;
+      }
+    } catch (IOException e) {
+      LOG.debug("task {}: {}", task().id(), e.toString());
+      findLost();
+      var _ = pause(RETRY_MILLIS);
+      return;
+    }
+    if (container == null) {
+      end(Phase.FAILED, "No such container: " + task().name(), null);
+    } else if (container.fresh()) {
+      end(Phase.SHUTDOWN, null, null);
+    } else if (!container.runs()) {
+      ended(container);
+    } else if (stored().phase() == Phase.STARTING) {
+      onProcess(container);
+      if (stored().phase() == Phase.RUNNING) {
+        awaitNews();
+      }
+    } else {
+      watch(container);
+      awaitNews();
+    }
+  }
+
+  private void awaitNews() throws InterruptedException {
+    while (pause(limits.poll().toMillis()) && !polls.due(stored())) {
+      // nothing has happened to the container
+    }
+  }
+
+  /** Continues with the container of a task whose file was corrupt. */
+  private synchronized void adopt(ContainerState container) {
+    change(stored().withContainer(container.id()));
+    if (container.fresh()) { // it may lack networks
+      end(Phase.FAILED, NOT_STARTED + "the task's file was corrupt", null);
+    }
+  }
+
+  private void start(String id) throws IOException {
+    try {
+      engine.start(id);
+    } catch (RefusedException e) {
+      end(Phase.FAILED, NOT_STARTED + messageOf(e), null);
+    }
+  }
+
+  /** Reports the task as running once it is healthy, or listens on its published ports. */
+  private void onProcess(ContainerState container) throws InterruptedException {
+    synchronized (this) {
+      Integer pid = stored().pid();
+      if (pid == null || pid != container.pid()) {
+        StoredTask started =
+            stored()
+                .withHostPorts(PortBindings.reported(task().hostPorts(), container.ports()))
+                .withImage(container.imageId())
+                .withProcess(container.pid());
+        boolean ready = container.health().isEmpty() && task().awaitedPorts().isEmpty();
+        change(ready && !isStopping() ? started.running(container.pid()) : started);
+      }
+    }
+    if (!container.health().isEmpty()) {
+      if (container.health().equals("healthy")) {
+        running(container.pid());
+      } else {
+        watch(container);
+        var _ = pause(limits.poll().toMillis());
+      }
+    } else if (listens(container.pid())) {
+      running(container.pid());
+    }
+  }
+
+  /**
+   * Waits until the task listens on its published ports, and reports on which it does; false if
+   * something else happens.
+   */
+  private boolean listens(int pid) throws InterruptedException {
+    if (task().awaitedPorts().isEmpty()) {
+      return true;
+    }
+    if (readiness == null) {
+      readiness = new Readiness(task());
+    }
+    try {
+      for (TaskSockets now = TaskSockets.of(pid); !readiness.over(now); now = TaskSockets.of(pid)) {
+        reportPorts(pid, readiness, now);
+        var _ = pause(Readiness.POLL_INTERVAL.toMillis());
+        synchronized (this) {
+          if (hasEvent || isStopping() || closed) {
+            return false;
+          }
+        }
+      }
+      return true;
+    } catch (IOException _) {
+      return false; // its process is gone; the Engine reports that
+    }
+  }
+
+  /** Ends a running task whose container is unhealthy, or was restarted by another program. */
+  private synchronized void watch(ContainerState container) {
+    Integer pid = stored().pid();
+    if (stored().phase() == Phase.RUNNING
+        && (pid == null || pid != container.pid())
+        && !isStopping()) {
+      Thread.ofVirtual().name("container-restarted").start(() -> stopQuietly());
+      end(Phase.FAILED, "task: container was restarted outside meshd", null);
+      return;
+    }
+    boolean unhealthy = container.health().equals("unhealthy") || stored().isUnhealthy();
+    if (unhealthy && !endsUnhealthy && !isStopping()) {
+      endsUnhealthy = true;
+      change(stored().unhealthy());
+      Thread.ofVirtual().name("container-unhealthy").start(() -> shutDown(UNHEALTHY_DELAY));
+    }
+  }
+
+  /** Ends the task if its process is gone; used while the Engine does not answer. */
+  private void findLost() {
+    StoredTask now = stored();
+    DesiredContainer container = now.task().container();
+    boolean waits = !now.stopRequested() && container != null && container.needsExitCode();
+    if (lostNanos == null && now.runs() && !now.isProcessAlive()) {
+      lostNanos = System.nanoTime();
+      if (waits) {
+        change(now.withoutProcess());
+      }
+    }
+    if (lostNanos != null
+        && (!waits || System.nanoTime() - lostNanos >= limits.exitCode().toNanos())) {
+      end(Phase.FAILED, "task: process no longer exists", null);
+    }
+  }
+
+  private synchronized void ended(ContainerState container) {
+    int code = container.exitCode();
+    if (stored().stopRequested()) {
+      end(Phase.SHUTDOWN, null, code);
+    } else if (stored().isUnhealthy()) {
+      end(Phase.FAILED, "task: non-zero exit (" + code + "): " + UNHEALTHY, code);
+    } else if (!container.error().isEmpty()) {
+      end(Phase.FAILED, NOT_STARTED + container.error(), code);
+    } else if (code == 0) {
+      end(Phase.COMPLETE, null, code);
+    } else {
+      end(Phase.FAILED, "task: non-zero exit (" + code + ")", code);
+    }
+  }
+
+  private synchronized void end(Phase how, @Nullable String error, @Nullable Integer code) {
+    if (stored().phase().terminal()) {
+      return;
+    }
+    String message =
+        switch (how) {
+          case SHUTDOWN -> "shutdown";
+          case COMPLETE -> "finished";
+          default ->
+              stored().phase() == Phase.STARTING && stored().openPorts() == null
+                  ? "starting"
+                  : "started";
+        };
+    if (stored().stopRequested()) {
+      change(stored().ended(Phase.SHUTDOWN, "shutdown", null, code));
+    } else if (file.interrupted()) {
+      change(stored().ended(Phase.FAILED, "started", INTERRUPTED, code));
+    } else {
+      change(stored().ended(how, message, error, code));
+    }
+  }
+
+  @Override
+  public synchronized void stop() {
+    if (closed || !beginStop()) {
+      return;
+    }
+    if (stored().phase().compareTo(Phase.STARTING) < 0) {
+      thread.interrupt();
+      end(Phase.SHUTDOWN, null, null);
+    } else {
+      Thread.ofVirtual().name("container-stop").start(() -> shutDown(Duration.ZERO));
+    }
+  }
+
+  private void stopQuietly() {
+    try {
+      engine.stop(Objects.requireNonNull(stored().containerId()), Duration.ZERO);
+    } catch (IOException e) {
+      LOG.debug("cannot stop task {}: {}", task().id(), e.toString());
+    }
+  }
+
+  private void shutDown(Duration delay) {
+    String id = Objects.requireNonNull(stored().containerId());
+    Duration grace = Duration.ofNanos(task().stopGraceNanos());
+    try {
+      Thread.sleep(delay);
+      while (isActive()) {
+        try {
+          engine.stop(id, grace);
+          look();
+          return;
+        } catch (IOException e) {
+          LOG.debug("cannot stop task {}: {}", task().id(), e.toString());
+          Thread.sleep(RETRY_MILLIS);
+        }
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Notes that the task's ports in the switch are gone. */
+  synchronized void release() {
+    if (stored().phase().terminal() && stored().devices()) {
+      keep(stored().withoutDevices());
+    }
+  }
+
+  /** Stops watching the container, which runs on. */
+  synchronized void close() {
+    closed = true;
+    thread.interrupt();
+    notifyAll();
+  }
+
+  /** Waits for an event; true if the time was up without one. */
+  private synchronized boolean pause(long millis) throws InterruptedException {
+    long until = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
+    while (!hasEvent && !closed) {
+      long left = until - System.nanoTime();
+      if (left <= 0) {
+        return true;
+      }
+      TimeUnit.NANOSECONDS.timedWait(this, left);
+    }
+    return false;
+  }
+
+  @Override
+  protected void write(StoredTask task) throws IOException {
+    file.write(task);
+  }
+}

@@ -1,0 +1,335 @@
+package io.meshd.daemon.tasks.container;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.api.HostPermissions;
+import io.meshd.api.Networks;
+import io.meshd.daemon.host.linux.ResolvConf;
+import io.meshd.daemon.tasks.engine.Engine;
+import io.meshd.daemon.tasks.runtime.DesiredContainer;
+import io.meshd.daemon.tasks.runtime.DesiredTask;
+import io.meshd.daemon.tasks.runtime.HostPort;
+import io.meshd.daemon.tasks.runtime.PayloadFolders;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Creates, starts, stops and inspects the containers of tasks. Every call blocks. After a {@link
+ * RefusedException} another try would fail too; after any other error it may succeed.
+ */
+final class EngineContainers {
+  private static final Logger LOG = LoggerFactory.getLogger(EngineContainers.class);
+
+  private static final Duration BESIDE_GRACE = Duration.ofSeconds(30);
+
+  /**
+   * How long the Engine may take to create a container. Before it answers, it copies the image's
+   * files into new volumes, which may be on another machine.
+   */
+  private static final Duration CREATE_LIMIT = Duration.ofMinutes(30);
+
+  /**
+   * Some Engines never finish a removal; another task, with another name, then replaces this one.
+   */
+  private static final Duration REMOVAL_LIMIT = Duration.ofSeconds(20);
+
+  private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
+
+  /** Containers of a task's earlier runs that stay for their logs. */
+  private static final int KEPT_RUNS = 4;
+
+  private static final int SHORT_ID = 12;
+
+  private final EngineCalls calls;
+  private final EngineNetworks networks;
+  private final EngineImages images;
+  private final Function<String, @Nullable String> registryAuth;
+  private final PayloadFolders payloads;
+  private final SwarmSocket swarm;
+  private final HostPermissions permissions;
+
+  /**
+   * @param registryAuth finds the registry credentials for a task's image, by the task's ID
+   * @param payloads writes the tasks' secrets and configs
+   * @param swarm for containers that mount the Engine's socket
+   */
+  EngineContainers(
+      Engine engine,
+      Function<String, @Nullable String> registryAuth,
+      PayloadFolders payloads,
+      SwarmSocket swarm,
+      HostPermissions permissions) {
+    this.permissions = permissions;
+    this.swarm = swarm;
+    this.payloads = payloads;
+    this.registryAuth = registryAuth;
+    this.calls = new EngineCalls(engine);
+    this.networks = new EngineNetworks(calls);
+    this.images = new EngineImages(calls);
+  }
+
+  /**
+   * The state of a container.
+   *
+   * @param imageId sha256:...
+   * @param status created, running, paused, restarting, removing, exited, dead
+   * @param error why it could not be started, or empty
+   * @param health starting, healthy, unhealthy; empty without a health check
+   * @param ports of the node that lead to the container
+   */
+  record ContainerState(
+      String id,
+      String imageId,
+      String status,
+      int pid,
+      int exitCode,
+      String error,
+      String health,
+      List<HostPort> ports) {
+    boolean runs() {
+      return pid > 0
+          && (status.equals("running") || status.equals("paused") || status.equals("restarting"));
+    }
+
+    boolean fresh() {
+      return status.equals("created");
+    }
+  }
+
+  /**
+   * Makes the task's container, with image, networks and files. Removes containers of earlier
+   * attempts.
+   *
+   * @param pulling gets the duration of the image's pull, see {@link EngineImages#ensure}
+   * @return the container's ID
+   */
+  String create(DesiredTask task, LongConsumer pulling) throws IOException {
+    DesiredContainer asked = swarm.mountedBy(Objects.requireNonNull(task.container()));
+    Map<String, Object> hostAccess =
+        HostAccessConfig.of(asked.spec().containerSpec().host(), permissions);
+    List<PayloadFolders.Binding> files = payloads.write(task.id());
+    if (files.isEmpty() && asked.hasPayloads()) {
+      // After a crash or a change of role, the node's state can be older than the task for a while.
+      throw new IOException("this node has not received the task's secrets and configs yet");
+    }
+    DesiredContainer container = asked.with(files);
+    images.ensureAll(container, registryAuth.apply(task.id()), pulling);
+    List<String> names = new ArrayList<>();
+    for (DesiredContainer.Network network : container.networks()) {
+      names.add(networks.ensure(network));
+    }
+    for (Map.Entry<String, Networks.CreateRequest> network : container.nodeLocal().entrySet()) {
+      networks.ensure(network.getKey(), network.getValue());
+      names.add(network.getValue().name());
+    }
+    CreateRequest request = new CreateRequest(task, container, ResolvConf.read(ResolvConf.HOST));
+    String id = make(task, request.body(names.isEmpty() ? null : names.getFirst(), hostAccess));
+    for (int i = 1; i < names.size(); i++) {
+      var _ =
+          calls.post(
+              "/networks/" + EngineCalls.encoded(names.get(i)) + "/connect",
+              Map.of("Container", id, "EndpointConfig", request.endpoint(i)));
+    }
+    return id;
+  }
+
+  /**
+   * Makes a container in place of those of earlier attempts and runs. The Engine may still be
+   * making or removing an earlier one, for example since before meshd was restarted. A container
+   * can be removed only when its volumes are filled, and not twice at the same time.
+   */
+  private String make(DesiredTask task, Map<String, Object> body) throws IOException {
+    String path = "/containers/create?name=" + EngineCalls.encoded(task.name());
+    long begin = System.nanoTime();
+    for (boolean first = true; ; first = false) {
+      try {
+        if (!first) { // most tasks have no earlier container
+          clearName(task);
+        }
+        JsonNode created = calls.post(path, body, CREATE_LIMIT);
+        // For example about a limit that the kernel does not support.
+        created
+            .path("Warnings")
+            .forEach(warning -> LOG.warn("task {}: {}", task.name(), warning.asText()));
+        return created.path("Id").asText();
+      } catch (RefusedException e) {
+        Duration patience =
+            e.nameTaken() ? CREATE_LIMIT : e.alreadyRemoving() ? REMOVAL_LIMIT : Duration.ZERO;
+        if (System.nanoTime() - begin >= patience.toNanos()) {
+          throw e;
+        }
+      }
+      try {
+        Thread.sleep(first ? Duration.ZERO : RETRY_INTERVAL);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new InterruptedIOException("the task is being stopped");
+      }
+    }
+  }
+
+  /**
+   * Removes containers of earlier attempts, and renames that of the last run. While the cluster has
+   * no leader, a task that ends runs again as the same task.
+   */
+  private void clearName(DesiredTask task) throws IOException {
+    int runs = 0;
+    for (JsonNode earlier : listed(CreateRequest.LABEL + "=" + task.id())) {
+      String id = earlier.path("Id").asText();
+      if (!hasRun(earlier) || ++runs > KEPT_RUNS) {
+        remove(id);
+      } else if (earlier.path("Names").path(0).asText().equals("/" + task.name())) {
+        String name = id.substring(0, Math.min(SHORT_ID, id.length())) + "." + task.name();
+        var _ = calls.post("/containers/" + id + "/rename?name=" + EngineCalls.encoded(name), null);
+      }
+    }
+  }
+
+  private static boolean hasRun(JsonNode container) {
+    return container.path("State").asText().equals("exited");
+  }
+
+  /**
+   * The containers in which a task ran before, the oldest first.
+   *
+   * @param present ID of the task's container, which is left out, or null
+   */
+  List<String> earlierRuns(String taskId, @Nullable String present) throws IOException {
+    List<String> runs = new ArrayList<>();
+    for (JsonNode container : listed(CreateRequest.LABEL + "=" + taskId)) {
+      String id = container.path("Id").asText();
+      if (hasRun(container) && !id.equals(present)) {
+        runs.addFirst(id);
+      }
+    }
+    return runs;
+  }
+
+  void start(String id) throws IOException {
+    var _ = calls.post("/containers/" + id + "/start", null);
+  }
+
+  /** Stops a container: stop signal, grace period, SIGKILL. Returns when it has ended. */
+  void stop(String id, Duration grace) throws IOException {
+    long seconds = (grace.toMillis() + 999) / 1000;
+    try {
+      var _ =
+          calls.post("/containers/" + id + "/stop?t=" + seconds, null, grace.plus(BESIDE_GRACE));
+    } catch (RefusedException e) {
+      if (!e.notFound()) {
+        throw e;
+      }
+    }
+  }
+
+  /** Reads a container's state; null if there is no such container. */
+  @Nullable ContainerState inspect(String id) throws IOException {
+    JsonNode found;
+    try {
+      found = calls.get("/containers/" + id + "/json");
+    } catch (RefusedException e) {
+      if (e.notFound()) {
+        return null;
+      }
+      throw e;
+    }
+    JsonNode state = found.path("State");
+    String health = state.path("Health").path("Status").asText("");
+    return new ContainerState(
+        found.path("Id").asText(),
+        found.path("Image").asText(),
+        state.path("Status").asText(),
+        state.path("Pid").asInt(),
+        state.path("ExitCode").asInt(),
+        state.path("Error").asText(""),
+        health.equals("none") ? "" : health,
+        ports(found.path("NetworkSettings").path("Ports")));
+  }
+
+  /** Parses {@code {"80/tcp": [{"HostIp": "0.0.0.0", "HostPort": "32768"}, ...]}}, without IPv6. */
+  private static List<HostPort> ports(JsonNode all) {
+    List<HostPort> ports = new ArrayList<>();
+    all.properties()
+        .forEach(
+            entry -> {
+              String[] target = entry.getKey().split("/", 2);
+              for (JsonNode binding : entry.getValue()) {
+                String ip = binding.path("HostIp").asText();
+                if (!ip.contains(":")) {
+                  ports.add(
+                      new HostPort(
+                          target[1],
+                          ip.isEmpty() || ip.equals("0.0.0.0") ? null : ip,
+                          binding.path("HostPort").asInt(),
+                          Integer.parseInt(target[0])));
+                }
+              }
+            });
+    return ports;
+  }
+
+  /** Removes a container, even a running one, with its anonymous volumes. */
+  void remove(String id) throws IOException {
+    try {
+      calls.delete("/containers/" + id + "?force=true&v=true");
+    } catch (RefusedException e) {
+      if (!e.notFound()) {
+        throw e;
+      }
+    }
+  }
+
+  /** All containers of this runtime, including ended ones: container ID to task ID. */
+  Map<String, String> all() throws IOException {
+    Map<String, String> all = new LinkedHashMap<>();
+    for (JsonNode container : listed(CreateRequest.LABEL)) {
+      all.put(container.path("Id").asText(), taskOf(container));
+    }
+    return all;
+  }
+
+  /** The Engine's records of the tasks' containers with a label, the newest first. */
+  private List<JsonNode> listed(String label) throws IOException {
+    List<JsonNode> found = new ArrayList<>();
+    String query =
+        "/containers/json?all=true&filters=" + Engine.query(Map.of("label", List.of(label)));
+    for (JsonNode container : calls.get(query)) {
+      if (isNamedAfter(container, taskOf(container))) {
+        found.add(container);
+      }
+    }
+    return found;
+  }
+
+  private static String taskOf(JsonNode container) {
+    return container.path("Labels").path(CreateRequest.LABEL).asText();
+  }
+
+  /**
+   * Whether the container has a task's name. An image that a user made of a task's container
+   * ({@code docker commit}) has its labels, and so has each container that the user runs from that
+   * image.
+   */
+  private static boolean isNamedAfter(JsonNode container, String task) {
+    for (JsonNode name : container.path("Names")) {
+      if (name.asText().endsWith("." + task)) {
+        return true;
+      }
+    }
+    return container.path("Names").isEmpty(); // half removed: the Engine frees the name first
+  }
+
+  EngineNetworks networks() {
+    return networks;
+  }
+}

@@ -1,0 +1,202 @@
+package io.meshd.daemon.tasks.plugin;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.daemon.http.ApiException;
+import io.meshd.daemon.tasks.engine.Engine;
+import io.meshd.daemon.tasks.engine.EngineAnswer;
+import io.meshd.dataplane.sys.thread.Supervisor;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Starts containers that the Engine could not start because the cluster had no address for them, or
+ * because meshd did not run. When dockerd starts, it tries once to start each container with a
+ * restart policy, and so it does when such a container ends. The cluster may have no leader at that
+ * time: after a power cut of all nodes, or while the only manager restarts. With Docker Swarm,
+ * dockerd waits for its own part of the cluster. The plugin could only delay its answer, and
+ * dockerd's own start with it.
+ */
+final class MissedStarts implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(MissedStarts.class);
+
+  /** Begins the plugin's errors that end by themselves. dockerd keeps them with the container. */
+  static final String NOT_READY = "meshd is not ready: ";
+
+  /**
+   * Parts of dockerd's errors while meshd does not run: before meshd's first start, and after it
+   * (moby, plugin/store.go and pkg/plugins/client.go).
+   */
+  private static final List<String> NO_PLUGIN =
+      List.of("plugin \"meshd\" not found", "plugins/meshd.sock: connect: ");
+
+  private static final Set<String> POLICIES = Set.of("always", "unless-stopped", "on-failure");
+  private static final String SHARED = "container:";
+  private static final int MAX_ATTEMPTS = 3;
+  private static final Duration START_LIMIT = Duration.ofMinutes(1);
+  private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
+
+  private final Engine engine;
+  private final OverlayLookup overlays;
+  private final ClusterCalls cluster;
+
+  // Guarded by this.
+  private Thread thread = Thread.ofVirtual().unstarted(() -> {});
+  private boolean wanted;
+  private boolean refused;
+  private boolean running;
+  private boolean closed;
+
+  MissedStarts(Engine engine, OverlayLookup overlays, ClusterCalls cluster) {
+    this.engine = engine;
+    this.overlays = overlays;
+    this.cluster = cluster;
+  }
+
+  /** To be called when the Engine answers: then it has tried to start all its containers. */
+  synchronized void repeat() {
+    wanted = true;
+    if (!running && !closed) {
+      running = true;
+      thread = Thread.ofVirtual().name("missed-starts").start(Supervisor.restarting(this::run));
+    }
+  }
+
+  /**
+   * To be called when the plugin refuses a call: dockerd does not try again to start the container.
+   *
+   * @param reason the error that dockerd gets
+   */
+  synchronized void refused(String reason) {
+    if (reason.contains(NOT_READY)) {
+      refused = true;
+      repeat();
+    }
+  }
+
+  /**
+   * Takes the request for another round. False if there is none: the thread must end then, because
+   * {@link #repeat} starts a new one.
+   */
+  private synchronized boolean isWanted() {
+    running = wanted;
+    wanted = false;
+    return running;
+  }
+
+  private synchronized boolean wasRefused() {
+    boolean was = refused;
+    refused = false;
+    return was;
+  }
+
+  private void run() {
+    try {
+      while (isWanted()) {
+        try {
+          startMissed();
+        } catch (IOException | RuntimeException e) {
+          LOG.info(
+              "cannot start the containers that were waiting for a meshd network: {}",
+              e.getMessage());
+        }
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // closed
+    }
+  }
+
+  private void startMissed() throws IOException, InterruptedException {
+    // After a refusal, dockerd may not have recorded the error with the container yet.
+    if (!wasRefused() && missed().isEmpty()) {
+      return;
+    }
+    overlays.awaitState();
+    while (!cluster.answers()) {
+      Thread.sleep(RETRY_INTERVAL);
+    }
+    for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+      Thread.sleep(RETRY_INTERVAL);
+      for (JsonNode container : missed()) {
+        start(engine, container);
+      }
+    }
+  }
+
+  private List<JsonNode> missed() throws IOException {
+    return exited(engine, MissedStarts::isMissed);
+  }
+
+  private static List<JsonNode> exited(Engine engine, Predicate<JsonNode> wanted)
+      throws IOException {
+    String query =
+        "/containers/json?all=true&filters=" + Engine.query(Map.of("status", List.of("exited")));
+    List<JsonNode> missed = new ArrayList<>();
+    for (JsonNode listed : engine.document(query)) {
+      JsonNode container = engine.find("/containers/" + listed.path("Id").asText() + "/json");
+      if (container != null && wanted.test(container)) {
+        missed.add(container);
+      }
+    }
+    return missed;
+  }
+
+  private static boolean isMissed(JsonNode container) {
+    return failedWith(
+        container,
+        error -> error.contains(NOT_READY) || NO_PLUGIN.stream().anyMatch(error::contains));
+  }
+
+  /**
+   * Whether a container has a restart policy, and its last start failed with such an error. One
+   * that somebody stopped has no error, because a successful start clears it.
+   */
+  static boolean failedWith(JsonNode container, Predicate<String> error) {
+    return container.path("State").path("Status").asText().equals("exited")
+        && error.test(container.path("State").path("Error").asText())
+        && POLICIES.contains(
+            container.path("HostConfig").path("RestartPolicy").path("Name").asText());
+  }
+
+  /** Starts a container, and then the sidecars that could not start without it. */
+  static void start(Engine engine, JsonNode container) throws IOException {
+    String name = container.path("Name").asText().replace("/", "");
+    String path = "/containers/" + container.path("Id").asText() + "/start";
+    try (EngineAnswer answer = engine.ask("POST", path, null, Map.of(), START_LIMIT)) {
+      var _ = answer.json();
+      LOG.info("started container {}, which was waiting for an address on a meshd network", name);
+    } catch (ApiException e) {
+      LOG.warn("cannot start container {}: {}", name, e.text());
+      return;
+    }
+    for (JsonNode sidecar : exited(engine, other -> waitsFor(other, container))) {
+      start(engine, sidecar);
+    }
+  }
+
+  /** Whether a container failed to join a namespace of another, because that was not running. */
+  private static boolean waitsFor(JsonNode sidecar, JsonNode owner) {
+    return failedWith(sidecar, error -> error.contains("running"))
+        && Stream.of("NetworkMode", "PidMode", "IpcMode")
+            .map(key -> sidecar.path("HostConfig").path(key).asText())
+            .filter(mode -> mode.startsWith(SHARED))
+            .map(mode -> mode.substring(SHARED.length()))
+            .anyMatch(
+                reference ->
+                    owner.path("Id").asText().startsWith(reference)
+                        || owner.path("Name").asText().equals("/" + reference));
+  }
+
+  @Override
+  public synchronized void close() {
+    closed = true;
+    thread.interrupt();
+  }
+}

@@ -1,0 +1,113 @@
+package io.meshd.daemon.tasks.plugin;
+
+import io.meshd.daemon.tasks.engine.Engine;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Answers Docker in place of {@link NetworkPlugin} while the node is in no cluster or waits for its
+ * address. dockerd retries each call to a missing plugin for 15 s, also during its own start.
+ *
+ * <p>Whatever would create something is refused, in words by which {@link MissedStarts} later finds
+ * the container. Removals succeed, and {@link OrphanEndpoints} later catches up with them.
+ */
+public final class StandbyPlugin implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(StandbyPlugin.class);
+
+  private final Engine engine;
+  private final Path socket;
+  private final Path managedFile;
+
+  // Guarded by this.
+  private @Nullable PluginServer server;
+  private @Nullable ManagedPlugin managed;
+
+  /** The paths are those of {@link NetworkPlugin.Locations}. */
+  public StandbyPlugin(Engine engine, Path socket, Path managedFile) {
+    this.engine = engine;
+    this.socket = socket;
+    this.managedFile = managedFile;
+  }
+
+  /** Answers until {@link #close}; can be repeated. Docker shows {@code reason} to its users. */
+  public synchronized void open(String reason) {
+    close();
+    try {
+      server = localDrivers(reason);
+      server.open(socket);
+      managed =
+          new ManagedPlugin(
+              engine,
+              Objects.requireNonNull(socket.getParent()),
+              managedFile,
+              () -> networkDriver(reason, "global", List.of("NetworkDriver")));
+      managed.start();
+    } catch (IOException e) {
+      LOG.warn("cannot serve the Docker network plugin: {}", e.getMessage());
+    }
+  }
+
+  private static PluginServer localDrivers(String reason) {
+    PluginServer server = networkDriver(reason, "local", List.of("NetworkDriver", "IpamDriver"));
+    server.add("IpamDriver.GetCapabilities", Map.of());
+    server.add(
+        "IpamDriver.GetDefaultAddressSpaces",
+        Map.of(
+            "LocalDefaultAddressSpace", IpamDriver.SPACE,
+            "GlobalDefaultAddressSpace", IpamDriver.SPACE));
+    refuse(server, reason, "IpamDriver.RequestPool", "IpamDriver.RequestAddress");
+    server.ignore("IpamDriver.ReleasePool", "IpamDriver.ReleaseAddress");
+    return server;
+  }
+
+  /** dockerd asks for the capabilities only once, so they must be those of the real drivers. */
+  private static PluginServer networkDriver(String reason, String scope, List<String> implemented) {
+    PluginServer server = new PluginServer();
+    server.add("Plugin.Activate", Map.of("Implements", implemented));
+    server.add(
+        "NetworkDriver.GetCapabilities", Map.of("Scope", scope, "ConnectivityScope", "global"));
+    refuse(
+        server,
+        reason,
+        "NetworkDriver.AllocateNetwork",
+        "NetworkDriver.CreateNetwork",
+        "NetworkDriver.CreateEndpoint",
+        "NetworkDriver.Join");
+    server.ignore(
+        "NetworkDriver.FreeNetwork",
+        "NetworkDriver.DeleteNetwork",
+        "NetworkDriver.EndpointOperInfo",
+        "NetworkDriver.Leave",
+        "NetworkDriver.DeleteEndpoint",
+        "NetworkDriver.DiscoverNew",
+        "NetworkDriver.DiscoverDelete",
+        "NetworkDriver.ProgramExternalConnectivity",
+        "NetworkDriver.RevokeExternalConnectivity");
+    return server;
+  }
+
+  private static void refuse(PluginServer server, String reason, String... methods) {
+    String error = MissedStarts.NOT_READY + reason;
+    for (String method : methods) {
+      server.add(method, Map.of("Err", error, "Error", error));
+    }
+  }
+
+  @Override
+  public synchronized void close() {
+    if (managed != null) {
+      managed.close();
+      managed = null;
+    }
+    if (server != null) {
+      server.close();
+      server = null;
+    }
+  }
+}

@@ -1,0 +1,185 @@
+package io.meshd.daemon.tasks.reconcile;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.meshd.api.Containers;
+import io.meshd.api.Json;
+import io.meshd.api.Services;
+import io.meshd.daemon.host.linux.ResolvConf;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NetworkRecord;
+import io.meshd.daemon.state.PayloadKind;
+import io.meshd.daemon.state.PayloadRecord;
+import io.meshd.daemon.state.PayloadReference;
+import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.TaskTemplates;
+import io.meshd.daemon.tasks.runtime.PayloadFolders;
+import io.meshd.daemon.tasks.runtime.PayloadFolders.PayloadFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.Charset;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The secrets and configs of this node's tasks, read from the newest state and made into files.
+ * Some containers also get their resolv.conf here.
+ *
+ * @param state this node's, which includes the payloads of its tasks
+ */
+public record TaskPayloads(Supplier<ClusterState> state) implements PayloadFolders.Source {
+  private static final long READABLE = 0444;
+
+  /** Docker's name server in a container. */
+  private static final String DOCKER_DNS = "127.0.0.11";
+
+  @Override
+  public List<PayloadFile> of(String taskId) throws IOException {
+    ClusterState now = state.get();
+    TaskRecord task = now.tasks().get(taskId);
+    List<PayloadFile> files = new ArrayList<>();
+    if (task != null) {
+      for (PayloadReference reference : PayloadReference.of(task.spec())) {
+        byte[] content = content(payload(reference, now), task, now);
+        files.add(file(reference, () -> content));
+      }
+      String resolvConf = resolvConf(task, now);
+      if (resolvConf != null && files.stream().noneMatch(f -> f.target().equals(ResolvConf.HOST))) {
+        files.add(
+            new PayloadFile(
+                ResolvConf.HOST, 0, 0, (int) READABLE, () -> resolvConf.getBytes(UTF_8)));
+      }
+    }
+    return files;
+  }
+
+  /**
+   * The resolv.conf of a container on an overlay that asks for the option {@code ndots}, else null.
+   * Docker itself must not see that option, see {@code containers.CreateRequest}.
+   */
+  private static @Nullable String resolvConf(TaskRecord task, ClusterState state)
+      throws IOException {
+    Services.ContainerSpec spec = task.spec().containerSpec();
+    Containers.DnsConfig dns =
+        Json.MAPPER.convertValue(spec.dnsConfig(), Containers.DnsConfig.class);
+    if (dns == null
+        || dns.options() == null
+        || dns.options().stream().noneMatch(option -> option.startsWith(ResolvConf.NDOTS))
+        || Services.TaskSpec.PROCESS.equals(task.spec().runtime())
+        || task.attachments().stream().allMatch(a -> isIngress(a.networkId(), state))
+        || mounts(spec, ResolvConf.HOST)) {
+      return null;
+    }
+    List<String> search =
+        dns.search() == null || dns.search().isEmpty()
+            ? ResolvConf.read(ResolvConf.HOST).search()
+            : dns.search();
+    return new ResolvConf(List.of(DOCKER_DNS), search, dns.options()).text();
+  }
+
+  private static boolean isIngress(String networkId, ClusterState state) {
+    NetworkRecord network = state.networks().get(networkId);
+    return network != null && network.ingress();
+  }
+
+  private static boolean mounts(Services.ContainerSpec spec, Path target) {
+    return spec.mounts() != null
+        && spec.mounts().stream().anyMatch(mount -> target.toString().equals(mount.target()));
+  }
+
+  private static PayloadRecord payload(PayloadReference reference, ClusterState state)
+      throws IOException {
+    PayloadRecord payload = state.payloads().records().get(reference.id());
+    if (payload == null) {
+      throw new IOException(reference.kind().noun() + " not found: " + reference.name());
+    }
+    return payload;
+  }
+
+  private static byte[] content(PayloadRecord payload, TaskRecord task, ClusterState state)
+      throws IOException {
+    byte[] content = state.payloads().content(payload);
+    if (payload.template() == null) {
+      return content;
+    }
+    Charset charset = charset(content);
+    Map<String, Map<String, String>> found = found(task, state, charset);
+    try {
+      String filled = new TaskTemplates(task, state).fill(new String(content, charset), found);
+      return filled.getBytes(charset);
+    } catch (IllegalArgumentException e) {
+      String failed = "expanding %s %s failed".formatted(payload.kind().noun(), payload.name());
+      // The exception's message may quote the secret.
+      throw payload.kind() == PayloadKind.SECRET
+          ? new IOException(failed)
+          : new IOException(failed + ": " + e.getMessage(), e);
+    }
+  }
+
+  /** UTF-8, or for other bytes Latin-1, which keeps all of them. */
+  private static Charset charset(byte[] content) {
+    try {
+      var _ = UTF_8.newDecoder().decode(ByteBuffer.wrap(content));
+      return UTF_8;
+    } catch (CharacterCodingException _) {
+      return ISO_8859_1;
+    }
+  }
+
+  /** Values for templates: variables under "env", secrets and configs by their file names. */
+  private static Map<String, Map<String, String>> found(
+      TaskRecord task, ClusterState state, Charset charset) throws IOException {
+    Map<String, String> env = new HashMap<>();
+    List<String> variables = new TaskTemplates(task, state).fill(task.spec()).containerSpec().env();
+    for (String variable : variables == null ? List.<String>of() : variables) {
+      int equals = variable.indexOf('=');
+      if (equals > 0) {
+        env.put(variable.substring(0, equals), variable.substring(equals + 1));
+      }
+    }
+    Map<String, Map<String, String>> found = new HashMap<>();
+    found.put("env", env);
+    for (PayloadKind kind : PayloadKind.values()) {
+      found.put(kind.noun(), new HashMap<>());
+    }
+    for (PayloadReference reference : PayloadReference.of(task.spec())) {
+      byte[] content = state.payloads().content(payload(reference, state));
+      Objects.requireNonNull(found.get(reference.kind().noun()))
+          .put(name(reference), new String(content, charset));
+    }
+    return found;
+  }
+
+  private static String name(PayloadReference reference) {
+    return Objects.requireNonNull(Objects.requireNonNull(reference.file()).name());
+  }
+
+  private static PayloadFile file(PayloadReference reference, Supplier<byte[]> content)
+      throws IOException {
+    Services.ReferenceFile file = Objects.requireNonNull(reference.file());
+    Path folder = Path.of(reference.kind() == PayloadKind.SECRET ? "/run/secrets" : "/");
+    Path target = folder.resolve(name(reference)).normalize();
+    return new PayloadFile(
+        target,
+        number(file.uid(), target),
+        number(file.gid(), target),
+        (int) (Objects.requireNonNullElse(file.mode(), READABLE) & 07777),
+        content);
+  }
+
+  private static int number(@Nullable String id, Path target) throws IOException {
+    try {
+      return id == null || id.isEmpty() ? 0 : Integer.parseInt(id);
+    } catch (NumberFormatException e) {
+      throw new IOException("the owner of %s must be a numeric ID: %s".formatted(target, id), e);
+    }
+  }
+}

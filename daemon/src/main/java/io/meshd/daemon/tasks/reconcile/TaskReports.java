@@ -1,0 +1,250 @@
+package io.meshd.daemon.tasks.reconcile;
+
+import io.meshd.api.Json;
+import io.meshd.api.Services.PortConfig;
+import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.TaskState;
+import io.meshd.daemon.tasks.runtime.HostPort;
+import io.meshd.daemon.tasks.runtime.TaskStatus;
+import io.meshd.dataplane.sys.thread.Supervisor;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SequencedMap;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reports the tasks' status to the leader: the newest status of each task, in batches, repeated
+ * until a leader accepts them. Each report is a change of the cluster's state that all nodes
+ * receive, so the steps before RUNNING wait a moment: most tasks run before that is over, and their
+ * steps are never sent.
+ *
+ * <p>While many tasks of the node are starting, it reports at each whole second of the clock, so
+ * that the reports of all such nodes become one change. Ends and open ports never wait, and other
+ * nodes learn from gossip that a task runs.
+ */
+public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(TaskReports.class);
+  private static final long RETRY_MILLIS = 1000;
+
+  /** How long a step before RUNNING waits for the next one. */
+  private static final Duration STEP = Duration.ofMillis(250);
+
+  /** From so many starting tasks on, reports wait for the next {@link #TICK}. */
+  static final int MANY = 5;
+
+  private static final Duration TICK = Duration.ofSeconds(1);
+
+  /** Well below the limit of a request's body. */
+  private static final int BATCH_BYTES = 1 << 20;
+
+  /** Longer than managers need to elect another leader. */
+  private static final long NO_LEADER_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /** Sends reports; blocks until they are in the state. */
+  @FunctionalInterface
+  public interface Sink {
+    /**
+     * @throws IOException when no leader took them; they are sent again
+     */
+    void report(List<Command.Report> reports) throws IOException, InterruptedException;
+  }
+
+  private final Sink sink;
+  private final Duration step;
+  private final Duration tick;
+  private final Thread thread;
+
+  // Guarded by this.
+  private final SequencedMap<String, TaskRecord.Status> waiting = new LinkedHashMap<>();
+  private final Set<String> starting = new HashSet<>();
+  private Runnable changed = () -> {};
+  private boolean sending;
+  private boolean failing;
+  private long failingSince;
+
+  public TaskReports(Sink sink) {
+    this(sink, STEP, TICK);
+  }
+
+  TaskReports(Sink sink, Duration step, Duration tick) {
+    this.sink = sink;
+    this.step = step;
+    this.tick = tick;
+    this.thread = Thread.ofVirtual().name("task-reports").start(Supervisor.restarting(this::run));
+  }
+
+  @Override
+  public void onStatus(String taskId, TaskStatus status) {
+    Runnable tell;
+    synchronized (this) {
+      if (status.phase().compareTo(TaskStatus.Phase.RUNNING) < 0) {
+        starting.add(taskId);
+      } else {
+        starting.remove(taskId);
+      }
+      waiting.put(taskId, stateOf(status));
+      notifyAll();
+      tell = changed;
+    }
+    if (status.phase() != TaskStatus.Phase.PREPARING) {
+      tell.run();
+    }
+  }
+
+  /** Sets the action to run immediately after a change of a task, except within its preparation. */
+  synchronized void onChange(Runnable action) {
+    changed = action;
+  }
+
+  /** Reports a status again, unless a report of the task is waiting. */
+  synchronized void repeat(String taskId, TaskStatus status) {
+    if (waiting.putIfAbsent(taskId, stateOf(status)) == null) {
+      notifyAll();
+    }
+  }
+
+  /**
+   * Withdraws the report of a task's end, if no leader has accepted reports for a while, so that
+   * the node may restart the task.
+   *
+   * @return false if no such report is waiting, or a leader may have received it
+   */
+  synchronized boolean withdraw(String taskId) {
+    TaskRecord.Status status = waiting.get(taskId);
+    if (status == null
+        || !status.state().terminal()
+        || sending
+        || !failing
+        || System.nanoTime() - failingSince < NO_LEADER_NANOS) {
+      return false;
+    }
+    waiting.remove(taskId);
+    return true;
+  }
+
+  static TaskRecord.Status stateOf(TaskStatus status) {
+    return new TaskRecord.Status(
+            stateOf(status.phase()),
+            status.at().toString(),
+            status.message(),
+            status.err(),
+            status.pid(),
+            status.exitCode(),
+            status.hostPorts().isEmpty()
+                ? null
+                : status.hostPorts().stream().map(TaskReports::portOf).toList(),
+            status.containerId(),
+            status.imageId(),
+            status.openPorts())
+        .abbreviated();
+  }
+
+  static TaskState stateOf(TaskStatus.Phase phase) {
+    return switch (phase) {
+      case ACCEPTED -> TaskState.ACCEPTED;
+      case PREPARING -> TaskState.PREPARING;
+      case STARTING -> TaskState.STARTING;
+      case RUNNING -> TaskState.RUNNING;
+      case COMPLETE -> TaskState.COMPLETE;
+      case SHUTDOWN -> TaskState.SHUTDOWN;
+      case FAILED -> TaskState.FAILED;
+      case REJECTED -> TaskState.REJECTED;
+    };
+  }
+
+  private static PortConfig portOf(HostPort port) {
+    return new PortConfig(
+        null, port.protocol(), port.target(), port.published(), "host", port.hostIp(), null);
+  }
+
+  private void run() {
+    try {
+      for (; ; ) {
+        List<Command.Report> batch = take();
+        try {
+          sink.report(batch);
+          failing(false);
+        } catch (IOException | RuntimeException e) {
+          if (failing(true)) {
+            LOG.warn("cannot report task status to the leader, will retry: {}", e.toString());
+          }
+          putBack(batch).run();
+          Thread.sleep(RETRY_MILLIS);
+        }
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // closed
+    }
+  }
+
+  private synchronized List<Command.Report> take() throws InterruptedException {
+    while (waiting.isEmpty()) {
+      wait();
+    }
+    long pause = starting.size() < MANY ? step.toNanos() : untilTick().toNanos();
+    long until = System.nanoTime() + pause;
+    for (long left = pause; left > 0 && !anyUrgent(); left = until - System.nanoTime()) {
+      TimeUnit.NANOSECONDS.timedWait(this, left);
+    }
+    List<Command.Report> batch = new ArrayList<>();
+    long bytes = 0;
+    while (!waiting.isEmpty() && bytes < BATCH_BYTES) {
+      Map.Entry<String, TaskRecord.Status> next = waiting.pollFirstEntry();
+      batch.add(new Command.Report(next.getKey(), next.getValue()));
+      bytes += Json.bytes(batch.getLast()).length;
+    }
+    sending = true;
+    return batch;
+  }
+
+  private Duration untilTick() {
+    return tick.minusMillis(System.currentTimeMillis() % tick.toMillis());
+  }
+
+  /** Whether others wait for a report: a task has ended, opens a port, or runs as one of few. */
+  private boolean anyUrgent() {
+    for (TaskRecord.Status status : waiting.values()) {
+      if (status.state().terminal()
+          || status.openPorts() != null
+          || (status.state() == TaskState.RUNNING && starting.size() < MANY)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Returns whether the value changed. */
+  private synchronized boolean failing(boolean now) {
+    sending = false;
+    boolean news = failing != now;
+    if (news) {
+      failing = now;
+      failingSince = System.nanoTime();
+    }
+    return news;
+  }
+
+  /**
+   * Puts back reports that have no newer one. Returns the action to run: if a task's end is among
+   * them, {@link #withdraw} may soon apply.
+   */
+  private synchronized Runnable putBack(List<Command.Report> batch) {
+    batch.forEach(report -> waiting.putIfAbsent(report.taskId(), report.status()));
+    boolean ended = waiting.values().stream().anyMatch(status -> status.state().terminal());
+    return ended ? changed : () -> {};
+  }
+
+  @Override
+  public void close() {
+    thread.interrupt();
+  }
+}

@@ -1,0 +1,20 @@
+/**
+ * The interface of a task runtime, and what its implementations, {@code tasks.process} and {@code
+ * docker.containers}, have in common. Must not know the cluster's state or frames.
+ *
+ * <p>RUNNING means ready: a task with published TCP ports is reported as running when it listens on
+ * them, or after ten seconds at the latest.
+ *
+ * <p>A task is drained when an update, a rollback, a scale-down, a drained node or a constraint
+ * ends it while another task of its service runs or starts; the only task of a service gets its
+ * stop signal at once. A draining task gets no new flows, and its open ones continue. The node
+ * waits until no TCP connection has come for a second (five seconds at most), then until the
+ * connections to its listening ports have ended or {@code --stop-grace-period} is over. Then it
+ * sends the stop signal, and the grace period starts again. Tasks of a removed service and tasks
+ * that listen nowhere are not drained, and a grace period of 0 s turns draining off. A restarted
+ * daemon continues an unfinished drain.
+ */
+@NullMarked
+package io.meshd.daemon.tasks.runtime;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,83 @@
+package io.meshd.daemon.network.forwarding;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.meshd.api.Services;
+import io.meshd.daemon.host.link.ReplyRoutes.Port;
+import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.TaskState;
+import io.meshd.daemon.state.TestCluster;
+import io.meshd.daemon.tasks.reconcile.LeaderState;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+class PreservedPortsTest {
+  private final LeaderState cluster = new LeaderState();
+  private final PreservedPorts ports = new PreservedPorts();
+
+  @Test
+  void removedPortStaysWhileResetsAreSent() {
+    publish(port("tcp", 80, "preserve"), port("udp", 53, "preserve"), port("tcp", 81, null));
+    assertEquals(Set.of(new Port("tcp", 80), new Port("udp", 53)), at(0));
+    publish(port("tcp", 80, "snat"), port("udp", 53, "preserve"));
+    assertEquals(Set.of(new Port("tcp", 80), new Port("udp", 53)), at(3));
+    assertEquals(Set.of(new Port("udp", 53)), at(4));
+    publish(port("tcp", 80, "preserve"));
+    assertEquals(Set.of(new Port("tcp", 80), new Port("udp", 53)), at(5));
+    publish();
+    assertEquals(Set.of(), at(9));
+    assertEquals(Set.of(), ports.ofService("another"));
+    assertEquals(Set.of(), ports.ofService(null));
+  }
+
+  @Test
+  void portOfTasksBeforeAnUpdateStaysUntilTheyHaveEnded() {
+    TestCluster updated = TestCluster.of(1);
+    updated.done(TestCluster.createService("web", serving(80)));
+    updated.tasks("web", "n1", "old");
+    updated.done(updated.update("web", serving(8000)));
+    status(updated, "updating", null);
+    ports.update(updated.state(), TimeUnit.SECONDS.toNanos(10));
+    assertEquals(Set.of(new Port("tcp", 80), new Port("tcp", 8000)), ports.ofService("web"));
+    status(updated, "completed", TestCluster.AT);
+    ports.update(updated.state(), TimeUnit.SECONDS.toNanos(20));
+    assertEquals(
+        Set.of(new Port("tcp", 80), new Port("tcp", 8000)), ports.ofService("web"), "it drains");
+    updated.report(TaskState.SHUTDOWN, "old");
+    ports.update(updated.state(), TimeUnit.SECONDS.toNanos(30));
+    assertEquals(Set.of(new Port("tcp", 8000)), ports.ofService("web"));
+  }
+
+  private static Services.ServiceSpec serving(int target) {
+    Services.PortConfig port =
+        new Services.PortConfig(null, "tcp", target, 8080, "ingress", null, "preserve");
+    Services.TaskSpec task = TestCluster.task(List.of("serve", "" + target), null, null, null);
+    return TestCluster.with(TestCluster.with(TestCluster.spec("web", 1), task), null, port);
+  }
+
+  private static void status(TestCluster cluster, String state, @Nullable String completed) {
+    cluster.done(
+        new Command.SetUpdateStatus(
+            TestCluster.AT,
+            "web",
+            new Services.UpdateStatus(state, TestCluster.AT, completed, state)));
+  }
+
+  private void publish(Services.PortConfig... published) {
+    cluster.service("web", published);
+  }
+
+  private Set<Port> at(long seconds) {
+    ports.update(cluster.state(), TimeUnit.SECONDS.toNanos(seconds));
+    return ports.ofService("web");
+  }
+
+  private static Services.PortConfig port(
+      String protocol, int target, @Nullable String clientAddress) {
+    return new Services.PortConfig(
+        null, protocol, target, 8000 + target, "ingress", null, clientAddress);
+  }
+}

@@ -1,0 +1,447 @@
+package io.meshd.daemon.tasks.container;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.meshd.api.HostPermissions;
+import io.meshd.api.Json;
+import io.meshd.api.Services;
+import io.meshd.daemon.http.ApiException;
+import io.meshd.daemon.http.ApiServer;
+import io.meshd.daemon.http.Routes.Access;
+import io.meshd.daemon.tasks.engine.Engine;
+import io.meshd.daemon.tasks.runtime.DesiredContainer;
+import io.meshd.daemon.tasks.runtime.DesiredTask;
+import io.meshd.daemon.tasks.runtime.PayloadFolders;
+import io.meshd.daemon.tasks.runtime.StoredTask;
+import io.meshd.daemon.tasks.runtime.TaskLogs;
+import io.meshd.daemon.tasks.runtime.TaskNames;
+import io.meshd.daemon.tasks.runtime.TaskStatus;
+import io.meshd.daemon.tasks.runtime.TaskStatus.Phase;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A task that is unhealthy, or whose Engine goes away in the midst of its work. */
+@Timeout(300)
+@Tag("root")
+class ContainerTaskTest {
+  private static final Duration PATIENT = Duration.ofMinutes(5);
+
+  @TempDir Path folder;
+
+  private final ApiServer engine =
+      new ApiServer(new ApiServer.Settings(Map.of(), "1.12", "1.41", Duration.ofMinutes(1)));
+
+  @AfterEach
+  void close() throws IOException {
+    engine.close();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"on-failure, 0, COMPLETE", "on-failure, 3, FAILED", "none, 0, COMPLETE"})
+  void engineThatReturnsSaysHowTaskEnded(String restartCondition, int exitCode, Phase end)
+      throws Exception {
+    ContainerTask task = lost(restartCondition);
+    await().until(() -> task.stored().pid() == null);
+    assertEquals(Phase.RUNNING, task.stored().phase());
+    openEngine(() -> Map.of("Status", "exited", "Pid", 0, "ExitCode", exitCode));
+    await().atMost(Duration.ofMinutes(1)).until(() -> task.status().phase().terminal());
+    assertEquals(end, task.stored().phase());
+    assertEquals(Integer.valueOf(exitCode), task.stored().exitCode());
+  }
+
+  @Test
+  void taskThatIsReplacedInAnyCaseEndsAtOnce() throws Exception {
+    ContainerTask task = lost("any");
+    await().atMost(Duration.ofMinutes(1)).until(() -> task.status().phase().terminal());
+    TaskStatus status = task.stored().status();
+    assertEquals(Phase.FAILED, status.phase());
+    assertEquals("task: process no longer exists", status.err());
+    assertNull(status.exitCode());
+  }
+
+  /** After a boot, another process may have the pid. */
+  @Test
+  void processOfAnotherBootIsNotTheTasks() throws Exception {
+    int pid = (int) ProcessHandle.current().pid();
+    StoredTask running = stored("any").withProcess(pid).running(pid);
+    String boot = Objects.requireNonNull(running.process()).bootId();
+    StoredTask earlier =
+        Json.MAPPER.readValue(Json.text(running).replace(boot, "earlier"), StoredTask.class);
+    ContainerTask task = begin(earlier, (_, _) -> {});
+    assertNull(task.netns());
+    await().atMost(Duration.ofMinutes(1)).until(() -> task.status().phase().terminal());
+    assertEquals("task: process no longer exists", task.stored().err());
+  }
+
+  /** An earlier daemon may have begun to end it; the check may succeed again since then. */
+  @ParameterizedTest
+  @CsvSource({"unhealthy, false", "healthy, true"})
+  void unhealthyTaskIsStoppedAfterBalancersKnow(String health, boolean begun) throws Exception {
+    Process process = new ProcessBuilder("sleep", "1000").start();
+    AtomicReference<Map<String, Object>> state =
+        new AtomicReference<>(
+            Map.of(
+                "Status", "running",
+                "Pid", process.pid(),
+                "Health", Map.of("Status", health)));
+    AtomicLong stopped = new AtomicLong();
+    engine
+        .routes()
+        .add(
+            Access.LOCAL,
+            "POST",
+            "/containers/c1/stop",
+            exchange -> {
+              stopped.set(System.nanoTime());
+              state.set(Map.of("Status", "exited", "Pid", 0, "ExitCode", 137));
+              exchange.respond(204, null);
+            });
+    openEngine(state::get);
+    AtomicLong told = new AtomicLong();
+    List<Phase> phases = new CopyOnWriteArrayList<>();
+    try {
+      StoredTask running = stored("any").running((int) process.pid());
+      ContainerTask task =
+          begin(
+              begun ? running.unhealthy() : running,
+              (_, status) -> {
+                told.compareAndSet(0, System.nanoTime());
+                phases.add(status.phase());
+              });
+      await().atMost(Duration.ofMinutes(1)).until(() -> task.status().phase().terminal());
+      assertEquals(
+          "task: non-zero exit (137): dockerexec: unhealthy container", task.stored().err());
+      assertTrue(stopped.get() - told.get() > Duration.ofSeconds(1).toNanos());
+      assertEquals(Phase.RUNNING, phases.getFirst());
+    } finally {
+      process.destroy();
+    }
+  }
+
+  /** When dockerd restarts, its answer to a pull ends without an error. */
+  @Test
+  void imageIsPulledAgainIfEngineEndsDuringPull() throws Exception {
+    AtomicInteger pulls = openEngineWithoutImage(2, () -> Duration.ZERO);
+    ContainerTask task = begin(stored("any"), (_, _) -> {});
+    await().until(() -> "c2".equals(task.stored().containerId()));
+    assertEquals(2, pulls.get());
+    task.close();
+  }
+
+  /** The Engine ends at the end of a pull that takes longer than a task waits for an Engine. */
+  @Test
+  void timeOfPullIsNoTimeWithoutEngine() throws Exception {
+    AtomicInteger seconds = new AtomicInteger(5);
+    AtomicInteger pulls = openEngineWithoutImage(3, () -> Duration.ofSeconds(seconds.get() + 1));
+    ContainerTask task = prepared(Duration.ofSeconds(seconds.get()));
+    // The time between the pulls counts, and on a busy machine it may exceed a short limit.
+    while (task.status().phase().terminal() && seconds.get() < 45) {
+      pulls.set(0);
+      task = prepared(Duration.ofSeconds(seconds.updateAndGet(last -> 3 * last)));
+    }
+    assertNull(task.stored().err());
+    assertEquals(3, pulls.get());
+    task.close();
+  }
+
+  /** A task that has its container, or has waited for an Engine for longer than the limit. */
+  private ContainerTask prepared(Duration limit) throws IOException {
+    ContainerTask task = begin(stored("any"), (_, _) -> {}, limit);
+    await()
+        .atMost(Duration.ofMinutes(3))
+        .until(() -> "c2".equals(task.stored().containerId()) || task.status().phase().terminal());
+    return task;
+  }
+
+  /**
+   * Lets an Engine answer that ends during each pull but the last.
+   *
+   * @param needed number of pulls after which the image is there
+   * @param second duration of the second pull
+   */
+  private AtomicInteger openEngineWithoutImage(int needed, Supplier<Duration> second)
+      throws IOException {
+    AtomicInteger pulls = new AtomicInteger();
+    engine
+        .routes()
+        .add(
+            Access.LOCAL,
+            "GET",
+            "/images/{id}/json",
+            exchange -> {
+              if (pulls.get() < needed) {
+                throw new ApiException(404, "No such image: " + exchange.param("id"));
+              }
+              exchange.respond(200, Map.of());
+            });
+    engine
+        .routes()
+        .add(
+            Access.LOCAL,
+            "POST",
+            "/images/create",
+            exchange -> {
+              long begin = System.nanoTime();
+              long duration = pulls.incrementAndGet() == 2 ? second.get().toNanos() : 0;
+              try (OutputStream out = exchange.stream(200, "application/json")) {
+                do {
+                  out.write("{\"status\":\"Downloading\"}\n".getBytes(StandardCharsets.UTF_8));
+                  Thread.sleep(10); // the pace of the pull's progress lines
+                } while (System.nanoTime() - begin < duration);
+              }
+            });
+    engine
+        .routes()
+        .add(
+            Access.LOCAL,
+            "POST",
+            "/containers/create",
+            exchange -> exchange.respond(201, Map.of("Id", "c2")));
+    answer("/containers/json", () -> List.of());
+    openEngine(() -> Map.of());
+    return pulls;
+  }
+
+  @Test
+  void engineIsAskedRarelyWhileProcessRuns() throws Exception {
+    EnginePolls polls = new EnginePolls();
+    StoredTask running = stored("any").running((int) ProcessHandle.current().pid());
+    assertEquals(10, IntStream.range(0, 60).filter(_ -> polls.due(running)).count());
+    Process ended = new ProcessBuilder("true").start();
+    ended.waitFor();
+    assertTrue(polls.due(stored("any").running((int) ended.pid())));
+  }
+
+  /** A dockerd that stops closes its API first, and then ends its containers without events. */
+  @Test
+  void endIsNoticedSoonAfterEngineHasGone() throws Exception {
+    CountDownLatch listening = new CountDownLatch(1);
+    engine
+        .routes()
+        .add(
+            Access.LOCAL,
+            "GET",
+            "/events",
+            exchange -> {
+              CountDownLatch disconnected = new CountDownLatch(1);
+              exchange.onDisconnect(disconnected::countDown);
+              exchange.stream(200, "application/json")
+                  .write("{}\n".getBytes(StandardCharsets.UTF_8));
+              listening.countDown();
+              disconnected.await();
+            });
+    answer("/containers/json", () -> List.of());
+    answer("/networks", () -> List.of());
+    Process process = new ProcessBuilder("sleep", "1000").start();
+    openEngine(() -> Map.of("Status", "running", "Pid", process.pid()));
+    Path tasks = folder.resolve("tasks");
+    ContainerFile.of(tasks, "task").write(stored("any").running((int) process.pid()));
+    try (ContainerSupervisor supervisor = supervisor(tasks)) {
+      assertTrue(listening.await(60, TimeUnit.SECONDS));
+      engine.close();
+      process.destroy();
+      process.waitFor();
+      // The next check without a sign of the Engine's end would come after minutes.
+      await().until(() -> Objects.requireNonNull(supervisor.status("task")).phase().terminal());
+    } finally {
+      process.destroy();
+    }
+  }
+
+  @Test
+  void corruptFileIsSetAsideAndItsContainerContinues() throws Exception {
+    Map<String, Object> running = Map.of("Status", "running", "Pid", ProcessHandle.current().pid());
+    answer("/containers/job.1.task/json", () -> Map.of("Id", "c1", "State", running));
+    answer("/containers/json", () -> List.of());
+    answer("/networks", () -> List.of());
+    openEngine(() -> running);
+    Path tasks = Files.createDirectories(folder.resolve("tasks"));
+    Path file = Files.createFile(tasks.resolve("task.json"));
+    var specs = new PayloadFolders(folder.resolve("payloads"), _ -> List.of()).specs();
+    specs.keep(stored("any").task());
+    try (ContainerSupervisor supervisor = supervisor(tasks)) {
+      await()
+          .until(() -> Objects.requireNonNull(supervisor.status("task")).phase() == Phase.RUNNING);
+      assertEquals("c1", Objects.requireNonNull(supervisor.status("task")).containerId());
+    }
+    Files.writeString(file, "");
+    specs.remove("task"); // as by a reboot
+    supervisor(tasks).close();
+    assertTrue(Files.exists(tasks.resolve("task.json.corrupt")));
+  }
+
+  /** While the cluster has no leader, a task that ends runs again as the same task. */
+  @Test
+  void logHasEarlierRunsToo() throws Exception {
+    answer("/containers/json", () -> List.of(container("c1"), container("c0")));
+    answer("/networks", () -> List.of());
+    answerLog("c0", "begin", "crash");
+    answerLog("c1", "begin again");
+    openEngine(() -> Map.of());
+    StoredTask crashed = stored("any").withContainer("c0").ended(Phase.FAILED, "started", null, 1);
+    Path tasks = folder.resolve("tasks");
+    ContainerFile.of(tasks, "task")
+        .write(crashed.again(null).withContainer("c1").ended(Phase.FAILED, "started", null, 1));
+    try (ContainerSupervisor supervisor = supervisor(tasks)) {
+      assertEquals(List.of("begin", "crash", "begin again"), lines(supervisor, -1));
+      assertEquals(List.of("crash", "begin again"), lines(supervisor, 2));
+      assertEquals(List.of("begin again"), lines(supervisor, 1));
+      assertEquals(List.of(), lines(supervisor, 0));
+    }
+  }
+
+  private static Map<String, Object> container(String id) {
+    return Map.of(
+        "Id",
+        id,
+        "Names",
+        List.of("/" + id + ".job.1.task"),
+        "State",
+        "exited",
+        "Labels",
+        Map.of(CreateRequest.LABEL, "task"));
+  }
+
+  /** Lets the Engine answer with these lines, each in a frame of its own. */
+  private void answerLog(String container, String... lines) {
+    engine
+        .routes()
+        .add(
+            Access.LOCAL,
+            "GET",
+            "/containers/" + container + "/logs",
+            exchange -> {
+              String tail = String.valueOf(exchange.query("tail"));
+              int count = tail.equals("all") ? lines.length : Integer.parseInt(tail);
+              try (OutputStream out = exchange.stream(200, "application/octet-stream")) {
+                for (int i = Math.max(0, lines.length - count); i < lines.length; i++) {
+                  byte[] line = (lines[i] + "\n").getBytes(StandardCharsets.UTF_8);
+                  out.write(new byte[] {1, 0, 0, 0, 0, 0, 0, (byte) line.length});
+                  out.write(line);
+                }
+              }
+            });
+  }
+
+  private static List<String> lines(ContainerSupervisor supervisor, int tail) throws IOException {
+    List<String> lines = new ArrayList<>();
+    supervisor.logs(
+        "task",
+        TaskLogs.Selection.ALL.withTail(tail),
+        line -> lines.add(new String(line.text(), StandardCharsets.UTF_8)));
+    return lines;
+  }
+
+  private ContainerSupervisor supervisor(Path tasks) throws IOException {
+    Path socket = folder.resolve("engine");
+    return new ContainerSupervisor(
+        tasks,
+        new Engine(socket, folder.resolve("own")),
+        _ -> null,
+        new PayloadFolders(folder.resolve("payloads"), _ -> List.of()),
+        new SwarmSocket(engine, folder, socket, folder.resolve("own"), false),
+        HostPermissions.NONE,
+        (_, _) -> {},
+        new ContainerTask.Limits(PATIENT, PATIENT, PATIENT));
+  }
+
+  private ContainerTask lost(String restartCondition) throws Exception {
+    Process ended = new ProcessBuilder("true").start();
+    ended.waitFor();
+    return begin(stored(restartCondition).running((int) ended.pid()), (_, _) -> {});
+  }
+
+  private static StoredTask stored(String restartCondition) throws IOException {
+    Services.TaskSpec spec =
+        Json.MAPPER.readValue(
+            """
+            {"ContainerSpec": {"Image": "app:1"}, "RestartPolicy": {"Condition": "%s"}}
+            """
+                .formatted(restartCondition),
+            Services.TaskSpec.class);
+    DesiredTask desired =
+        new DesiredTask(
+            "task",
+            "job.1.task",
+            "service",
+            "job",
+            List.of(),
+            List.of(),
+            null,
+            null,
+            null,
+            null,
+            DesiredTask.DEFAULT_GRACE_NANOS,
+            1,
+            List.of(),
+            List.of(),
+            List.of(),
+            TaskNames.NONE,
+            new DesiredContainer(spec, Map.of(), List.of()),
+            List.of(),
+            null);
+    return StoredTask.accepted(desired, null).withContainer("c1");
+  }
+
+  private ContainerTask begin(StoredTask stored, TaskStatus.Listener listener) {
+    return begin(stored, listener, PATIENT);
+  }
+
+  /** {@code limit}: how long the task waits for an Engine that does not answer. */
+  private ContainerTask begin(StoredTask stored, TaskStatus.Listener listener, Duration limit) {
+    Path socket = folder.resolve("engine");
+    ContainerTask task =
+        new ContainerTask(
+            stored,
+            ContainerFile.of(folder, "task"),
+            new EngineContainers(
+                new Engine(socket, folder.resolve("own")),
+                _ -> null,
+                new PayloadFolders(folder.resolve("payloads"), _ -> List.of()),
+                new SwarmSocket(engine, folder, socket, folder.resolve("own"), false),
+                HostPermissions.NONE),
+            listener,
+            new ContainerTask.Limits(limit, PATIENT, PATIENT));
+    task.begin();
+    return task;
+  }
+
+  /** Lets an Engine answer that finds the container in this state. */
+  private void openEngine(Supplier<Map<String, Object>> state) throws IOException {
+    answer("/version", () -> Map.of("ApiVersion", "1.41", "MinAPIVersion", "1.12"));
+    answer("/containers/c1/json", () -> Map.of("State", state.get()));
+    engine.openUnix(folder.resolve("engine"));
+  }
+
+  private void answer(String path, Supplier<Object> document) {
+    engine
+        .routes()
+        .add(Access.LOCAL, "GET", path, exchange -> exchange.respond(200, document.get()));
+  }
+}

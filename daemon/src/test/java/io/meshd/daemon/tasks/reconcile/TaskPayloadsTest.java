@@ -1,0 +1,138 @@
+package io.meshd.daemon.tasks.reconcile;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.meshd.api.Json;
+import io.meshd.api.Services;
+import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.PayloadKind;
+import io.meshd.daemon.state.PayloadPart;
+import io.meshd.daemon.state.TaskState;
+import io.meshd.daemon.state.TestCluster;
+import io.meshd.daemon.tasks.runtime.PayloadFolders.PayloadFile;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** Turns the secrets and configs of a service's spec into files. */
+class TaskPayloadsTest {
+  private final TestCluster cluster = TestCluster.of(1);
+
+  private void payload(PayloadKind kind, String name, @Nullable String template, String text) {
+    payload(kind, name, template, text.getBytes(StandardCharsets.UTF_8));
+  }
+
+  private void payload(PayloadKind kind, String name, @Nullable String template, byte[] content) {
+    cluster.done(
+        new Command.CreatePayload(
+            TestCluster.AT,
+            name,
+            kind,
+            name,
+            Map.of(),
+            template,
+            1,
+            PayloadPart.split(content).getFirst()));
+  }
+
+  private List<PayloadFile> files(String secrets, String configs) throws IOException {
+    return files(
+        """
+        {"Name": "web", "TaskTemplate": {"Runtime": "process", "ContainerSpec": {
+          "Command": ["a"], "Env": ["COLOUR=red"], "Secrets": [%s], "Configs": [%s]}}}
+        """
+            .formatted(secrets, configs));
+  }
+
+  private List<PayloadFile> files(String spec) throws IOException {
+    cluster.done(
+        new Command.CreateService(
+            TestCluster.AT, "s", Json.MAPPER.readValue(spec, Services.ServiceSpec.class)));
+    cluster.done(
+        new Command.CreateTasks(
+            TestCluster.AT,
+            "s",
+            List.of(new Command.NewTask("t", 1, "n1", TaskState.RUNNING, null))));
+    return new TaskPayloads(cluster::state).of("t");
+  }
+
+  private static String text(PayloadFile file) {
+    return new String(file.content().get(), StandardCharsets.UTF_8);
+  }
+
+  @Test
+  void usesDockersTargetsOwnersAndTemplates() throws IOException {
+    payload(PayloadKind.SECRET, "key", null, "word");
+    payload(
+        PayloadKind.CONFIG,
+        "conf",
+        "golang",
+        "{{.Service.Name}} {{env \"COLOUR\"}}{{env \"NONE\"}} {{secret \"k\"}}");
+    List<PayloadFile> files =
+        files(
+            "{\"File\":{\"Name\":\"k\",\"UID\":\"33\",\"GID\":\"34\",\"Mode\":256},\"SecretID\":\"key\",\"SecretName\":\"key\"}",
+            "{\"File\":{\"Name\":\"conf\"},\"ConfigID\":\"conf\",\"ConfigName\":\"conf\"}");
+    PayloadFile key = files.getFirst();
+    assertEquals(
+        List.of(Path.of("/run/secrets/k"), 33, 34, 0400, "word"),
+        List.of(key.target(), key.uid(), key.gid(), key.mode(), text(key)));
+    PayloadFile conf = files.getLast();
+    assertEquals(
+        List.of(Path.of("/conf"), 0, 0, 0444, "web red word"),
+        List.of(conf.target(), conf.uid(), conf.gid(), conf.mode(), text(conf)));
+  }
+
+  /** An editor may have saved the template as Latin-1. */
+  @Test
+  void templateKeepsBytesThatAreNoUtf8() throws IOException {
+    byte[] latin1 = "gr\u00fcn {{.Service.Name}}".getBytes(StandardCharsets.ISO_8859_1);
+    payload(PayloadKind.CONFIG, "conf", "golang", latin1);
+    PayloadFile conf =
+        files("", "{\"File\":{\"Name\":\"conf\"},\"ConfigID\":\"conf\",\"ConfigName\":\"conf\"}")
+            .getFirst();
+    assertEquals("gr\u00fcn web", new String(conf.content().get(), StandardCharsets.ISO_8859_1));
+  }
+
+  @Test
+  void errorDoesNotRevealSecret() {
+    payload(PayloadKind.SECRET, "key", "golang", "{{hunter2}}");
+    IOException error =
+        assertThrows(
+            IOException.class,
+            () ->
+                files(
+                    "{\"File\":{\"Name\":\"k\"},\"SecretID\":\"key\",\"SecretName\":\"key\"}", ""));
+    assertEquals("expanding secret key failed", error.getMessage());
+    assertEquals(null, error.getCause());
+  }
+
+  private List<PayloadFile> filesWithNdots(String runtime) throws IOException {
+    cluster.engines();
+    cluster.done(TestCluster.createNetwork("net", "mynet"));
+    return files(
+        """
+        {"Name": "web", "TaskTemplate": {"Runtime": "%s", "Networks": [{"Target": "mynet"}],
+          "ContainerSpec": {"Image": "alpine", "Command": ["a"],
+            "DNSConfig": {"Search": ["x.org"], "Options": ["ndots:1", "timeout:2"]}}}}
+        """
+            .formatted(runtime));
+  }
+
+  /** Docker's own name server must not be told of the option. */
+  @Test
+  void containerThatAsksForNdotsHasItInItsResolvConf() throws IOException {
+    PayloadFile file = filesWithNdots("container").getFirst();
+    assertEquals(Path.of("/etc/resolv.conf"), file.target());
+    assertEquals("nameserver 127.0.0.11\nsearch x.org\noptions ndots:1 timeout:2\n", text(file));
+  }
+
+  @Test
+  void processHasResolvConfFromItsRuntime() throws IOException {
+    assertEquals(List.of(), filesWithNdots("process"));
+  }
+}

@@ -1,0 +1,108 @@
+package io.meshd.dataplane.sys.thread;
+
+import io.meshd.dataplane.sys.Netns;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A short check that runs once a second until it is closed. One thread runs the checks of the whole
+ * process in turn, so that an idle node wakes once for all of them. A virtual thread that sleeps is
+ * woken by way of the JDK's timer thread and of one or more carriers, and costs several times as
+ * much.
+ *
+ * <p>A check must not wait for the network or for the Docker Engine, because all other checks would
+ * wait too. What may wait belongs on a thread of its own, which {@link #awaitTrue} holds until
+ * there is something to do.
+ */
+public final class PeriodicCheck implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(PeriodicCheck.class);
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
+  private static final List<PeriodicCheck> ALL = new CopyOnWriteArrayList<>();
+
+  static {
+    Thread.ofPlatform().daemon().name("periodic-checks").start(PeriodicCheck::runAll);
+  }
+
+  private final Runnable check;
+
+  private PeriodicCheck(Runnable check) {
+    this.check = check;
+  }
+
+  /** Runs a check every second from now on, in the process's own network namespace. */
+  public static PeriodicCheck start(Runnable check) {
+    PeriodicCheck started = new PeriodicCheck(check);
+    ALL.addFirst(started);
+    return started;
+  }
+
+  /**
+   * Does the same for a check that sometimes has more to do. It runs after those of {@link #start},
+   * and does not delay them if it ends within half a second.
+   */
+  public static PeriodicCheck startLast(Runnable check) {
+    PeriodicCheck started = new PeriodicCheck(check);
+    ALL.addLast(started);
+    return started;
+  }
+
+  /**
+   * Waits until a condition holds, which is checked every second. The condition may use what
+   * belongs to the calling thread. After an interrupt it may be checked once more.
+   */
+  public static void awaitTrue(BooleanSupplier condition) throws InterruptedException {
+    CountDownLatch met = new CountDownLatch(1);
+    Runnable check =
+        () -> {
+          if (met.getCount() > 0 && condition.getAsBoolean()) {
+            met.countDown();
+          }
+        };
+    try (PeriodicCheck _ = start(check)) {
+      met.await();
+    }
+  }
+
+  private static void runAll() {
+    try {
+      Netns.enterOwn();
+    } catch (IOException e) {
+      // Without the right to change the namespace, the thread's creator has not done so either.
+      LOG.debug(
+          "periodic checks cannot enter meshd's network namespace and stay in the inherited"
+              + " one: {}",
+          e.getMessage());
+    }
+    while (true) {
+      try {
+        AlignedSleep.await(INTERVAL);
+      } catch (InterruptedException e) {
+        LOG.debug("a periodic check interrupted its own thread", e);
+      }
+      ALL.forEach(PeriodicCheck::run);
+    }
+  }
+
+  private void run() {
+    if (!ALL.contains(this)) {
+      return; // closed since this round began
+    }
+    try {
+      check.run();
+    } catch (RuntimeException | Error e) {
+      Failures.record("a periodic check", e);
+    }
+  }
+
+  /** Ends the check. It may be running at this moment, for the last time. */
+  @Override
+  public void close() {
+    ALL.remove(this);
+  }
+}
