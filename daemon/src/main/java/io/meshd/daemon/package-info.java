@@ -13,7 +13,7 @@
  *       AddressWait      the node in a cluster while the machine lacks its address
  *       NodeForwarding   switch, published ports, DNS and gossip: opened first, closed last
  *       ActiveNode       the rest of the node while it is in a cluster
- *         ClusterMember  the role: manager, worker or locked manager (package membership)
+ *         ClusterRole  the role: manager, worker or locked manager (package membership)
  *         NodeComponents the tasks' runtimes, their reconciler, the network plugin
  *         NodeInspection what doctor, trace and the metrics read
  * </pre>

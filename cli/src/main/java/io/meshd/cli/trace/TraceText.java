@@ -52,7 +52,7 @@ final class TraceText {
       if (backend.draining()) {
         notes.add("draining");
       }
-      if (backend.avoided()) {
+      if (backend.ejected()) {
         notes.add("avoided");
       }
       line(

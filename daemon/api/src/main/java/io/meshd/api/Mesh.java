@@ -65,7 +65,7 @@ public final class Mesh {
    * @param gateway without prefix length; null for the first address
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
-  public record SwarmNetwork(
+  public record AdoptedNetwork(
       @JsonProperty("ID") String id,
       @JsonProperty("Name") String name,
       @JsonProperty("Subnet") String subnet,
@@ -73,7 +73,7 @@ public final class Mesh {
       @JsonProperty("Options") @Nullable Map<String, String> options) {}
 
   /** {@code POST /mesh/v1/swarm-networks/ID/services}: all with a virtual IP on the network. */
-  public record SwarmServices(@JsonProperty("Services") List<SwarmService> services) {}
+  public record AdoptedServices(@JsonProperty("Services") List<AdoptedService> services) {}
 
   /**
    * A service of a Docker Swarm on one network.
@@ -82,7 +82,7 @@ public final class Mesh {
    * @param backends addresses of its running tasks
    * @param draining addresses of the tasks that are about to stop
    */
-  public record SwarmService(
+  public record AdoptedService(
       @JsonProperty("ID") String id,
       @JsonProperty("Name") String name,
       @JsonProperty("VirtualIP") String virtualIp,

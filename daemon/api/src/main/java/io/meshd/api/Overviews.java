@@ -148,7 +148,7 @@ public final class Overviews {
    * @param addresses on its networks
    * @param weight share of new connections, 100 by default
    * @param load through published ports and virtual IPs, on all nodes together
-   * @param avoidedBy number of nodes that leave it out for a while, because it refused connections
+   * @param ejectedBy number of nodes that leave it out for a while, because it refused connections
    * @param error why it ended, or what it waits for; null for neither
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -162,7 +162,7 @@ public final class Overviews {
       @JsonProperty("Addresses") List<String> addresses,
       @JsonProperty("Weight") int weight,
       @JsonProperty("Load") Load load,
-      @JsonProperty("AvoidedBy") int avoidedBy,
+      @JsonProperty("AvoidedBy") int ejectedBy,
       @JsonProperty("Error") @Nullable String error) {}
 
   /**
@@ -259,10 +259,10 @@ public final class Overviews {
 
   /**
    * @param id of a task or endpoint
-   * @param avoided left out for a while, because it refused connections
+   * @param ejected left out for a while, because it refused connections
    */
   public record BackendReading(
       @JsonProperty("ID") String id,
       @JsonProperty("Load") Load load,
-      @JsonProperty("Avoided") boolean avoided) {}
+      @JsonProperty("Avoided") boolean ejected) {}
 }

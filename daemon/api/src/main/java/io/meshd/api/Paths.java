@@ -39,7 +39,7 @@ public final class Paths {
 
   /**
    * Networks of a Docker Swarm, for the managed plugin of a node's Engine. {@code POST}: {@link
-   * Mesh.SwarmNetwork}; {@code POST .../ID/services}: {@link Mesh.SwarmServices}; {@code DELETE
+   * Mesh.AdoptedNetwork}; {@code POST .../ID/services}: {@link Mesh.AdoptedServices}; {@code DELETE
    * .../ID}. The ID is the one in that Swarm.
    */
   public static final String SWARM_NETWORKS = MESH + "/swarm-networks";

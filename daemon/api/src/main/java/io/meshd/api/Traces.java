@@ -97,7 +97,7 @@ public final class Traces {
    * @param weight share of new flows relative to the other candidates
    * @param weightNow percent of the weight that slow start allows now
    * @param open open flows or connections from the choosing node
-   * @param avoided left out for a while, because it refused connections or did not answer
+   * @param ejected left out for a while, because it refused connections or did not answer
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Candidate(
@@ -109,7 +109,7 @@ public final class Traces {
       @JsonProperty("Open") int open,
       @JsonProperty("Draining") boolean draining,
       @JsonProperty("Local") boolean local,
-      @JsonProperty("Avoided") boolean avoided,
+      @JsonProperty("Avoided") boolean ejected,
       @JsonProperty("Chosen") boolean chosen) {}
 
   /** A question of a manager to a node, about that node's part of the path. */

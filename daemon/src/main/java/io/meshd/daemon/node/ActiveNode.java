@@ -9,8 +9,8 @@ import io.meshd.daemon.cluster.control.NodeLiveness;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.network.peers.PeerFacts.Life;
 import io.meshd.daemon.node.config.MeshdConfig;
-import io.meshd.daemon.node.role.ClusterMember;
-import io.meshd.daemon.node.role.ManagerMember;
+import io.meshd.daemon.node.role.ClusterRole;
+import io.meshd.daemon.node.role.ManagerRole;
 import io.meshd.daemon.node.role.NodeContext;
 import io.meshd.daemon.observe.traffic.NodeTraffic;
 import io.meshd.daemon.security.NodeIdentity;
@@ -18,7 +18,7 @@ import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.tasks.container.SwarmSocket;
+import io.meshd.daemon.tasks.container.MountedSockets;
 import io.meshd.daemon.tasks.reconcile.TaskPayloads;
 import io.meshd.dataplane.sys.thread.PeriodicCheck;
 import java.io.IOException;
@@ -38,7 +38,7 @@ final class ActiveNode implements AutoCloseable {
   private final NodeForwarding forwarding;
   private final StateListener stateListener;
   private NodeContext context;
-  private volatile ClusterMember member;
+  private volatile ClusterRole member;
   private @Nullable StateGate gate;
   private final NodeComponents components;
   private final ClusterClient nodes;
@@ -48,14 +48,14 @@ final class ActiveNode implements AutoCloseable {
   /** Opens a membership in one role. */
   @FunctionalInterface
   interface MemberFactory {
-    ClusterMember open(NodeContext context) throws IOException, InterruptedException;
+    ClusterRole open(NodeContext context) throws IOException, InterruptedException;
   }
 
   /**
    * Opens the membership and creates the components, which do nothing before {@link #start}.
    *
    * @param forwarding stays open when this node closes, unless it has left
-   * @param swarmSocket for tasks that mount the Docker Engine's
+   * @param mountedSockets for tasks that mount the Docker Engine's
    * @param stateListener told every state that the membership brings, up to date or not
    * @throws IOException in one sentence when a component cannot be opened
    */
@@ -63,7 +63,7 @@ final class ActiveNode implements AutoCloseable {
       MeshdConfig config,
       NodeContext context,
       NodeForwarding forwarding,
-      SwarmSocket swarmSocket,
+      MountedSockets mountedSockets,
       MemberFactory factory,
       StateListener stateListener)
       throws IOException, InterruptedException {
@@ -78,7 +78,7 @@ final class ActiveNode implements AutoCloseable {
               config,
               member.identity().nodeId(),
               forwarding,
-              swarmSocket,
+              mountedSockets,
               this::report,
               this::registryAuth,
               new TaskPayloads(() -> member.state()));
@@ -95,8 +95,8 @@ final class ActiveNode implements AutoCloseable {
   }
 
   private boolean followsLeader() {
-    ClusterMember now = member;
-    return now.upToDate() && (!(now instanceof ManagerMember manager) || manager.hasLeader());
+    ClusterRole now = member;
+    return now.upToDate() && (!(now instanceof ManagerRole manager) || manager.hasLeader());
   }
 
   private void report(List<Command.Report> reports) throws IOException, InterruptedException {
@@ -122,10 +122,10 @@ final class ActiveNode implements AutoCloseable {
     components.reconciler().onCurrent(version);
   }
 
-  private synchronized void attach(ClusterMember to) {
+  private synchronized void attach(ClusterRole to) {
     StateGate opened = new StateGate(forwarding.peers(), to::upToDate, this::onCurrent);
     gate = opened;
-    if (to instanceof ManagerMember manager) {
+    if (to instanceof ManagerRole manager) {
       manager.setLivenessSource(this::livenessOf);
       manager.setKeyHolderSource(this::keyHoldingOf);
     }
@@ -143,8 +143,8 @@ final class ActiveNode implements AutoCloseable {
   synchronized void become(NodeIdentity identity, MemberFactory factory)
       throws IOException, InterruptedException {
     NodeContext next = context.withIdentity(identity);
-    ClusterMember opened = factory.open(next);
-    ClusterMember before = detach();
+    ClusterRole opened = factory.open(next);
+    ClusterRole before = detach();
     context = next;
     member = opened;
     attach(opened);
@@ -165,7 +165,7 @@ final class ActiveNode implements AutoCloseable {
     attach(member);
   }
 
-  private ClusterMember detach() {
+  private ClusterRole detach() {
     if (gate != null) {
       gate.close();
     }
@@ -201,7 +201,7 @@ final class ActiveNode implements AutoCloseable {
         life == Life.ALIVE || life == Life.SUSPECTED, forwarding.peers().rings(nodeId));
   }
 
-  ClusterMember member() {
+  ClusterRole member() {
     return member;
   }
 

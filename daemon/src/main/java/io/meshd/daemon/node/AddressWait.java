@@ -134,8 +134,8 @@ record AddressWait(NodeIdentity identity, String reason, String advice) {
   }
 
   /** What {@code docker info} shows during the wait. */
-  SwarmControl.Membership membership() {
-    return new SwarmControl.Membership(
+  SwarmControl.LocalStatus localStatus() {
+    return new SwarmControl.LocalStatus(
         "pending",
         identity.nodeId(),
         identity.advertiseAddress(),

@@ -12,9 +12,9 @@ import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.node.config.AdvertiseAddress;
 import io.meshd.daemon.node.config.MeshdConfig;
 import io.meshd.daemon.node.role.ControlListener;
-import io.meshd.daemon.node.role.ManagerMember;
-import io.meshd.daemon.node.role.MembershipRequests;
+import io.meshd.daemon.node.role.ManagerRole;
 import io.meshd.daemon.node.role.RestoreRequest;
+import io.meshd.daemon.node.role.SwarmRequests;
 import io.meshd.daemon.security.IdentityStore;
 import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.daemon.security.UnlockKey;
@@ -63,11 +63,10 @@ final class ClusterEntry {
 
   String init(Swarm.InitRequest request) throws IOException, InterruptedException {
     node.requireInactive();
-    String listen =
-        MembershipRequests.otherListenAddress(request.listenAddr(), config.listenAddr());
+    String listen = SwarmRequests.otherListenAddress(request.listenAddr(), config.listenAddr());
     int port = node.listenAddress(listen).getPort();
     ClusterBootstrap bootstrap =
-        ClusterBootstrap.of(MembershipRequests.plan(request, description.read(), port), ids);
+        ClusterBootstrap.of(SwarmRequests.plan(request, description.read(), port), ids);
     NodeIdentity identity = located(bootstrap.identity()).withListenAddress(listen);
     List<Command> entries = new ArrayList<>(List.of(bootstrap.init(), bootstrap.node()));
     UnlockKey lock = Boolean.TRUE.equals(request.autoLockManagers()) ? UnlockKey.drawn() : null;
@@ -84,11 +83,9 @@ final class ClusterEntry {
   /** Begins a join, which takes the lock itself once a manager has admitted the node. */
   PendingJoin join(Swarm.JoinRequest request) throws IOException {
     node.requireInactive();
-    String listen =
-        MembershipRequests.otherListenAddress(request.listenAddr(), config.listenAddr());
+    String listen = SwarmRequests.otherListenAddress(request.listenAddr(), config.listenAddr());
     int port = node.listenAddress(listen).getPort();
-    JoinClient.Applicant applicant =
-        MembershipRequests.applicant(request, description.read(), port);
+    JoinClient.Applicant applicant = SwarmRequests.applicant(request, description.read(), port);
     requireFreePorts(listen);
     PendingJoin join = new PendingJoin(() -> tryJoin(request, applicant, listen), JOIN_PATIENCE);
     lastJoin = join;
@@ -115,7 +112,7 @@ final class ClusterEntry {
       Swarm.JoinRequest request, JoinClient.Applicant applicant, @Nullable String listen)
       throws IOException, InterruptedException {
     JoinClient.Joined joined =
-        JoinClient.join(MembershipRequests.managers(request), request.joinToken(), applicant);
+        JoinClient.join(SwarmRequests.managers(request), request.joinToken(), applicant);
     synchronized (node) {
       if (Thread.interrupted()) {
         throw new InterruptedException("the join was cancelled");
@@ -142,7 +139,7 @@ final class ClusterEntry {
       throw e;
     }
     LOG.info("node {} joined cluster {}", identity.nodeId(), identity.clusterId());
-    return MembershipRequests.warnings(request, identity.advertiseAddress(), joined.seenAddress());
+    return SwarmRequests.warnings(request, identity.advertiseAddress(), joined.seenAddress());
   }
 
   String restore(byte[] file, @Nullable String advertiseAddr, @Nullable String unlockKey)
@@ -151,8 +148,7 @@ final class ClusterEntry {
     Backup backup =
         RestoreRequest.read(file, advertiseAddr, unlockKey, config.listenAddr().getPort());
     String listen =
-        MembershipRequests.restoredListenAddress(
-            backup.head().controlAddress(), config.listenAddr());
+        SwarmRequests.restoredListenAddress(backup.head().controlAddress(), config.listenAddr());
     return startFirstManager(
         located(backup.identity()).withListenAddress(listen),
         backup.unlockKey(),
@@ -173,7 +169,7 @@ final class ClusterEntry {
     node.enter(
         identity,
         context -> {
-          ManagerMember member = control.openFirstManager(context, node.logFolder());
+          ManagerRole member = control.openFirstManager(context, node.logFolder());
           if (member.write(entries) instanceof Outcome.Refused refused) {
             member.close();
             DurableFiles.deleteFolder(node.logFolder());

@@ -9,8 +9,8 @@ import io.meshd.daemon.cluster.join.PendingJoin;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.node.config.MeshdConfig;
-import io.meshd.daemon.node.role.ClusterMember;
-import io.meshd.daemon.node.role.ManagerMember;
+import io.meshd.daemon.node.role.ClusterRole;
+import io.meshd.daemon.node.role.ManagerRole;
 import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.daemon.state.ClusterState;
 import java.io.IOException;
@@ -86,7 +86,7 @@ record LocalSwarm(MeshdConfig config, NodeMembership node) implements SwarmContr
   @Override
   public byte[] backup(boolean locked) {
     ActiveNode now = node.requireActive();
-    if (!(now.member() instanceof ManagerMember manager)) {
+    if (!(now.member() instanceof ManagerRole manager)) {
       throw RoleChanges.noManager(now);
     }
     try {
@@ -98,7 +98,7 @@ record LocalSwarm(MeshdConfig config, NodeMembership node) implements SwarmContr
 
   /** Forwards a call to the leader. */
   void forward(Exchange exchange) throws InterruptedException {
-    ClusterMember member = node.ofActive(ActiveNode::member);
+    ClusterRole member = node.ofActive(ActiveNode::member);
     if (member == null) {
       throw new ApiException(503, RaftProposer.NO_LEADER);
     }
@@ -106,20 +106,20 @@ record LocalSwarm(MeshdConfig config, NodeMembership node) implements SwarmContr
   }
 
   @Override
-  public Membership membership() {
+  public LocalStatus localStatus() {
     AddressWait wait = node.waiting();
     if (wait != null) {
-      return wait.membership();
+      return wait.localStatus();
     }
     PendingJoin join = node.entry().pendingJoin();
-    ClusterMember member = node.ofActive(ActiveNode::member);
+    ClusterRole member = node.ofActive(ActiveNode::member);
     if (member == null) {
       return join == null
-          ? new Membership("inactive", "", "", false, "", "", List.of())
-          : new Membership("pending", "", "", false, "", join.status(), List.of());
+          ? new LocalStatus("inactive", "", "", false, "", "", List.of())
+          : new LocalStatus("pending", "", "", false, "", join.status(), List.of());
     }
     NodeIdentity identity = member.identity();
-    return new Membership(
+    return new LocalStatus(
         identity.locked() ? "locked" : "active",
         identity.nodeId(),
         identity.advertiseAddress(),
@@ -136,7 +136,7 @@ record LocalSwarm(MeshdConfig config, NodeMembership node) implements SwarmContr
 
   @Override
   public void catchUp() {
-    if (node.ofActive(ActiveNode::member) instanceof ManagerMember manager && manager.hasLeader()) {
+    if (node.ofActive(ActiveNode::member) instanceof ManagerRole manager && manager.hasLeader()) {
       manager.catchUp();
     }
   }
@@ -159,7 +159,7 @@ record LocalSwarm(MeshdConfig config, NodeMembership node) implements SwarmContr
 
   @Override
   public Map<String, String> schedulingProblems() {
-    return node.ofActive(ActiveNode::member) instanceof ManagerMember manager
+    return node.ofActive(ActiveNode::member) instanceof ManagerRole manager
         ? manager.schedulingProblems()
         : Map.of();
   }

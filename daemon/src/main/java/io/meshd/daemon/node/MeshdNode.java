@@ -13,8 +13,8 @@ import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.node.config.MeshdConfig;
 import io.meshd.daemon.node.role.ControlListener;
 import io.meshd.daemon.node.role.ControlRoutes;
-import io.meshd.daemon.observe.dashboard.PageRoutes;
-import io.meshd.daemon.observe.dashboard.PageToken;
+import io.meshd.daemon.observe.dashboard.DashboardRoutes;
+import io.meshd.daemon.observe.dashboard.DashboardToken;
 import io.meshd.daemon.observe.doctor.DoctorRoutes;
 import io.meshd.daemon.observe.doctor.SelfExamination;
 import io.meshd.daemon.observe.metrics.MetricsRoutes;
@@ -33,7 +33,7 @@ import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.StateLimit;
 import io.meshd.daemon.tasks.container.ContainerSocket;
-import io.meshd.daemon.tasks.container.SwarmSocket;
+import io.meshd.daemon.tasks.container.MountedSockets;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.EngineLabels;
 import io.meshd.daemon.tasks.plugin.ManagedPluginRoutes;
@@ -70,7 +70,7 @@ public final class MeshdNode implements AutoCloseable {
   private final Engine engine;
   private final EngineLabels engineLabels;
   private final ClusterEvents events = new ClusterEvents(Clock.systemUTC());
-  private final SwarmSocket swarmSocket;
+  private final MountedSockets mountedSockets;
   private final ContainerSocket containerSocket;
   private final NodeMembership membership;
   private final LocalSwarm swarm;
@@ -85,8 +85,8 @@ public final class MeshdNode implements AutoCloseable {
     this.engineLabels = new EngineLabels(engine);
     this.server = new ApiServer(RestApi.serverSettings(host));
     this.plainServers = new PlainServers(RestApi.serverSettings(host));
-    this.swarmSocket =
-        new SwarmSocket(
+    this.mountedSockets =
+        new MountedSockets(
             server,
             config.runDir().resolve("task-socket"),
             config.dockerSocket(),
@@ -94,12 +94,12 @@ public final class MeshdNode implements AutoCloseable {
             config.taskSocket() == MeshdConfig.TaskSocket.SWARM);
     this.containerSocket =
         new ContainerSocket(
-            swarmSocket, config.dockerSocket(), config.dataDir().resolve("container-socket"));
+            mountedSockets, config.dockerSocket(), config.dataDir().resolve("container-socket"));
     this.membership =
         new NodeMembership(
             config,
             new ControlListener(server),
-            swarmSocket,
+            mountedSockets,
             new StandbyPlugin(
                 engine, config.pluginSocket(), config.dataDir().resolve("docker-plugin.json")),
             new Description(),
@@ -165,7 +165,7 @@ public final class MeshdNode implements AutoCloseable {
     open(config.healthAddr(), new HealthRoutes(() -> ofForwarding(NodeForwarding::served))::addTo);
     membership.start();
     server.openUnix(config.socket());
-    swarmSocket.start();
+    mountedSockets.start();
     containerSocket.start();
     open(config.metricsAddr(), metrics::addToPlain);
     servePage(config.pageAddr());
@@ -206,13 +206,14 @@ public final class MeshdNode implements AutoCloseable {
 
   private void servePage(@Nullable InetSocketAddress address) throws IOException {
     if (address == null) {
-      PageRoutes.addNoneToSocket(server.routes());
+      DashboardRoutes.addNoneToSocket(server.routes());
       return;
     }
     boolean loopback = address.getAddress().isLoopbackAddress();
-    PageToken token = loopback ? null : PageToken.in(config.dataDir().resolve("page-token"));
-    PageRoutes page = new PageRoutes(address, token, overview::respond);
-    page.addToSocket(server.routes(), () -> swarm.membership().nodeAddress());
+    DashboardToken token =
+        loopback ? null : DashboardToken.in(config.dataDir().resolve("page-token"));
+    DashboardRoutes page = new DashboardRoutes(address, token, overview::respond);
+    page.addToSocket(server.routes(), () -> swarm.localStatus().nodeAddress());
     open(address, page::addToPlain);
   }
 
@@ -343,7 +344,7 @@ public final class MeshdNode implements AutoCloseable {
     }
     membership.close();
     try {
-      swarmSocket.close();
+      mountedSockets.close();
     } catch (IOException e) {
       LOG.warn("cannot close the API socket that tasks mount: {}", e.getMessage());
     }

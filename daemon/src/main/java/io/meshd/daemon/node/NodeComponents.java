@@ -7,7 +7,7 @@ import io.meshd.daemon.node.config.MeshdConfig;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.view.StateHolder;
 import io.meshd.daemon.tasks.container.ContainerSupervisor;
-import io.meshd.daemon.tasks.container.SwarmSocket;
+import io.meshd.daemon.tasks.container.MountedSockets;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.plugin.ManagedPlugin;
 import io.meshd.daemon.tasks.plugin.NetworkPlugin;
@@ -42,7 +42,7 @@ final class NodeComponents implements AutoCloseable {
   /**
    * Opens all parts, with what an earlier daemon left; nothing runs before {@link #start}.
    *
-   * @param swarmSocket for tasks that mount the Docker Engine's
+   * @param mountedSockets for tasks that mount the Docker Engine's
    * @param sink where the tasks' states are reported
    * @param registryAuth finds the registry credentials for a task's image, by the task's ID, in the
    *     newest state
@@ -53,7 +53,7 @@ final class NodeComponents implements AutoCloseable {
       MeshdConfig config,
       String nodeId,
       NodeForwarding forwarding,
-      SwarmSocket swarmSocket,
+      MountedSockets mountedSockets,
       TaskReports.Sink sink,
       Function<String, @Nullable String> registryAuth,
       PayloadFolders.Source payloadFiles)
@@ -82,7 +82,7 @@ final class NodeComponents implements AutoCloseable {
                   engine,
                   registryAuth,
                   payloads,
-                  swarmSocket,
+                  mountedSockets,
                   config.hostPermissions(),
                   reports));
       tasks = new NodeTasks(processes, containers);

@@ -72,7 +72,8 @@ final class NodeDataplane {
       return LoopDataplane.open(settings);
     } catch (IOException e) {
       if (!PortConflict.isCauseOf(e)
-          || !SwarmLeftovers.release(port, new Engine(config.dockerSocket(), config.socket()))) {
+          || !StaleDockerOverlays.release(
+              port, new Engine(config.dockerSocket(), config.socket()))) {
         throw e;
       }
       return LoopDataplane.open(settings);

@@ -26,7 +26,7 @@ import io.meshd.daemon.network.ingress.PortStatus;
 import io.meshd.daemon.network.peers.PeerView;
 import io.meshd.daemon.network.peers.Peers;
 import io.meshd.daemon.node.config.MeshdConfig;
-import io.meshd.daemon.node.role.ManagerMember;
+import io.meshd.daemon.node.role.ManagerRole;
 import io.meshd.daemon.observe.doctor.DropLogger;
 import io.meshd.daemon.observe.overview.HealthRoutes;
 import io.meshd.daemon.security.NodeIdentity;
@@ -103,7 +103,7 @@ final class NodeForwarding implements AutoCloseable {
       throws IOException {
     nodeId = identity.nodeId();
     keeper = SocketKeeper.open(config.runDir().resolve("sockets.json"));
-    boolean successor = keeper.isSuccessor(ManagerMember.NODE_GRACE);
+    boolean successor = keeper.isSuccessor(ManagerRole.NODE_GRACE);
     StoredView stored;
     try {
       viewFile = opened.add(new ViewFile(config.runDir().resolve("view"), nodeId, keeper));

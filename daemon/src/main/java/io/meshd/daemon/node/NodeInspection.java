@@ -7,7 +7,7 @@ import io.meshd.daemon.cluster.certs.CertificateRenewal;
 import io.meshd.daemon.host.link.NodeBridges;
 import io.meshd.daemon.host.socket.ListeningSockets;
 import io.meshd.daemon.node.config.MeshdConfig;
-import io.meshd.daemon.node.role.ClusterMember;
+import io.meshd.daemon.node.role.ClusterRole;
 import io.meshd.daemon.observe.doctor.CheckContext;
 import io.meshd.daemon.observe.doctor.NodeDoctor;
 import io.meshd.daemon.observe.doctor.TaskHost;
@@ -29,10 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the parts of an active node for doctor, trace, the metrics and the dashboard. */
 record NodeInspection(
-    MeshdConfig config,
-    NodeForwarding forwarding,
-    NodeComponents components,
-    ClusterMember member) {
+    MeshdConfig config, NodeForwarding forwarding, NodeComponents components, ClusterRole member) {
   /** Explains the way of a packet through this node. */
   NodeTrace trace() {
     return new NodeTrace(

@@ -7,14 +7,14 @@ import io.meshd.daemon.cluster.watch.StateFiles;
 import io.meshd.daemon.host.disk.DurableFiles;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.node.config.MeshdConfig;
-import io.meshd.daemon.node.role.ClusterMember;
+import io.meshd.daemon.node.role.ClusterRole;
 import io.meshd.daemon.node.role.ControlListener;
 import io.meshd.daemon.node.role.LeaveWarning;
-import io.meshd.daemon.node.role.LockedMember;
-import io.meshd.daemon.node.role.ManagerMember;
+import io.meshd.daemon.node.role.LockedRole;
+import io.meshd.daemon.node.role.ManagerRole;
 import io.meshd.daemon.node.role.NodeContext;
 import io.meshd.daemon.node.role.RoleFollower;
-import io.meshd.daemon.node.role.WorkerMember;
+import io.meshd.daemon.node.role.WorkerRole;
 import io.meshd.daemon.raft.AtomixLog;
 import io.meshd.daemon.security.IdentityStore;
 import io.meshd.daemon.security.NodeCredentials;
@@ -23,7 +23,7 @@ import io.meshd.daemon.security.NodeRole;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.ControlAddress;
 import io.meshd.daemon.state.StateListener;
-import io.meshd.daemon.tasks.container.SwarmSocket;
+import io.meshd.daemon.tasks.container.MountedSockets;
 import io.meshd.daemon.tasks.plugin.StandbyPlugin;
 import io.meshd.dataplane.sys.thread.Failures;
 import java.io.IOException;
@@ -71,7 +71,7 @@ final class NodeMembership implements AutoCloseable {
   private final IdentityStore identities;
   private final SelfDescription.Source description;
   private final ControlListener control;
-  private final SwarmSocket swarmSocket;
+  private final MountedSockets mountedSockets;
   private final StateListener stateListener;
   private final ClusterEntry entry;
   private final RoleChanges roleChanges;
@@ -86,13 +86,13 @@ final class NodeMembership implements AutoCloseable {
   private @Nullable NodeIdentity unfinishedLeave;
 
   /**
-   * @param swarmSocket for tasks that mount the Docker Engine's
+   * @param mountedSockets for tasks that mount the Docker Engine's
    * @param stateListener told every state that a membership brings
    */
   NodeMembership(
       MeshdConfig config,
       ControlListener control,
-      SwarmSocket swarmSocket,
+      MountedSockets mountedSockets,
       StandbyPlugin standby,
       SelfDescription.Source description,
       StateListener stateListener) {
@@ -100,7 +100,7 @@ final class NodeMembership implements AutoCloseable {
     this.config = config;
     this.identities = new IdentityStore(config.dataDir());
     this.control = control;
-    this.swarmSocket = swarmSocket;
+    this.mountedSockets = mountedSockets;
     this.standby = standby;
     this.description = description;
     entry = new ClusterEntry(this, config, identities, control, description);
@@ -240,7 +240,7 @@ final class NodeMembership implements AutoCloseable {
             rechecks.onState(state);
             stateListener.onState(state);
           };
-      ActiveNode node = new ActiveNode(config, context, opened, swarmSocket, factory, onLook);
+      ActiveNode node = new ActiveNode(config, context, opened, mountedSockets, factory, onLook);
       active = node;
       if (shuttingDown) {
         prepareShutdown();
@@ -283,14 +283,14 @@ final class NodeMembership implements AutoCloseable {
     return new InetSocketAddress(InetAddress.ofLiteral(address.ip()), address.port());
   }
 
-  ClusterMember member(NodeContext context) throws IOException, InterruptedException {
+  ClusterRole member(NodeContext context) throws IOException, InterruptedException {
     if (context.identity().locked()) {
       LOG.warn("this manager is locked; unlock it with \"meshctl swarm unlock\"");
-      return new LockedMember(context);
+      return new LockedRole(context);
     }
     return context.identity().manager()
         ? control.openManager(context, logFolder())
-        : new WorkerMember(context);
+        : new WorkerRole(context);
   }
 
   Path logFolder() {
@@ -314,10 +314,10 @@ final class NodeMembership implements AutoCloseable {
       return;
     }
     ActiveNode now = requireActive();
-    if (now.member() instanceof LockedMember && !force) {
+    if (now.member() instanceof LockedRole && !force) {
       throw new ApiException(503, LOCKED_LEAVE);
     }
-    if (now.member() instanceof ManagerMember manager && !force) {
+    if (now.member() instanceof ManagerRole manager && !force) {
       throw new ApiException(503, LeaveWarning.of(manager));
     }
     now.components().disconnectContainers(); // only a member can return their addresses
@@ -345,7 +345,13 @@ final class NodeMembership implements AutoCloseable {
     NodeForwarding opened = new NodeForwarding(config, identity, ClusterState::empty);
     try (NodeComponents left =
         new NodeComponents(
-            config, identity.nodeId(), opened, swarmSocket, _ -> {}, _ -> null, _ -> List.of())) {
+            config,
+            identity.nodeId(),
+            opened,
+            mountedSockets,
+            _ -> {},
+            _ -> null,
+            _ -> List.of())) {
       identities.beginLeave();
       waiting = null;
       opened.leave(left::leave);

@@ -5,13 +5,13 @@ import io.meshd.daemon.cluster.control.OpenProblems;
 import io.meshd.daemon.cluster.control.SwarmControl;
 import io.meshd.daemon.host.disk.DurableFiles;
 import io.meshd.daemon.http.ApiException;
-import io.meshd.daemon.node.role.ClusterMember;
+import io.meshd.daemon.node.role.ClusterRole;
 import io.meshd.daemon.node.role.ControlListener;
-import io.meshd.daemon.node.role.LockedMember;
-import io.meshd.daemon.node.role.ManagerMember;
-import io.meshd.daemon.node.role.MembershipRequests;
+import io.meshd.daemon.node.role.LockedRole;
+import io.meshd.daemon.node.role.ManagerRole;
 import io.meshd.daemon.node.role.RoleCertificate;
 import io.meshd.daemon.node.role.RoleFollower;
+import io.meshd.daemon.node.role.SwarmRequests;
 import io.meshd.daemon.raft.AtomixLog;
 import io.meshd.daemon.security.IdentityStore;
 import io.meshd.daemon.security.NodeIdentity;
@@ -86,26 +86,26 @@ final class RoleChanges {
     if (now == null) {
       return;
     }
-    ClusterMember before = now.member();
+    ClusterRole before = now.member();
     if (before.identity().role() == role) {
       roles.follow(before.identity().nodeId(), role);
       return;
     }
-    if (before instanceof ManagerMember manager) {
+    if (before instanceof ManagerRole manager) {
       manager.awaitRemoved();
     }
     NodeIdentity identity = RoleCertificate.ask(before);
     NodeRole given = identity.role();
-    if (given == before.identity().role() && !(before instanceof ManagerMember m && m.removed())) {
+    if (given == before.identity().role() && !(before instanceof ManagerRole m && m.removed())) {
       throw new IOException("the managers did not issue a certificate for the new role");
     }
-    if (before instanceof ManagerMember) {
+    if (before instanceof ManagerRole) {
       // If it was promoted again before the demotion took effect, it joins the log as any worker.
       identity = identity.withRole(NodeRole.WORKER);
     }
     // Saved before the change: after a crash from here on, the node starts in its new role.
     identities.save(identity);
-    if (before instanceof ManagerMember) {
+    if (before instanceof ManagerRole) {
       now.reopenAs(
           identity,
           context -> {
@@ -123,12 +123,12 @@ final class RoleChanges {
 
   void unlock(String key) throws IOException, InterruptedException {
     ActiveNode now = node.requireActive();
-    if (!(now.member() instanceof LockedMember locked)) {
-      throw now.member() instanceof ManagerMember
+    if (!(now.member() instanceof LockedRole locked)) {
+      throw now.member() instanceof ManagerRole
           ? new ApiException(409, "swarm is not locked")
           : noManager(now);
     }
-    UnlockKey given = MembershipRequests.unlockKey(key);
+    UnlockKey given = SwarmRequests.unlockKey(key);
     NodeIdentity identity = identities.unlock(given);
     PrivateKey own = identity == null ? null : identity.key();
     if (identity == null || own == null) {
@@ -152,11 +152,11 @@ final class RoleChanges {
   String forceNewCluster(Swarm.InitRequest request) throws IOException, InterruptedException {
     ActiveNode now = node.requireActive();
     NodeIdentity identity = now.member().identity();
-    MembershipRequests.requireListening(
+    SwarmRequests.requireListening(
         request.listenAddr(), node.listenAddress(identity.listenAddress()));
-    MembershipRequests.requireKept(
+    SwarmRequests.requireKept(
         request, identity.controlAddress(), identity.vtep(), identity.dataPathPort());
-    if (!(now.member() instanceof ManagerMember before)) {
+    if (!(now.member() instanceof ManagerRole before)) {
       throw noManager(now);
     }
     if (!before.halted().isEmpty()) {
@@ -171,7 +171,7 @@ final class RoleChanges {
             failure.set(e.getMessage());
             return control.openManager(context, node.logFolder());
           }
-          ManagerMember alone = control.openManager(context, node.logFolder());
+          ManagerRole alone = control.openManager(context, node.logFolder());
           Command takeOver = new Command.TakeOver(Instant.now().toString(), identity.nodeId());
           if (alone.write(List.of(takeOver)) instanceof Outcome.Refused refused) {
             failure.set(refused.message());
@@ -188,7 +188,7 @@ final class RoleChanges {
 
   static ApiException noManager(ActiveNode now) {
     return new ApiException(
-        503, now.member() instanceof LockedMember ? SwarmControl.LOCKED : NO_MANAGER);
+        503, now.member() instanceof LockedRole ? SwarmControl.LOCKED : NO_MANAGER);
   }
 
   void reopenLater() {

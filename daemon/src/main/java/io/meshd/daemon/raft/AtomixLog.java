@@ -77,8 +77,8 @@ public final class AtomixLog implements ReplicatedLog {
   private final TimeLimit readLimit;
   private final RaftMessages messages;
   private final RemovedMembers removedMembers;
-  private final RaftMembership membership;
-  private final MembershipChanges changes;
+  private final RaftConfiguration membership;
+  private final ConfigurationChanges changes;
   private final ServerMonitor monitor;
   private final Leadership leadership;
   private final ServerRules rules;
@@ -271,7 +271,7 @@ public final class AtomixLog implements ReplicatedLog {
             contact,
             removedMembers,
             persistentVote);
-    this.membership = new RaftMembership(contact, settings.electionTimeout().multipliedBy(2));
+    this.membership = new RaftConfiguration(contact, settings.electionTimeout().multipliedBy(2));
     this.disk =
         new DiskSpace(
             settings.directory(),
@@ -290,7 +290,7 @@ public final class AtomixLog implements ReplicatedLog {
     this.raft =
         new SealedContext(
             self,
-            new LocalMembership(name),
+            new LocalMemberService(name),
             new ServerProtocol(messages, rules),
             storage,
             snapshots,
@@ -315,7 +315,7 @@ public final class AtomixLog implements ReplicatedLog {
     this.proposals =
         new ProposalSession(self, type, messages, leaderClient, settings.proposalLimit());
     this.changes =
-        new MembershipChanges(raft, messages, leaderClient, contact, removedMembers, disk);
+        new ConfigurationChanges(raft, messages, leaderClient, contact, removedMembers, disk);
     this.monitor =
         new ServerMonitor(
             raft, contact, removedMembers, membership, disk, changes, compactor, listeners);
@@ -703,7 +703,7 @@ public final class AtomixLog implements ReplicatedLog {
 
   @Override
   public List<String> members() {
-    return RaftMembership.names(raft);
+    return RaftConfiguration.names(raft);
   }
 
   @Override

@@ -110,7 +110,7 @@ final class LeaderReads {
   /** Completes when a majority of the voting members has no later term than this one. */
   private CompletableFuture<@Nullable Void> majority(long term) {
     CompletableFuture<@Nullable Void> confirmed = new CompletableFuture<>();
-    List<MemberId> others = new ArrayList<>(RaftMembership.voting(raft));
+    List<MemberId> others = new ArrayList<>(RaftConfiguration.voting(raft));
     boolean isVoter = others.remove(raft.getCluster().getMember().memberId());
     AtomicInteger missing = new AtomicInteger((others.size() + 1) / 2 + (isVoter ? 0 : 1));
     if (missing.get() == 0) {

@@ -29,7 +29,7 @@ final class LeaderRequests implements AutoCloseable {
 
   private final SealedContext raft;
   private final Elections elections;
-  private final RaftMembership membership;
+  private final RaftConfiguration membership;
   private final FollowerLog log;
   private final Consumer<String> halt;
   private final IncomingSnapshot incoming;
@@ -37,7 +37,7 @@ final class LeaderRequests implements AutoCloseable {
   LeaderRequests(
       SealedContext raft,
       Elections elections,
-      RaftMembership membership,
+      RaftConfiguration membership,
       FollowerLog log,
       DiskSpace disk,
       Consumer<String> halt) {

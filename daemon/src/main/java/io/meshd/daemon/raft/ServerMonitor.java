@@ -39,9 +39,9 @@ final class ServerMonitor {
   private final SealedContext raft;
   private final FollowerContact contact;
   private final RemovedMembers removedMembers;
-  private final RaftMembership membership;
+  private final RaftConfiguration membership;
   private final DiskSpace disk;
-  private final MembershipChanges handover;
+  private final ConfigurationChanges handover;
   private final LogCompactor compactor;
   private final Executor changes;
   private final MemberReaders readers;
@@ -60,9 +60,9 @@ final class ServerMonitor {
       SealedContext raft,
       FollowerContact contact,
       RemovedMembers removedMembers,
-      RaftMembership membership,
+      RaftConfiguration membership,
       DiskSpace disk,
-      MembershipChanges handover,
+      ConfigurationChanges handover,
       LogCompactor compactor,
       Executor changes) {
     this.compactor = compactor;
@@ -74,7 +74,7 @@ final class ServerMonitor {
     this.handover = handover;
     this.changes = changes;
     this.readers = new MemberReaders(raft);
-    this.known = RaftMembership.names(raft);
+    this.known = RaftConfiguration.names(raft);
   }
 
   void start(LongSupplier leaderCommit) {
@@ -101,7 +101,7 @@ final class ServerMonitor {
     changes.execute(
         () -> {
           listeners.add(listener);
-          notifyListener(listener, RaftMembership.names(raft));
+          notifyListener(listener, RaftConfiguration.names(raft));
         });
   }
 
@@ -113,7 +113,7 @@ final class ServerMonitor {
    */
   boolean isStalled() {
     return System.nanoTime() - checkedNanos > LEASE_TIMEOUTS * raft.getElectionTimeout().toNanos()
-        && RaftMembership.voting(raft).size() > 1;
+        && RaftConfiguration.voting(raft).size() > 1;
   }
 
   /** Whether committed entries have waited for seconds, and none was applied. On any thread. */
@@ -178,7 +178,7 @@ final class ServerMonitor {
   }
 
   private void checkMembers() {
-    List<String> now = RaftMembership.names(raft);
+    List<String> now = RaftConfiguration.names(raft);
     if (now.equals(known)) {
       return;
     }

@@ -40,13 +40,13 @@ import org.jspecify.annotations.Nullable;
  * Adds checks and disk writes around Atomix' handling of each request. A configuration is stored as
  * soon as it is known. A member that joins under a known name gets the log from the beginning,
  * because it may have lost its snapshot. {@link LeaderRequests} handles what a leader sends, {@link
- * Elections} decides about candidates, {@link RaftMembership} about members.
+ * Elections} decides about candidates, {@link RaftConfiguration} about members.
  *
  * <p>This file is long because it has a method for each request of Atomix' protocol.
  */
 final class ServerRules {
   private final Elections elections;
-  private final RaftMembership membership;
+  private final RaftConfiguration membership;
   private final RemovedMembers removedMembers;
   private final FollowerContact contact;
   private final PersistentVote persistentVote;
@@ -63,7 +63,7 @@ final class ServerRules {
 
   ServerRules(
       Elections elections,
-      RaftMembership membership,
+      RaftConfiguration membership,
       RemovedMembers removedMembers,
       FollowerContact contact,
       PersistentVote persistentVote,

@@ -18,8 +18,8 @@
  *   <li>A member that hears the leader does not vote for another one, a removed member gets no
  *       vote, and a candidate that was not elected must poll again (Elections).
  *   <li>A configuration is stored when it becomes known, not only when it is committed, and is
- *       replaced by a later leader's (RaftMembership). A member cannot be removed if the reachable
- *       others would be no majority.
+ *       replaced by a later leader's (RaftConfiguration). A member cannot be removed if the
+ *       reachable others would be no majority.
  *   <li>The configuration is stored atomically (ConfigurationFile), and a member votes as soon as a
  *       candidate counts on it (PromotedVoter).
  *   <li>Snapshots are streamed to and from disk (LogCompactor, SealedSnapshots). A received one is

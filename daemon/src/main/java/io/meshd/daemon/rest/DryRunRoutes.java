@@ -55,7 +55,7 @@ final class DryRunRoutes {
   }
 
   private void rehearse(Exchange exchange) throws Exception {
-    if (cluster.control().membership().localNodeState().equals("inactive")) {
+    if (cluster.control().localStatus().localNodeState().equals("inactive")) {
       DryRuns.Request request = read(exchange);
       answer(exchange, request, newCluster(request));
     } else {

@@ -110,7 +110,7 @@ final class EventRoutes {
       BlockingQueue<Event> waiting,
       Consumer<Event> listener)
       throws IOException, InterruptedException {
-    boolean manager = control.membership().manager();
+    boolean manager = control.localStatus().manager();
     try {
       for (Event event : events.subscribe(listener)) {
         if (manager

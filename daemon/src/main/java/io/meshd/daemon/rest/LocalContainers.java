@@ -101,7 +101,7 @@ final class LocalContainers {
 
   /** The container of a task on this node, a running one first, or null. */
   private @Nullable String containerOf(String reference) {
-    String here = control.membership().nodeId();
+    String here = control.localStatus().nodeId();
     return control.state().tasks().values().stream()
         .filter(task -> task.nodeId().equals(here) && task.status().containerId() != null)
         .filter(
@@ -168,7 +168,7 @@ final class LocalContainers {
 
   private ApiException notOnThisNode(String reference) {
     ClusterState state = control.state();
-    String here = control.membership().nodeId();
+    String here = control.localStatus().nodeId();
     return state.tasks().values().stream()
         .filter(task -> !task.nodeId().equals(here) && matches(task, reference))
         .max(

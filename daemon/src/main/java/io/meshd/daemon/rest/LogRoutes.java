@@ -152,7 +152,7 @@ final class LogRoutes {
   }
 
   private boolean isHere(TaskRecord task) {
-    return task.nodeId().equals(cluster.control().membership().nodeId());
+    return task.nodeId().equals(cluster.control().localStatus().nodeId());
   }
 
   /**

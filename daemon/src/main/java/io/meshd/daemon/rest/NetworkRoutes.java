@@ -189,7 +189,7 @@ final class NetworkRoutes {
     if (engines != null) {
       respond(exchange, engines);
     } else if (network != null) {
-      String node = cluster.control().membership().nodeId();
+      String node = cluster.control().localStatus().nodeId();
       exchange.respond(
           200,
           NetworkView.inspected(
@@ -315,7 +315,7 @@ final class NetworkRoutes {
     NodeLocalNetwork shared = nodeLocalNetwork(state, exchange.param("id"));
     if (shared != null) {
       exchange.replaceParam("id", shared.id());
-      if (cluster.control().membership().manager() && !nodeLocal.dropInstance(shared, state)) {
+      if (cluster.control().localStatus().manager() && !nodeLocal.dropInstance(shared, state)) {
         throw new ApiException(
             403,
             "error while removing network: network %s id %s has active endpoints"

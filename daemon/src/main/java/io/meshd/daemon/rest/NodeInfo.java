@@ -51,15 +51,15 @@ final class NodeInfo {
   }
 
   private Swarm.SystemInfo own(String dockerVersion) {
-    SwarmControl.Membership membership = control.membership();
+    SwarmControl.LocalStatus status = control.localStatus();
     ClusterState state = control.state();
-    boolean manager = membership.manager() && membership.localNodeState().equals("active");
+    boolean manager = status.manager() && status.localNodeState().equals("active");
     List<Swarm.RemoteManager> managers =
-        membership.managers().stream()
+        status.managers().stream()
             .map(address -> new Swarm.RemoteManager(managerId(state, address), address))
             .toList();
     return new Swarm.SystemInfo(
-        membership.nodeId(),
+        status.nodeId(),
         host.hostname(),
         dockerVersion,
         host.engineVersion(),
@@ -70,11 +70,11 @@ final class NodeInfo {
         host.memoryBytes(),
         host.kernelVersion(),
         new Swarm.SwarmInfo(
-            membership.nodeId(),
-            membership.nodeAddress(),
-            membership.localNodeState(),
+            status.nodeId(),
+            status.nodeAddress(),
+            status.localNodeState(),
             manager,
-            membership.error(),
+            status.error(),
             managers.isEmpty() ? null : managers,
             manager ? state.nodes().size() : null,
             manager

@@ -143,7 +143,7 @@ public record RestApi(
             cluster, ids, new EndpointInterfaces(new NodeRequests(control, nodes), endpoints))
         .addTo(routes);
     new ContainerEndpointRoutes(cluster, ids).addTo(routes);
-    new SwarmNetworkRoutes(cluster, ids).addTo(routes);
+    new AdoptedNetworkRoutes(cluster, ids).addTo(routes);
     routes.add(
         Access.LOCAL,
         "GET",

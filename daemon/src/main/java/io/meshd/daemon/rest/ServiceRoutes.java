@@ -66,7 +66,7 @@ final class ServiceRoutes {
         "POST",
         Paths.SERVICES + path,
         exchange -> {
-          if (cluster.control().membership().manager()) {
+          if (cluster.control().localStatus().manager()) {
             OlderManagers.checkService(
                 exchange, service.apply(exchange), cluster.control().state());
           }

@@ -75,7 +75,7 @@ final class SwarmRoutes {
             "unlock",
             () -> {
               control().unlock(key);
-              return new Result<>("", control().membership().clusterId());
+              return new Result<>("", control().localStatus().clusterId());
             });
     exchange.respond(200, null);
   }
@@ -93,7 +93,7 @@ final class SwarmRoutes {
               if (proposer != null) {
                 spec.apply(proposer, cluster.now());
               }
-              return new Result<>(created, control().membership().clusterId());
+              return new Result<>(created, control().localStatus().clusterId());
             });
     exchange.respond(200, nodeId);
   }
@@ -104,7 +104,7 @@ final class SwarmRoutes {
         audited(
             exchange,
             "backup",
-            () -> new Result<>(backupFor(exchange), control().membership().clusterId()));
+            () -> new Result<>(backupFor(exchange), control().localStatus().clusterId()));
     exchange.respondRaw(200, "application/octet-stream", file);
   }
 
@@ -150,7 +150,7 @@ final class SwarmRoutes {
                   control()
                       .restore(
                           file, exchange.query("advertiseAddr"), exchange.header(Paths.UNLOCK_KEY));
-              return new Result<>(created, control().membership().clusterId());
+              return new Result<>(created, control().localStatus().clusterId());
             });
     exchange.respond(200, nodeId);
   }
@@ -186,10 +186,10 @@ final class SwarmRoutes {
   }
 
   private void leave(Exchange exchange) {
-    if (!cluster.active() && control().membership().localNodeState().equals("inactive")) {
+    if (!cluster.active() && control().localStatus().localNodeState().equals("inactive")) {
       throw new ApiException(503, "This node is not part of a swarm");
     }
-    SwarmControl.Membership member = control().membership();
+    SwarmControl.LocalStatus member = control().localStatus();
     if (member.manager()) {
       audited(
           exchange,

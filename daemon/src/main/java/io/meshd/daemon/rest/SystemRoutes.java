@@ -44,10 +44,10 @@ final class SystemRoutes {
   }
 
   private void ping(Exchange exchange) {
-    SwarmControl.Membership membership = control.membership();
-    String role = membership.manager() ? "/manager" : "/worker";
-    boolean active = membership.localNodeState().equals("active");
-    exchange.setHeader("Swarm", active ? "active" + role : membership.localNodeState());
+    SwarmControl.LocalStatus status = control.localStatus();
+    String role = status.manager() ? "/manager" : "/worker";
+    boolean active = status.localNodeState().equals("active");
+    exchange.setHeader("Swarm", active ? "active" + role : status.localNodeState());
     exchange.setHeader("Cache-Control", "no-cache, no-store, must-revalidate");
     exchange.setHeader("Pragma", "no-cache");
     try (EngineAnswer answer = engine.call("GET", null, Paths.PING, null)) {

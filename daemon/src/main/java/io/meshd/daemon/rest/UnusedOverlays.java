@@ -41,7 +41,7 @@ final class UnusedOverlays {
   List<String> remove(
       Exchange client, Predicate<Networks.Network> wanted, NodeLocalNetworks nodeLocal)
       throws Exception {
-    if (!cluster.active() || !cluster.control().membership().manager()) {
+    if (!cluster.active() || !cluster.control().localStatus().manager()) {
       return List.of();
     }
     cluster.control().catchUp();

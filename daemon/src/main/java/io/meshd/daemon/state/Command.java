@@ -457,7 +457,7 @@ public sealed interface Command {
   }
 
   /** Replaces the list of services that the Docker Swarm has on one of its networks. */
-  record FollowServices(String at, String network, List<SwarmNetwork.Service> services)
+  record FollowServices(String at, String network, List<AdoptedNetwork.Service> services)
       implements Command {
     @Override
     public int format() {

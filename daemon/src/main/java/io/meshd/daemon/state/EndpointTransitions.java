@@ -72,7 +72,7 @@ final class EndpointTransitions {
     NodeRecord node = draft.node(command.nodeId());
     NetworkRecord network = draft.network(command.network());
     if (network.swarm() != null && command.address() != null) {
-      SwarmTransitions.release(draft, network, command.address());
+      AdoptionTransitions.release(draft, network, command.address());
     } else {
       requireAttachable(network);
     }

@@ -47,7 +47,7 @@ public record NetworkRecord(
     boolean ingress,
     Map<String, String> options,
     Map<String, String> labels,
-    @Nullable SwarmNetwork swarm,
+    @Nullable AdoptedNetwork swarm,
     @Nullable Ipv6Subnet ipv6,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Map<String, String> auxiliaryAddresses,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<Ipv4Subnet> moreSubnets) {
@@ -76,7 +76,7 @@ public record NetworkRecord(
   }
 
   /** This network with newer decisions of its Docker Swarm. */
-  public NetworkRecord withSwarm(long newVersion, SwarmNetwork other) {
+  public NetworkRecord withSwarm(long newVersion, AdoptedNetwork other) {
     return with(newVersion, options, labels, other);
   }
 
@@ -97,7 +97,7 @@ public record NetworkRecord(
       long newVersion,
       Map<String, String> newOptions,
       Map<String, String> newLabels,
-      @Nullable SwarmNetwork other) {
+      @Nullable AdoptedNetwork other) {
     return new NetworkRecord(
         id,
         newVersion,

@@ -279,7 +279,7 @@ final class NetworkTransitions {
     }
     for (EndpointRecord endpoint : Draft.sorted(draft.endpoints)) {
       if (endpoint.attachment().networkId().equals(id)) {
-        if (network.swarm() == null || !SwarmTransitions.nodeIsDown(draft, endpoint)) {
+        if (network.swarm() == null || !AdoptionTransitions.nodeIsDown(draft, endpoint)) {
           throw inUse(id, "endpoint " + endpoint.id() + containerOf(draft, endpoint));
         }
         draft.endpoints = draft.endpoints.minus(endpoint.id());

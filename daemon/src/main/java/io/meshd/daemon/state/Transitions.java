@@ -45,8 +45,8 @@ final class Transitions {
       case Command.RemoveIngress c -> NetworkTransitions.removeIngress(draft, c);
       case Command.CreateNodeLocalNetwork c -> NodeLocalTransitions.create(draft, c);
       case Command.RemoveNodeLocalNetwork c -> NodeLocalTransitions.remove(draft, c);
-      case Command.AdoptNetwork c -> SwarmTransitions.adopt(draft, c);
-      case Command.FollowServices c -> SwarmTransitions.follow(draft, c);
+      case Command.AdoptNetwork c -> AdoptionTransitions.adopt(draft, c);
+      case Command.FollowServices c -> AdoptionTransitions.follow(draft, c);
       case Command.CreateService c -> ServiceTransitions.create(draft, c);
       case Command.UpdateService c -> ServiceTransitions.update(draft, c);
       case Command.SetUpdateStatus c -> ServiceTransitions.setUpdateStatus(draft, c);

@@ -7,7 +7,7 @@ import io.meshd.daemon.http.Handler;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.node.config.ConfigReader;
 import io.meshd.daemon.node.config.MeshdConfig;
-import io.meshd.daemon.observe.dashboard.PageRoutes;
+import io.meshd.daemon.observe.dashboard.DashboardRoutes;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.TreeSet;
@@ -44,7 +44,7 @@ class ProtocolsPageTest {
             .read("--config=/dev/null", "--data-dir=" + folder, "--run-dir=" + folder);
     try (MeshdNode node = new MeshdNode(config)) {
       node.addRoutes(recording);
-      PageRoutes.addNoneToSocket(recording);
+      DashboardRoutes.addNoneToSocket(recording);
     }
     String listed =
         Files.readAllLines(Path.of("../docs/PROTOCOLS.md")).stream()

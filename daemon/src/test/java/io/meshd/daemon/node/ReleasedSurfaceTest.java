@@ -14,7 +14,7 @@ import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.node.config.ConfigKey;
 import io.meshd.daemon.node.config.ConfigReader;
 import io.meshd.daemon.node.config.MeshdConfig;
-import io.meshd.daemon.observe.dashboard.PageRoutes;
+import io.meshd.daemon.observe.dashboard.DashboardRoutes;
 import io.meshd.daemon.observe.overview.HealthRoutes;
 import java.io.IOException;
 import java.io.InputStream;
@@ -48,6 +48,9 @@ class ReleasedSurfaceTest {
           "DryRuns.Answer", "Rehearsals.Answer",
           "DryRuns.Call", "Rehearsals.Call",
           "DryRuns.Request", "Rehearsals.Request",
+          "Mesh.AdoptedNetwork", "Mesh.SwarmNetwork",
+          "Mesh.AdoptedService", "Mesh.SwarmService",
+          "Mesh.AdoptedServices", "Mesh.SwarmServices",
           "Overviews.BackendSummary", "Overviews.Backend",
           "Traces.Candidate", "Traces.Backend");
 
@@ -130,7 +133,7 @@ class ReleasedSurfaceTest {
     try (MeshdNode node = new MeshdNode(config)) {
       Routes recording = recording(lines, false);
       node.addRoutes(recording);
-      PageRoutes.addNoneToSocket(recording);
+      DashboardRoutes.addNoneToSocket(recording);
     }
     new HealthRoutes(() -> null).addTo(recording(lines, true));
     return lines;

@@ -171,7 +171,7 @@ final class SeveralManagersTest {
           assertThrows(
               ExecutionException.class,
               () -> managers.log("n1").remove(n2).get(90, TimeUnit.SECONDS));
-      assertTrue(refused.toString().endsWith(RaftMembership.LOSES_QUORUM), refused.toString());
+      assertTrue(refused.toString().endsWith(RaftConfiguration.LOSES_QUORUM), refused.toString());
       managers.log("n1").remove(n3).get(90, TimeUnit.SECONDS);
       // Repeats the request, as a client does that got no answer.
       managers.log("n1").remove(n3).get(90, TimeUnit.SECONDS);

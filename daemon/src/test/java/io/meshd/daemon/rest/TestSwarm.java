@@ -101,9 +101,9 @@ public final class TestSwarm implements SwarmControl {
   }
 
   @Override
-  public Membership membership() {
+  public LocalStatus localStatus() {
     return active
-        ? new Membership(
+        ? new LocalStatus(
             "active",
             leads ? "n1" : "n2",
             leads ? "192.0.2.1" : "192.0.2.2",
@@ -111,7 +111,7 @@ public final class TestSwarm implements SwarmControl {
             "cluster",
             "",
             List.of("192.0.2.1:2377"))
-        : new Membership("inactive", "", "", false, "", "", List.of());
+        : new LocalStatus("inactive", "", "", false, "", "", List.of());
   }
 
   @Override

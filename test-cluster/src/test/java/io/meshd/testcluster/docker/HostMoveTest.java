@@ -56,7 +56,7 @@ class HostMoveTest {
   @Test
   void containersKeepAddressesAliasesAndRestartPoliciesBothWays() throws IOException {
     List.of("n1", "n2").forEach(cluster::start);
-    SwarmMove move = new SwarmMove(cluster, docker("n1", "image inspect -f {{.Id}} busybox"));
+    Migration move = new Migration(cluster, docker("n1", "image inspect -f {{.Id}} busybox"));
     move.createDockerSwarm();
     createContainers();
     String app = compose(ENGINE, "ps -q");

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
  */
 class DocumentationTest {
   private static final String BESIDE_DOCKER_SWARM =
-      "ExistingSwarmTest: types such commands beside a Docker Swarm";
+      "MigrationTest: types such commands beside a Docker Swarm";
 
   private static final String TRAFFIC = "TrafficTest: has open connections to show";
 
@@ -65,7 +65,7 @@ class DocumentationTest {
           Map.entry("n1# meshctl plugin install", BESIDE_DOCKER_SWARM),
           Map.entry(
               "n1# meshctl swarm import --dry-run",
-              "ExistingSwarmTest: takes a Docker Swarm of two nodes over"),
+              "MigrationTest: takes a Docker Swarm of two nodes over"),
           Map.entry("n1# docker network create --driver meshd-swarm", BESIDE_DOCKER_SWARM),
           Map.entry(
               "alice$ test-cluster/up --rootless",

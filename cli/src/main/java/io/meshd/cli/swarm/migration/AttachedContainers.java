@@ -23,7 +23,7 @@ final class AttachedContainers {
   private AttachedContainers() {}
 
   /** {@code get}: requests a path from the manager's Engine. */
-  static Collection<ObjectNode> read(SwarmCopy swarm, Function<String, JsonNode> get) {
+  static Collection<ObjectNode> read(ImportFile swarm, Function<String, JsonNode> get) {
     List<String> attachable =
         swarm
             .networks()
@@ -69,7 +69,7 @@ final class AttachedContainers {
   }
 
   /** What the import means for one of these containers. */
-  static ImportStep.Container step(JsonNode container, SwarmCopy swarm, ClusterObjects here) {
+  static ImportStep.Container step(JsonNode container, ImportFile swarm, ClusterObjects here) {
     String node = container.path("Node").asText();
     List<String> networks =
         container.path("Networks").valueStream().map(JsonNode::asText).sorted().toList();

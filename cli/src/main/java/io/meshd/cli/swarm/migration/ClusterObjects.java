@@ -22,7 +22,7 @@ record ClusterObjects(JsonNode swarm, List<JsonNode> nodes, Map<String, JsonNode
    * A cluster as {@code swarm init} makes it without flags, which all nodes of the Docker Swarm
    * have joined.
    */
-  static ClusterObjects ofNewSwarm(SwarmCopy copy) {
+  static ClusterObjects ofNewSwarm(ImportFile copy) {
     List<JsonNode> nodes = copy.nodes().map(ClusterObjects::joined).toList();
     return new ClusterObjects(SettingDifferences.DEFAULTS, nodes, Map.of());
   }
@@ -38,7 +38,7 @@ record ClusterObjects(JsonNode swarm, List<JsonNode> nodes, Map<String, JsonNode
   }
 
   /** Asks for the cluster's objects, of the networks only for those that the Swarm has too. */
-  static ClusterObjects read(ApiClient api, SwarmCopy copy) {
+  static ClusterObjects read(ApiClient api, ImportFile copy) {
     JsonNode swarm = api.getTree(Paths.SWARM);
     Map<String, JsonNode> byName = new HashMap<>();
     copy.networks()

@@ -27,12 +27,12 @@ final class ImportPlan {
   /** The VNIs that the Swarm's driver has chosen. */
   private static final String VNIS = "com.docker.network.driver.overlay.vxlanid_list";
 
-  private final SwarmCopy swarm;
+  private final ImportFile swarm;
   private final ClusterObjects here;
   private final Map<String, String> ids = new HashMap<>();
   private final List<ImportStep> steps = new ArrayList<>();
 
-  ImportPlan(SwarmCopy swarm, ClusterObjects here) {
+  ImportPlan(ImportFile swarm, ClusterObjects here) {
     this.swarm = swarm;
     this.here = here;
     swarm.networks().forEach(this::network);

@@ -24,7 +24,7 @@ record ServiceProgress(JsonNode spec, @Nullable String hold, List<String> notes)
   private static final Set<String> WANTED = Set.of("ready", "running");
   private static final Pattern SLOT_TEMPLATE = Pattern.compile("\\.Task\\.(Slot|Name)");
 
-  static ServiceProgress of(JsonNode service, SwarmCopy swarm) {
+  static ServiceProgress of(JsonNode service, ImportFile swarm) {
     JsonNode spec = service.path("Spec");
     List<String> notes = new ArrayList<>();
     switch (service.at("/UpdateStatus/State").asText()) {
@@ -46,7 +46,7 @@ record ServiceProgress(JsonNode spec, @Nullable String hold, List<String> notes)
 
   /** Returns why the service's tasks must not start, or null; may change the spec instead. */
   private static @Nullable String hold(
-      JsonNode service, JsonNode spec, SwarmCopy swarm, List<String> notes) {
+      JsonNode service, JsonNode spec, ImportFile swarm, List<String> notes) {
     JsonNode policy = spec.at("/TaskTemplate/RestartPolicy");
     String condition = policy.path("Condition").asText();
     boolean mayEnd =

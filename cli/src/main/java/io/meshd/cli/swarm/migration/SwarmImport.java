@@ -27,7 +27,7 @@ public final class SwarmImport extends CliCommand {
       paramLabel = "string",
       description =
           "Docker Engine socket of a Docker Swarm manager (default \""
-              + SwarmSource.DEFAULT
+              + ImportSource.DEFAULT
               + "\")")
   @Nullable String from;
 
@@ -64,7 +64,7 @@ public final class SwarmImport extends CliCommand {
       return save(Path.of(save).toAbsolutePath());
     }
     SecretContents contents = new SecretContents(secrets == null ? null : Path.of(secrets));
-    SwarmCopy copy = copy();
+    ImportFile copy = copy();
     boolean none = dryRun && info().swarm().localNodeState().equals("inactive");
     ClusterObjects here = none ? ClusterObjects.ofNewSwarm(copy) : ClusterObjects.read(api(), copy);
     SettingDifferences.differences(copy.swarm(), here.swarm()).forEach(out()::println);
@@ -84,15 +84,15 @@ public final class SwarmImport extends CliCommand {
     return api().get(Paths.INFO, Swarm.SystemInfo.class);
   }
 
-  private SwarmCopy copy() {
+  private ImportFile copy() {
     if (!arguments.isEmpty()) {
       if (from != null) {
         throw new Failure("--from and FILE cannot be used together");
       }
       Path file = Path.of(argument(0));
-      return SwarmCopy.parse(file, PrivateFile.read(file));
+      return ImportFile.parse(file, PrivateFile.read(file));
     }
-    SwarmSource source = source();
+    ImportSource source = source();
     String hostname = source.requireManager();
     if (!dryRun && hostname.equals(info().name())) {
       throw new Failure(
@@ -106,17 +106,17 @@ public final class SwarmImport extends CliCommand {
     return source.read();
   }
 
-  private SwarmSource source() {
-    return new SwarmSource(from == null ? SwarmSource.DEFAULT : from);
+  private ImportSource source() {
+    return new ImportSource(from == null ? ImportSource.DEFAULT : from);
   }
 
   private int save(Path file) {
     if (dryRun || secrets != null || !arguments.isEmpty()) {
       throw new Failure("--save cannot be combined with --dry-run, --secrets or FILE");
     }
-    SwarmSource source = source();
+    ImportSource source = source();
     source.requireManager();
-    SwarmCopy copy = source.read();
+    ImportFile copy = source.read();
     PrivateFile.write("the Docker Swarm", file, copy.bytes());
     PrintStream messages = PrivateFile.messages(session(), file);
     messages.printf(

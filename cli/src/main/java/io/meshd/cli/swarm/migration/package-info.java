@@ -1,6 +1,6 @@
 /**
  * Takes a Docker Swarm's networks, configs, secrets, services and node labels over into this
- * cluster. {@link SwarmSource} reads them, {@link ImportPlan} decides what becomes of each, {@link
+ * cluster. {@link ImportSource} reads them, {@link ImportPlan} decides what becomes of each, {@link
  * ImportRun} does it.
  */
 @NullMarked

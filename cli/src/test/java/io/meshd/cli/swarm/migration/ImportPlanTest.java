@@ -25,9 +25,9 @@ import org.junit.jupiter.api.Test;
 final class ImportPlanTest {
   private static final Path FILE = Path.of("saved-swarm-1.json");
 
-  private static SwarmCopy saved() throws IOException {
+  private static ImportFile saved() throws IOException {
     try (InputStream in = ImportPlanTest.class.getResourceAsStream("/" + FILE)) {
-      return SwarmCopy.parse(FILE, Objects.requireNonNull(in).readAllBytes());
+      return ImportFile.parse(FILE, Objects.requireNonNull(in).readAllBytes());
     }
   }
 
@@ -99,8 +99,8 @@ final class ImportPlanTest {
 
   @Test
   void macvlanNetworkKeepsItsDriverAndConfigNetwork() throws IOException {
-    SwarmCopy copy =
-        new SwarmCopy(
+    ImportFile copy =
+        new ImportFile(
             json(
                 """
                 {"Swarm":{},"Networks":[{"Name":"lan","Id":"l1","Driver":"macvlan","Scope":"swarm",
@@ -116,8 +116,8 @@ final class ImportPlanTest {
 
   @Test
   void pluginNetworkBecomesOverlay() throws IOException {
-    SwarmCopy copy =
-        new SwarmCopy(
+    ImportFile copy =
+        new ImportFile(
             json(
                 """
                 {"Swarm":{},"Networks":[{"Name":"swnet","Id":"w1","Driver":"meshd-swarm:latest",
@@ -217,18 +217,18 @@ final class ImportPlanTest {
       assertEquals(
           "saved-swarm-1.json is not a saved Docker Swarm: create one with meshctl swarm"
               + " import --save",
-          assertThrows(Failure.class, () -> SwarmCopy.parse(FILE, bytes)).text());
+          assertThrows(Failure.class, () -> ImportFile.parse(FILE, bytes)).text());
     }
     byte[] later = "{\"Format\":2,\"Swarm\":{}}".getBytes(StandardCharsets.UTF_8);
     assertEquals(
         "saved-swarm-1.json was saved by a newer version of meshctl: use that version to"
             + " import it",
-        assertThrows(Failure.class, () -> SwarmCopy.parse(FILE, later)).text());
+        assertThrows(Failure.class, () -> ImportFile.parse(FILE, later)).text());
   }
 
   @Test
   void networkThatSwarmNeverAllocatedIsLeftOutForThatReason() throws IOException {
-    SwarmCopy swarm = saved();
+    ImportFile swarm = saved();
     swarm.networks().forEach(network -> ((ObjectNode) network).put("Driver", ""));
     assertEquals(
         "network back: left out, the Docker Swarm has never allocated it: create it again if you need it",

@@ -23,11 +23,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class ServiceProgressTest {
   private static final String FILE = "/released/saved-swarm-1-cbce2524.json";
 
-  private final SwarmCopy swarm;
+  private final ImportFile swarm;
 
   ServiceProgressTest() throws IOException {
     try (InputStream in = getClass().getResourceAsStream(FILE)) {
-      swarm = SwarmCopy.parse(Path.of(FILE), requireNonNull(in).readAllBytes());
+      swarm = ImportFile.parse(Path.of(FILE), requireNonNull(in).readAllBytes());
     }
   }
 

@@ -90,7 +90,7 @@ public final class ClusterAccess {
     requireActive();
     switch (exchange.peer()) {
       case Caller.Local _ -> {
-        if (!control.membership().manager()) {
+        if (!control.localStatus().manager()) {
           throw new ApiException(503, toWorkers);
         }
       }
@@ -151,19 +151,19 @@ public final class ClusterAccess {
   }
 
   public Requester requester(Exchange exchange) {
-    return Requester.of(exchange, control.membership().nodeId());
+    return Requester.of(exchange, control.localStatus().nodeId());
   }
 
   public boolean active() {
-    return control.membership().localNodeState().equals("active");
+    return control.localStatus().localNodeState().equals("active");
   }
 
   public void requireActive() {
-    if (control.membership().localNodeState().equals("locked")) {
+    if (control.localStatus().localNodeState().equals("locked")) {
       throw new ApiException(503, SwarmControl.LOCKED);
     }
-    if (control.membership().localNodeState().equals("pending")) {
-      throw new ApiException(503, SwarmControl.PENDING + control.membership().error());
+    if (control.localStatus().localNodeState().equals("pending")) {
+      throw new ApiException(503, SwarmControl.PENDING + control.localStatus().error());
     }
     if (!active()) {
       throw new ApiException(503, NO_SWARM);
@@ -174,7 +174,7 @@ public final class ClusterAccess {
   public String requestingNode(Exchange exchange) {
     return exchange.peer() instanceof Caller.Remote remote && remote.nodeId() != null
         ? remote.nodeId()
-        : control.membership().nodeId();
+        : control.localStatus().nodeId();
   }
 
   /**

@@ -45,7 +45,7 @@ public record NodeRequests(SwarmControl control, NodeReader reader) {
   public <A> A get(
       NodeRecord node, String target, TypeReference<A> type, Question<NodeRecord, A> own)
       throws IOException, InterruptedException {
-    if (node.id().equals(control.membership().nodeId())) {
+    if (node.id().equals(control.localStatus().nodeId())) {
       return own.ask(node);
     }
     try (InputStream answer = reader.get(node, target)) {

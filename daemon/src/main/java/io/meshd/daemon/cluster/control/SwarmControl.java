@@ -65,7 +65,7 @@ public interface SwarmControl {
    */
   String restore(byte[] file, @Nullable String advertiseAddr, @Nullable String unlockKey);
 
-  Membership membership();
+  LocalStatus localStatus();
 
   /**
    * On a manager with a leader, waits until {@link #state} holds every change that was acknowledged
@@ -89,7 +89,7 @@ public interface SwarmControl {
    * @param localNodeState inactive, pending, active, error, locked
    * @param managers control addresses host:port
    */
-  record Membership(
+  record LocalStatus(
       String localNodeState,
       String nodeId,
       String nodeAddress,

@@ -18,7 +18,8 @@ import java.util.Set;
  * immediately. Otherwise it jumps to a copy, in which
  *
  * <ul>
- *   <li>matches that depend on forwarding are decided as in a Docker Swarm ({@link SwarmView});
+ *   <li>matches that depend on forwarding are decided as in a Docker Swarm ({@link
+ *       DockerUserView});
  *   <li>ACCEPT only ends DOCKER-USER: it clears {@link IngressFilter#PENDING}, and each calling
  *       chain then returns, so that INPUT still has its say.
  * </ul>
@@ -48,7 +49,7 @@ final class DockerUserChain {
   private record Copy(String name, boolean accepts, boolean denies) {}
 
   private final FilterTable table;
-  private final SwarmView view;
+  private final DockerUserView view;
   private final Map<String, Copy> copied = new HashMap<>();
   private final Map<String, List<String>> copies = new LinkedHashMap<>();
   private final List<Unsupported> unsupported = new ArrayList<>();
@@ -62,7 +63,7 @@ final class DockerUserChain {
 
   DockerUserChain(FilterTable table) throws IOException {
     this.table = table;
-    this.view = SwarmView.of(table);
+    this.view = DockerUserView.of(table);
     top = copy(NAME);
   }
 
@@ -119,7 +120,7 @@ final class DockerUserChain {
       if (rule.denies() && !repliesPass && view.matchesOnlyReplies(rule)) {
         unsupported.add(new Unsupported(chain, rule, "it drops replies, which are not forwarded"));
       }
-      SwarmView.Translation seen = view.translate(rule);
+      DockerUserView.Translation seen = view.translate(rule);
       IptablesRule here = seen.rule();
       differs |= !rule.equals(here);
       if (here == null) {

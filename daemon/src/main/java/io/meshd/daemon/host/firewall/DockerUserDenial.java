@@ -35,7 +35,7 @@ public record DockerUserDenial(boolean certain, boolean everybody, String text) 
       if (device.equals("lo")) {
         break; // the host's own connections do not pass the chain
       }
-      var sender = new IptablesWalk.Client(address, SwarmView.of(table));
+      var sender = new IptablesWalk.Client(address, DockerUserView.of(table));
       var anybody = new IptablesWalk.Client("", sender.view());
       for (ListeningPort port : ports) {
         var packet =

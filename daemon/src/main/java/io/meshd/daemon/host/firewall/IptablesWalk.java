@@ -22,7 +22,7 @@ final class IptablesWalk {
    * The sender of a packet to an ingress port, and how DOCKER-USER sees that packet. An empty
    * address stands for any.
    */
-  record Client(String address, SwarmView view) {}
+  record Client(String address, DockerUserView view) {}
 
   /** In ascending order. */
   private enum Match {
@@ -115,7 +115,7 @@ final class IptablesWalk {
       case "-s", "--ctorigsrc" ->
           client == null || client.address.isEmpty()
               ? Match.MAYBE
-              : Match.of(SwarmView.covers(value, client.address));
+              : Match.of(DockerUserView.covers(value, client.address));
       case "--ctdir" -> Match.of(value.equals("ORIGINAL"));
       case "-i" ->
           packet.device().isEmpty()

@@ -69,7 +69,7 @@ final class NameListener {
       String name,
       InetSocketAddress address,
       QueryHandler.Clients clients,
-      Forwarders forwarders,
+      QueryRouter router,
       DnsCounters counters,
       int idleSeconds)
       throws IOException {
@@ -78,7 +78,7 @@ final class NameListener {
     this.sockets = sockets;
     this.name = name;
     this.clients = clients;
-    QueryHandler questions = new QueryHandler(this::client, forwarders, counters);
+    QueryHandler questions = new QueryHandler(this::client, router, counters);
     udp = bindUdp(address, questions);
     try {
       tcp = bindTcp(address, new TcpQueries(questions, idleSeconds, netns != null));

@@ -36,7 +36,7 @@ public final class NameServer implements AutoCloseable {
   private final int port;
   private final MultiThreadIoEventLoopGroup inside;
   private final MultiThreadIoEventLoopGroup outside;
-  private final Forwarders forwarders;
+  private final QueryRouter router;
   private final DnsCounters counters = new DnsCounters();
 
   /** By gateway address. */
@@ -66,7 +66,7 @@ public final class NameServer implements AutoCloseable {
             .syncUninterruptibly()
             .getNow();
     this.outside = group(Thread.ofPlatform().daemon().name("names-outside").factory());
-    this.forwarders = new Forwarders(outside.next(), resolvers, counters, limits);
+    this.router = new QueryRouter(outside.next(), resolvers, counters, limits);
   }
 
   /**
@@ -147,7 +147,7 @@ public final class NameServer implements AutoCloseable {
                 names.gateway() + " in " + namespace,
                 address,
                 clients,
-                forwarders,
+                router,
                 counters,
                 limits.idleSeconds()));
       } catch (IOException e) {
@@ -185,7 +185,7 @@ public final class NameServer implements AutoCloseable {
                 bounds.contains(QueryHandler.bits(from))
                     ? DnsClient.withoutZones(from.getHostAddress())
                     : null,
-            forwarders,
+            router,
             counters,
             limits.idleSeconds());
     return new OutsidePorts(listener.udpPort(), listener.tcpPort());
@@ -201,13 +201,13 @@ public final class NameServer implements AutoCloseable {
         sandbox.toString(),
         new InetSocketAddress(InetAddress.ofLiteral(EngineForwarder.ADDRESS), 0),
         clients,
-        forwarders,
+        router,
         counters,
         limits.idleSeconds());
   }
 
-  Forwarders forwarders() {
-    return forwarders;
+  QueryRouter router() {
+    return router;
   }
 
   /**
@@ -215,7 +215,7 @@ public final class NameServer implements AutoCloseable {
    * #open}.
    */
   List<LimitedClient> limitedClients() {
-    return forwarders.limitedClients();
+    return router.limitedClients();
   }
 
   /** Counts since {@link #open}, by {@link DnsCounter#label}. */

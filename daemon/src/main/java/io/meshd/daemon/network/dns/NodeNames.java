@@ -213,7 +213,7 @@ public final class NodeNames implements StateListener, AutoCloseable {
    * @param test gets the container's network namespace, and may block
    */
   public void confirmIsolationBy(Predicate<Path> test) {
-    server.forwarders().confirmIsolationBy(test);
+    server.router().confirmIsolationBy(test);
   }
 
   private void run() {
@@ -319,7 +319,7 @@ public final class NodeNames implements StateListener, AutoCloseable {
         .filter(network -> network.gateway().equals(gateway))
         .findFirst()
         .map(network -> network.clients().get(ReverseNames.ipv4(client)))
-        .map(known -> NameTrial.of(server.forwarders().confirm(known), name))
+        .map(known -> NameTrial.of(server.router().confirm(known), name))
         .orElse(new NameTrial(DnsCounter.REFUSED.label(), List.of()));
   }
 

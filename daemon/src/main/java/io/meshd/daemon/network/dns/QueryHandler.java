@@ -11,8 +11,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns a received message into its answer, from the zones or through the forwarders. The UDP and
- * TCP sides of a listening address share one instance, on one event loop.
+ * Turns a received message into its answer, from the zones or through the {@link QueryRouter}. The
+ * UDP and TCP sides of a listening address share one instance, on one event loop.
  */
 final class QueryHandler {
   /** Finds the client of an address; null for an unknown one. */
@@ -22,13 +22,13 @@ final class QueryHandler {
 
   private final Clients clients;
   private final Responder responder;
-  private final Forwarders forwarders;
+  private final QueryRouter router;
   private final DnsCounters counters;
 
-  QueryHandler(Clients clients, Forwarders forwarders, DnsCounters counters) {
+  QueryHandler(Clients clients, QueryRouter router, DnsCounters counters) {
     this.clients = clients;
     this.responder = new Responder(counters);
-    this.forwarders = forwarders;
+    this.router = router;
     this.counters = counters;
   }
 
@@ -62,7 +62,7 @@ final class QueryHandler {
       answers.accept(out);
       return;
     }
-    if (client != null && SingleLabelName.matches(query) && !forwarders.hasResolver(client)) {
+    if (client != null && SingleLabelName.matches(query) && !router.hasResolver(client)) {
       counters.count(DnsCounter.NO_SUCH_NAME);
       responder.write(query, DnsResponseCode.NXDOMAIN, true, out);
       answers.accept(out);
@@ -70,7 +70,7 @@ final class QueryHandler {
     }
     out.release();
     if (client != null) {
-      forwarders.ask(
+      router.ask(
           query,
           client,
           answer ->

@@ -1,6 +1,7 @@
 package io.meshd.daemon.network.forwarding;
 
 import io.meshd.api.Services;
+import io.meshd.daemon.state.AdoptedNetwork;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
@@ -8,7 +9,6 @@ import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
-import io.meshd.daemon.state.SwarmNetwork;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.view.NamedBackends;
@@ -172,7 +172,7 @@ final class VirtualServiceCompiler {
   }
 
   /** A Docker Swarm's service, with those of its tasks that run on this cluster's nodes. */
-  private VirtualService service(String networkId, SwarmNetwork.Service service) {
+  private VirtualService service(String networkId, AdoptedNetwork.Service service) {
     Ipv4Address ip = Ipv4Address.parse(service.virtualIp());
     List<FoundBackend> found = new ArrayList<>();
     for (EndpointRecord endpoint : state.endpoints().values()) {

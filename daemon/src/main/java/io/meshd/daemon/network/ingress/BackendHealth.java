@@ -12,13 +12,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * The balancer's view of one backend: open connections and recent failures.
  *
- * <p>A failed backend is avoided while another one can take the connection: for 0.5 s after the
+ * <p>A failed backend is ejected while another one can take the connection: for 0.5 s after the
  * first failure, doubling to 8 s. A success ends this at once. Failures while the backend is
- * avoided, from connections that began earlier, do not add up. The last backend left is always
+ * ejected, from connections that began earlier, do not add up. The last backend left is always
  * tried.
  */
 final class BackendHealth {
-  private static final long FIRST_AVOID_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long FIRST_EJECTION_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
   private static final int MAX_DOUBLINGS = 4;
 
   private static final long IPV4_ONLY_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -35,7 +35,7 @@ final class BackendHealth {
   private final ByteCounter traffic = new ByteCounter();
   private volatile Backend backend;
   private volatile int failuresInRow;
-  private volatile long avoidUntilNanos;
+  private volatile long ejectedUntilNanos;
   private volatile long ipv4OnlyUntilNanos = System.nanoTime();
   private volatile boolean hasAcceptedIpv6;
 
@@ -109,12 +109,12 @@ final class BackendHealth {
     return traffic;
   }
 
-  PortStatus.BackendStats status(boolean avoided) {
+  PortStatus.BackendStats status(boolean ejected) {
     return new PortStatus.BackendStats(
         backend.taskId(),
         new PortStatus.Usage(openConnections(), begun.sum(), traffic.received(), traffic.sent()),
         failed.sum(),
-        avoided);
+        ejected);
   }
 
   void closed() {
@@ -134,21 +134,21 @@ final class BackendHealth {
   /**
    * Counts a failure.
    *
-   * @return whether the backend is avoided from now on, and was not before
+   * @return whether the backend is ejected from now on, and was not before
    */
   synchronized boolean failed(long nowNanos) {
     failed.increment();
-    if (avoided(nowNanos)) {
+    if (ejected(nowNanos)) {
       return false;
     }
     int failures = failuresInRow;
-    avoidUntilNanos = nowNanos + (FIRST_AVOID_NANOS << Math.min(failures, MAX_DOUBLINGS));
+    ejectedUntilNanos = nowNanos + (FIRST_EJECTION_NANOS << Math.min(failures, MAX_DOUBLINGS));
     failuresInRow = failures + 1;
     return true;
   }
 
-  boolean avoided(long nowNanos) {
-    return failuresInRow != 0 && nowNanos - avoidUntilNanos < 0;
+  boolean ejected(long nowNanos) {
+    return failuresInRow != 0 && nowNanos - ejectedUntilNanos < 0;
   }
 
   /**

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * Balancing", 2001. Turns are dealt by weight, and each backend's turns are spread over the round.
  *
  * <p>With client affinity {@link MaglevTable} picks by the client's address, with the same result
- * on every node. If that backend is avoided or was tried, the client's next place in the table
+ * on every node. If that backend is ejected or was tried, the client's next place in the table
  * decides, again the same on every node.
  */
 final class BackendPicker {
@@ -130,12 +130,12 @@ final class BackendPicker {
   }
 
   private boolean usable(BackendHealth backend, Collection<BackendHealth> tried, long nowNanos) {
-    return !(balancing.ejectOutliers() && backend.avoided(nowNanos)) && !tried.contains(backend);
+    return !(balancing.ejectOutliers() && backend.ejected(nowNanos)) && !tried.contains(backend);
   }
 
   /** Scans all for the fewest connections by weight; used when a backend failed lately. */
   private @Nullable BackendHealth leastLoaded(
-      Collection<BackendHealth> tried, long nowNanos, boolean includeAvoided) {
+      Collection<BackendHealth> tried, long nowNanos, boolean includeEjected) {
     BackendHealth best = null;
     int bestIndex = 0;
     int first = backends.isEmpty() ? 0 : nextTurn();
@@ -143,7 +143,7 @@ final class BackendPicker {
       int index = (first + i) % backends.size();
       BackendHealth backend = backends.get(index);
       boolean candidate =
-          includeAvoided ? !tried.contains(backend) : usable(backend, tried, nowNanos);
+          includeEjected ? !tried.contains(backend) : usable(backend, tried, nowNanos);
       if (candidate
           && (best == null
               || (long) backend.openConnections() * weights[bestIndex]

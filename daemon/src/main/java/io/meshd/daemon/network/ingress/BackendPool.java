@@ -100,7 +100,7 @@ final class BackendPool {
 
   List<PortStatus.BackendStats> statuses() {
     long now = System.nanoTime();
-    return all.backends().stream().map(load -> load.status(ejects && load.avoided(now))).toList();
+    return all.backends().stream().map(load -> load.status(ejects && load.ejected(now))).toList();
   }
 
   /** Backends that may be chosen. */

@@ -58,7 +58,7 @@ public enum IngressCounter {
   FAILED_NODE_DOWN("ingress.failed.node_down"),
   /** Both reset: the port was unpublished or no longer preserves clients' addresses. */
   FAILED_UNPRESERVED("ingress.failed.unpreserved"),
-  /** Backends that failed and are avoided for a while. */
+  /** Backends that failed and are ejected for a while. */
   BACKEND_EJECTED("ingress.backend.ejected"),
 
   /** Datagrams from clients handed to backends. */

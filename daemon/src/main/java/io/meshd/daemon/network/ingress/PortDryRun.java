@@ -40,7 +40,7 @@ public record PortDryRun(
   /**
    * A backend at the time of the choice.
    *
-   * @param avoided whether it failed lately
+   * @param ejected whether it failed lately
    */
   public record BackendState(
       String taskId,
@@ -49,7 +49,7 @@ public record PortDryRun(
       int weight,
       int open,
       boolean local,
-      boolean avoided) {}
+      boolean ejected) {}
 
   /**
    * @param hash of the client, as the port's protocol computes it
@@ -75,7 +75,7 @@ public record PortDryRun(
               backend.weight(),
               health.openConnections(),
               backend.local(),
-              port.balancing().ejectOutliers() && health.avoided(now)));
+              port.balancing().ejectOutliers() && health.ejected(now)));
     }
     BackendHealth chosen = error == null ? pool.previewChoice(hash, now) : null;
     boolean preserve = port.clientAddress() == ClientAddress.PRESERVE;

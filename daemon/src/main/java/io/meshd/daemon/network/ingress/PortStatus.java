@@ -38,7 +38,7 @@ public record PortStatus(
    * @param id of the task or endpoint
    * @param carried since it became a backend here
    * @param failed attempts that it refused or did not answer
-   * @param avoided whether it failed lately and gets no new connections
+   * @param ejected whether it failed lately and gets no new connections
    */
-  public record BackendStats(String id, Usage carried, long failed, boolean avoided) {}
+  public record BackendStats(String id, Usage carried, long failed, boolean ejected) {}
 }

@@ -41,7 +41,7 @@ public final class ControlListener {
   public void open(
       InetSocketAddress address,
       NodeCredentials credentials,
-      Supplier<@Nullable ClusterMember> member)
+      Supplier<@Nullable ClusterRole> member)
       throws IOException {
     requireFree(address);
     server.openTls(
@@ -73,7 +73,7 @@ public final class ControlListener {
   }
 
   /** Hands over a node's connection for beats; closes it while this node is no manager. */
-  private static void serveBeats(Channel channel, @Nullable ClusterMember member) {
+  private static void serveBeats(Channel channel, @Nullable ClusterRole member) {
     ControlRoutes routes = member == null ? null : member.controlRoutes();
     if (routes == null) {
       var _ = channel.close();
@@ -101,10 +101,10 @@ public final class ControlListener {
    * Whether this node receives every change of the state now. If not, it may not know nodes that
    * have joined.
    */
-  private static boolean isCurrent(@Nullable ClusterMember member) {
+  private static boolean isCurrent(@Nullable ClusterRole member) {
     return member != null
         && member.upToDate()
-        && (!(member instanceof ManagerMember manager) || manager.hasLeader());
+        && (!(member instanceof ManagerRole manager) || manager.hasLeader());
   }
 
   /**
@@ -112,17 +112,17 @@ public final class ControlListener {
    * this node has seen the cluster's current state once: an old state must not keep anybody out.
    */
   private static final class KnownNodes implements Supplier<ClusterState> {
-    private final Supplier<@Nullable ClusterMember> member;
+    private final Supplier<@Nullable ClusterRole> member;
     private volatile boolean seen;
 
     /** {@code member}: gives null while the membership is being opened. */
-    KnownNodes(Supplier<@Nullable ClusterMember> member) {
+    KnownNodes(Supplier<@Nullable ClusterRole> member) {
       this.member = member;
     }
 
     @Override
     public ClusterState get() {
-      ClusterMember current = member.get();
+      ClusterRole current = member.get();
       if (current == null) {
         return ClusterState.empty();
       }
@@ -136,18 +136,18 @@ public final class ControlListener {
   }
 
   /** Opens the first manager of a cluster, with a new log. */
-  public ManagerMember openFirstManager(NodeContext context, Path folder)
+  public ManagerRole openFirstManager(NodeContext context, Path folder)
       throws IOException, InterruptedException {
-    return new ManagerMember(
+    return new ManagerRole(
         context,
         (machine, states, others) ->
             open(context, folder, machine, states, Map.of(), new AtomixLog.Start.First()));
   }
 
   /** Opens a manager with the log on its disk or, if there is none, by joining the others' log. */
-  public ManagerMember openManager(NodeContext context, Path folder)
+  public ManagerRole openManager(NodeContext context, Path folder)
       throws IOException, InterruptedException {
-    return new ManagerMember(
+    return new ManagerRole(
         context, (machine, states, others) -> openLog(context, folder, machine, states, others));
   }
 

@@ -6,7 +6,7 @@ import io.meshd.daemon.cluster.control.Managers;
 public final class LeaveWarning {
   private LeaveWarning() {}
 
-  public static String of(ManagerMember manager) {
+  public static String of(ManagerRole manager) {
     StringBuilder text =
         new StringBuilder(
             "You are attempting to leave the swarm on a node that is participating as a manager. ");

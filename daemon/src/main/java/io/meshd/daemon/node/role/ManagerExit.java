@@ -51,7 +51,7 @@ final class ManagerExit {
   /** Announces a pause, as {@link RemoteReports#pause} does. */
   void pause(boolean followed) {
     if (handOver()) {
-      ClusterMember.sendOrLog(() -> remote.pause(followed), "this daemon is stopping");
+      ClusterRole.sendOrLog(() -> remote.pause(followed), "this daemon is stopping");
       return;
     }
     Outcome outcome =
@@ -64,7 +64,7 @@ final class ManagerExit {
   /** Announces that this node leaves. The last manager is silent: the cluster ends with it. */
   void leave() {
     if (log.members().size() > 1 && handOver()) {
-      ClusterMember.sendOrLog(
+      ClusterRole.sendOrLog(
           () -> {
             remote.leave();
             awaitRemoved();

@@ -24,15 +24,14 @@ public final class RestoreRequest {
       byte[] file, @Nullable String advertiseAddr, @Nullable String unlockKey, int port) {
     Backup backup;
     try {
-      backup =
-          Backup.ofFile(file, unlockKey == null ? null : MembershipRequests.unlockKey(unlockKey));
+      backup = Backup.ofFile(file, unlockKey == null ? null : SwarmRequests.unlockKey(unlockKey));
     } catch (LockedBackupException e) {
       throw new ApiException(401, String.valueOf(e.getMessage()));
     } catch (IOException e) {
       throw new ApiException(400, String.valueOf(e.getMessage()));
     }
     if (advertiseAddr != null && !advertiseAddr.isBlank()) {
-      return MembershipRequests.moved(backup, advertiseAddr, port);
+      return SwarmRequests.moved(backup, advertiseAddr, port);
     }
     requireHere(backup.head().advertiseAddress());
     requireHere(backup.head().vtep());

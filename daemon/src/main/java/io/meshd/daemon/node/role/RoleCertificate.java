@@ -20,14 +20,14 @@ public final class RoleCertificate {
    * @return the node's identity in the certificate's role
    * @throws IOException in words when no manager gives one
    */
-  public static NodeIdentity ask(ClusterMember member) throws IOException, InterruptedException {
+  public static NodeIdentity ask(ClusterRole member) throws IOException, InterruptedException {
     KeyPair keys = NodeKeys.generate();
     NodeCredentials credentials = member.credentials();
     X509Certificate certificate;
     try {
       certificate = member.askCertificate(NodeKeys.request(keys));
     } catch (RemovedNodeException e) {
-      if (member instanceof ManagerMember manager && manager.demoted()) {
+      if (member instanceof ManagerRole manager && manager.demoted()) {
         return credentials
             .renewed(manager.identity())
             .withManagers(manager.managers())

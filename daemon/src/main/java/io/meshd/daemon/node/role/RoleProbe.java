@@ -37,7 +37,7 @@ final class RoleProbe implements AutoCloseable {
    */
   private static final Duration FORMER_LIMIT = Duration.ofMinutes(10);
 
-  private final ManagerMember manager;
+  private final ManagerRole manager;
   private final AtomixLog log;
   private final Consumer<NodeRole> onRole;
   private final Thread thread;
@@ -48,7 +48,7 @@ final class RoleProbe implements AutoCloseable {
   private volatile String refusal = "";
   private volatile boolean removed;
 
-  RoleProbe(ManagerMember manager, AtomixLog log, Consumer<NodeRole> onRole) {
+  RoleProbe(ManagerRole manager, AtomixLog log, Consumer<NodeRole> onRole) {
     this.manager = manager;
     this.log = log;
     this.onRole = onRole;

@@ -128,7 +128,7 @@ public final class DoctorRoutes {
           200, FirewallRulesCheck.ofNodes(members, ports, node -> firewallOf(node, ports)));
       return;
     }
-    String self = cluster.control().membership().nodeId();
+    String self = cluster.control().localStatus().nodeId();
     Checkup nodes =
         new ClusterCheckup(
                 state,

@@ -59,7 +59,7 @@ final class ClusterSummary {
   /** Sums over all nodes, by backend ID. */
   private final Map<String, Load> loads = new HashMap<>();
 
-  private final Map<String, Integer> avoided = new HashMap<>();
+  private final Map<String, Integer> ejected = new HashMap<>();
   private final Map<String, Load> ports = new HashMap<>();
   private final Map<String, List<String>> refused = new HashMap<>();
 
@@ -135,7 +135,7 @@ final class ClusterSummary {
     denied.addAll(Objects.requireNonNullElse(reading.denied(), List.of()));
     for (BackendReading backend : reading.backends()) {
       loads.merge(backend.id(), down ? totals(backend.load()) : backend.load(), Load::plus);
-      avoided.merge(backend.id(), backend.avoided() && !down ? 1 : 0, Integer::sum);
+      ejected.merge(backend.id(), backend.ejected() && !down ? 1 : 0, Integer::sum);
     }
     for (PortReading port : reading.ports()) {
       ports.merge(port.port(), down ? totals(port.load()) : port.load(), Load::plus);
@@ -324,7 +324,7 @@ final class ClusterSummary {
         task.attachments().stream().map(Attachment::address).toList(),
         weight(balancing, node),
         loads.getOrDefault(task.id(), Load.NONE),
-        avoided.getOrDefault(task.id(), 0),
+        ejected.getOrDefault(task.id(), 0),
         task.status().err());
   }
 
@@ -344,7 +344,7 @@ final class ClusterSummary {
         List.of(endpoint.attachment().address()),
         weight(balancing, node),
         loads.getOrDefault(endpoint.id(), Load.NONE),
-        avoided.getOrDefault(endpoint.id(), 0),
+        ejected.getOrDefault(endpoint.id(), 0),
         null);
   }
 

@@ -99,7 +99,7 @@ public final class NodeReading {
     Map<String, BackendReading> all = new TreeMap<>();
     for (PortStatus port : ports) {
       for (PortStatus.BackendStats backend : port.backends()) {
-        add(all, backend.id(), load(backend.carried(), backend.failed()), backend.avoided());
+        add(all, backend.id(), load(backend.carried(), backend.failed()), backend.ejected());
       }
     }
     for (BackendFlows backend : dataplane.backends()) {
@@ -112,11 +112,11 @@ public final class NodeReading {
     return new ArrayList<>(all.values());
   }
 
-  private static void add(Map<String, BackendReading> all, String id, Load load, boolean avoided) {
+  private static void add(Map<String, BackendReading> all, String id, Load load, boolean ejected) {
     all.merge(
         id,
-        new BackendReading(id, load, avoided),
-        (a, b) -> new BackendReading(id, a.load().plus(b.load()), a.avoided() || b.avoided()));
+        new BackendReading(id, load, ejected),
+        (a, b) -> new BackendReading(id, a.load().plus(b.load()), a.ejected() || b.ejected()));
   }
 
   private static Map<String, Long> reported(Map<String, Long> counters) {

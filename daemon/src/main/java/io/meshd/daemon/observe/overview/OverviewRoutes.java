@@ -93,7 +93,7 @@ public final class OverviewRoutes {
       last =
           Json.bytes(
               summary.of(
-                  control.membership().nodeId(),
+                  control.localStatus().nodeId(),
                   control.leaderAddress(),
                   RecentEvents.of(events.get(), state),
                   clock.millis()));
@@ -103,7 +103,7 @@ public final class OverviewRoutes {
   }
 
   private void requireManager() {
-    SwarmControl.Membership me = control.membership();
+    SwarmControl.LocalStatus me = control.localStatus();
     if (!me.localNodeState().equals("active")) {
       throw new ApiException(
           503,

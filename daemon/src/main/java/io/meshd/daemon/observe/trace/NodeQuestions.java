@@ -34,7 +34,7 @@ public final class NodeQuestions {
 
   /** This node's ID. */
   String self() {
-    return nodes.control().membership().nodeId();
+    return nodes.control().localStatus().nodeId();
   }
 
   void addTo(Routes routes) {

@@ -275,7 +275,7 @@ public final class NodeTrace {
                         backend.open(),
                         false,
                         backend.local(),
-                        backend.avoided(),
+                        backend.ejected(),
                         backend.taskId().equals(trial.chosen())))
             .toList(),
         trial.backends().stream()

@@ -150,7 +150,7 @@ final class TraceRun {
                         backend.open(),
                         backend.draining(),
                         backend.local(),
-                        backend.avoided(),
+                        backend.ejected(),
                         backend.chosen()))
             .toList();
   }

@@ -88,7 +88,7 @@ public final class TrafficRoutes {
     FanIn sources = new FanIn();
     exchange.onDisconnect(sources::stop);
     for (NodeRecord node : leader.state().nodes().values()) {
-      boolean self = node.id().equals(cluster.control().membership().nodeId());
+      boolean self = node.id().equals(cluster.control().localStatus().nodeId());
       sources.add(
           "traffic-" + node.hostname(),
           () -> {

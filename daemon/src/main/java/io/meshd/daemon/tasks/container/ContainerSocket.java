@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Offers the {@link SwarmSocket} to containers that are no tasks: to those that are created through
- * meshd, and at the Engine's usual path once that is free ({@link MovedSocket}).
+ * Offers the {@link MountedSockets} to containers that are no tasks: to those that are created
+ * through meshd, and at the Engine's usual path once that is free ({@link MovedSocket}).
  *
  * <p>The Engine starts such containers without asking meshd, also after a reboot. So from the first
  * use on, a file tells every later meshd to open the socket at its start and to keep it.
@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 public final class ContainerSocket implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ContainerSocket.class);
 
-  private final SwarmSocket swarm;
+  private final MountedSockets swarm;
   private final MovedSocket engine;
   private final Path used;
   private final Path ownUsed;
@@ -39,14 +39,14 @@ public final class ContainerSocket implements AutoCloseable {
    * @param used the file that records the first use. It holds the socket's group, because the
    *     Engine may have no socket yet when meshd starts
    */
-  public ContainerSocket(SwarmSocket swarm, Path engine, Path used) {
+  public ContainerSocket(MountedSockets swarm, Path engine, Path used) {
     this.swarm = swarm;
     this.engine = new MovedSocket(engine);
     this.used = used;
     this.ownUsed = used.resolveSibling(used.getFileName() + "-own");
   }
 
-  /** To be called after {@link SwarmSocket#start}. */
+  /** To be called after {@link MountedSockets#start}. */
   public synchronized void start() {
     resume(swarm.forEngine(), used);
     resume(swarm.forOwn(), ownUsed);

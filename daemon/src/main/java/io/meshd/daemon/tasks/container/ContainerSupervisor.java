@@ -35,7 +35,7 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
   private final EngineEvents events;
   private final OrphanContainers orphans;
   private final PayloadFolders payloads;
-  private final SwarmSocket swarm;
+  private final MountedSockets swarm;
   private final ContainerTask.Limits limits;
 
   /**
@@ -53,7 +53,7 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
       Engine engine,
       Function<String, @Nullable String> registryAuth,
       PayloadFolders payloads,
-      SwarmSocket swarm,
+      MountedSockets swarm,
       HostPermissions permissions,
       TaskStatus.Listener listener)
       throws IOException {
@@ -74,7 +74,7 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
       Engine engine,
       Function<String, @Nullable String> registryAuth,
       PayloadFolders payloads,
-      SwarmSocket swarm,
+      MountedSockets swarm,
       HostPermissions permissions,
       TaskStatus.Listener listener,
       ContainerTask.Limits limits)

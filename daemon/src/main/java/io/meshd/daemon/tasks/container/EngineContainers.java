@@ -55,7 +55,7 @@ final class EngineContainers {
   private final EngineImages images;
   private final Function<String, @Nullable String> registryAuth;
   private final PayloadFolders payloads;
-  private final SwarmSocket swarm;
+  private final MountedSockets swarm;
   private final HostPermissions permissions;
 
   /**
@@ -67,7 +67,7 @@ final class EngineContainers {
       Engine engine,
       Function<String, @Nullable String> registryAuth,
       PayloadFolders payloads,
-      SwarmSocket swarm,
+      MountedSockets swarm,
       HostPermissions permissions) {
     this.permissions = permissions;
     this.swarm = swarm;

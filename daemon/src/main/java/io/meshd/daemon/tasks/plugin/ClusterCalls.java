@@ -79,16 +79,16 @@ final class ClusterCalls {
         call(
             "POST",
             Paths.SWARM_NETWORKS,
-            new Mesh.SwarmNetwork(id, name, subnet, gateway, options));
+            new Mesh.AdoptedNetwork(id, name, subnet, gateway, options));
   }
 
   /** Sets all services with a virtual IP on a Swarm's network; {@code id}: the Swarm's. */
-  void follow(String id, List<Mesh.SwarmService> services) throws IOException {
+  void follow(String id, List<Mesh.AdoptedService> services) throws IOException {
     var _ =
         call(
             "POST",
             Paths.SWARM_NETWORKS + "/" + id + "/services",
-            new Mesh.SwarmServices(services));
+            new Mesh.AdoptedServices(services));
   }
 
   /** Removes a network that the Docker Swarm no longer has. */

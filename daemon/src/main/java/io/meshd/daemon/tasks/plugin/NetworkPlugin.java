@@ -32,7 +32,7 @@ public final class NetworkPlugin implements AutoCloseable {
   private final EngineWatch watch;
   private final ContainerTaps taps;
   private final ManagedPlugin managed;
-  private final SwarmWatch swarm;
+  private final AdoptedServiceWatch swarm;
   private final LeaveCleanup cleanup;
 
   /**
@@ -80,15 +80,15 @@ public final class NetworkPlugin implements AutoCloseable {
     watch =
         new EngineWatch(engine, bindings, overlays, orphans, lost, cluster, hostsFiles, waiting);
     server = new PluginServer(watch::refused);
-    SwarmDriver swarmDriver =
-        new SwarmDriver(driver, bindings, overlays, cluster, removals, engine);
+    AdoptedNetworkDriver swarmDriver =
+        new AdoptedNetworkDriver(driver, bindings, overlays, cluster, removals, engine);
     managed =
         new ManagedPlugin(
             engine,
             Objects.requireNonNull(locations.plugin().getParent()),
             locations.managed(),
             swarmDriver::server);
-    swarm = new SwarmWatch(engine, overlays, cluster, managed::installed);
+    swarm = new AdoptedServiceWatch(engine, overlays, cluster, managed::installed);
     cleanup = new LeaveCleanup(engine);
     addRoutes();
   }

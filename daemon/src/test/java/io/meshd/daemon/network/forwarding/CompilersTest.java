@@ -8,10 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.meshd.api.Services;
 import io.meshd.daemon.network.ingress.IngressPort;
 import io.meshd.daemon.network.ingress.PreservationConfig;
+import io.meshd.daemon.state.AdoptedNetwork;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.NodeRecord.NodeState;
-import io.meshd.daemon.state.SwarmNetwork;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.tasks.reconcile.LeaderState;
@@ -178,7 +178,7 @@ class CompilersTest {
   void dockerSwarmVirtualIpHasItsLocalTasks() {
     cluster.swarm(
         net,
-        new SwarmNetwork.Service(
+        new AdoptedNetwork.Service(
             "swarmservice",
             "web",
             "10.0.1.2",

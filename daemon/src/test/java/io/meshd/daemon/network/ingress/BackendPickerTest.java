@@ -117,9 +117,9 @@ class BackendPickerTest {
     for (long millis : new long[] {500, 1000, 2000, 4000, 8000, 8000}) {
       assertTrue(load.failed(at));
       assertEquals(false, load.failed(at));
-      assertTrue(load.avoided(at + TimeUnit.MILLISECONDS.toNanos(millis - 1)));
+      assertTrue(load.ejected(at + TimeUnit.MILLISECONDS.toNanos(millis - 1)));
       at += TimeUnit.MILLISECONDS.toNanos(millis);
-      assertEquals(false, load.avoided(at));
+      assertEquals(false, load.ejected(at));
     }
   }
 

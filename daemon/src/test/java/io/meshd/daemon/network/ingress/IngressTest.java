@@ -290,10 +290,10 @@ class IngressTest {
     long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun);
     long attempts = counter(IngressCounter.ATTEMPT_TIMEOUT);
     assertTrue(attempts >= 1);
-    // Between attempts the silent one is avoided for 0.5 s, then for 1 s, and so on up to 8 s.
-    long avoided =
+    // Between attempts the silent one is ejected for 0.5 s, then for 1 s, and so on up to 8 s.
+    long ejected =
         LongStream.iterate(500, last -> Math.min(2 * last, 8000)).limit(attempts - 1).sum();
-    assertTrue(avoided <= millis, attempts + " attempts in " + millis + " ms");
+    assertTrue(ejected <= millis, attempts + " attempts in " + millis + " ms");
   }
 
   @Test

@@ -117,7 +117,7 @@ class ClusterSummaryTest {
     BackendSummary first = web.backends().getFirst();
     assertEquals("web.1", first.name());
     assertEquals(new Load(2, 20, 4, 200, 2000), first.load());
-    assertEquals(2, first.avoidedBy());
+    assertEquals(2, first.ejectedBy());
     assertTrue(first.ready());
     assertEquals(Load.NONE, web.backends().get(1).load());
   }
@@ -142,7 +142,7 @@ class ClusterSummaryTest {
     assertEquals(1, overview.services().getFirst().backends().size());
     assertEquals("successor", only.id());
     assertEquals(new Load(0, 10, 2, 100, 1000), only.load());
-    assertEquals(0, only.avoidedBy());
+    assertEquals(0, only.ejectedBy());
     assertEquals(0, overview.nodes().get(2).tasks());
   }
 

@@ -365,7 +365,7 @@ class ContainerTaskTest {
         new Engine(socket, folder.resolve("own")),
         _ -> null,
         new PayloadFolders(folder.resolve("payloads"), _ -> List.of()),
-        new SwarmSocket(engine, folder, socket, folder.resolve("own"), false),
+        new MountedSockets(engine, folder, socket, folder.resolve("own"), false),
         HostPermissions.NONE,
         (_, _) -> {},
         new ContainerTask.Limits(PATIENT, PATIENT, PATIENT));
@@ -424,7 +424,7 @@ class ContainerTaskTest {
                 new Engine(socket, folder.resolve("own")),
                 _ -> null,
                 new PayloadFolders(folder.resolve("payloads"), _ -> List.of()),
-                new SwarmSocket(engine, folder, socket, folder.resolve("own"), false),
+                new MountedSockets(engine, folder, socket, folder.resolve("own"), false),
                 HostPermissions.NONE),
             listener,
             new ContainerTask.Limits(limit, PATIENT, PATIENT));

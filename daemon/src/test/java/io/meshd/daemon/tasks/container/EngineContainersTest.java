@@ -171,7 +171,7 @@ class EngineContainersTest {
         new Engine(socket, folder.resolve("own")),
         _ -> null,
         new PayloadFolders(folder.resolve("payloads"), _ -> List.of()),
-        new SwarmSocket(engine, folder, socket, folder.resolve("own"), false),
+        new MountedSockets(engine, folder, socket, folder.resolve("own"), false),
         HostPermissions.NONE);
   }
 

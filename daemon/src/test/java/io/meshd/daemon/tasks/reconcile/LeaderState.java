@@ -3,6 +3,7 @@ package io.meshd.daemon.tasks.reconcile;
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
 import io.meshd.daemon.network.forwarding.ForwardingCompiler;
+import io.meshd.daemon.state.AdoptedNetwork;
 import io.meshd.daemon.state.Allocation;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterRecord;
@@ -16,7 +17,6 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.PayloadStore;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.StateListener;
-import io.meshd.daemon.state.SwarmNetwork;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
 import java.io.IOException;
@@ -227,7 +227,7 @@ public final class LeaderState {
   }
 
   /** Makes the network one of a Docker Swarm with these services. */
-  public void swarm(String network, SwarmNetwork.Service... services) {
+  public void swarm(String network, AdoptedNetwork.Service... services) {
     change(
         s ->
             new ClusterState(
@@ -238,7 +238,7 @@ public final class LeaderState {
                     .plus(
                         network,
                         java.util.Objects.requireNonNull(s.networks().get(network))
-                            .withSwarm(1, new SwarmNetwork("swarm", List.of(services)))),
+                            .withSwarm(1, new AdoptedNetwork("swarm", List.of(services)))),
                 s.services(),
                 s.tasks(),
                 s.endpoints(),

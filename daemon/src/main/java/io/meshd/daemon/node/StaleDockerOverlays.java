@@ -1,7 +1,7 @@
 package io.meshd.daemon.node;
 
 import io.meshd.api.Paths;
-import io.meshd.daemon.host.firewall.SwarmEncryptionRules;
+import io.meshd.daemon.host.firewall.DockerIpsecRules;
 import io.meshd.daemon.host.link.VxlanDevice;
 import io.meshd.daemon.host.socket.PortHolder;
 import io.meshd.daemon.http.ApiException;
@@ -16,13 +16,13 @@ import org.slf4j.LoggerFactory;
  * namespaces of its overlay networks mounted, and cleans up only when it uses these networks again.
  * It then deletes the same devices, so the Swarm can still be resumed.
  */
-final class SwarmLeftovers {
-  private static final Logger LOG = LoggerFactory.getLogger(SwarmLeftovers.class);
+final class StaleDockerOverlays {
+  private static final Logger LOG = LoggerFactory.getLogger(StaleDockerOverlays.class);
 
   /** Every node of a running Docker Swarm listens here. */
   private static final int SWARM_GOSSIP_PORT = 7946;
 
-  private SwarmLeftovers() {}
+  private StaleDockerOverlays() {}
 
   /**
    * Deletes Docker's VXLAN devices on a port with their firewall rules, if the Engine says that it
@@ -37,7 +37,7 @@ final class SwarmLeftovers {
       return false;
     }
     for (VxlanDevice device : devices) {
-      SwarmEncryptionRules.delete(port, device.vni());
+      DockerIpsecRules.delete(port, device.vni());
       device.delete();
       LOG.info("deleted {}, which a former Docker Swarm left on port {}/udp", device, port);
     }

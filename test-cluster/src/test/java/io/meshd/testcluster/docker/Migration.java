@@ -12,7 +12,7 @@ import java.util.List;
  *
  * @param image busybox by its ID
  */
-record SwarmMove(Cluster cluster, String image) {
+record Migration(Cluster cluster, String image) {
   private static final List<String> NODES = List.of("n1", "n2");
   private static final String DOCKER = "docker -H unix:///run/docker.sock ";
 

@@ -9,10 +9,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The part of Atomix's cluster membership that a Raft server uses: its own member. */
-final class LocalMembership implements ClusterMembershipService {
+final class LocalMemberService implements ClusterMembershipService {
   private final Member self;
 
-  LocalMembership(String id) {
+  LocalMemberService(String id) {
     // The address is never used: messages go by member ID over our transport.
     this.self = Member.member(MemberId.from(id), Address.from("127.0.0.1:1"));
   }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * to the client, which has them in its resolv.conf after this server. Queries that a container
  * sends to 127.0.0.11 go to {@link EngineForwarder}. Any thread.
  */
-final class Forwarders {
+final class QueryRouter {
   /** Limit for the queries that wait for {@link #isolation}. */
   private static final int MAX_UNCONFIRMED = 256;
 
@@ -32,7 +32,7 @@ final class Forwarders {
    * @param outside loop in the host namespace
    * @param nodeResolvers for clients that have none of their own; read for each query
    */
-  Forwarders(
+  QueryRouter(
       EventLoop outside,
       Supplier<List<String>> nodeResolvers,
       DnsCounters counters,

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A configuration is in force as soon as it is known (Raft thesis 4.1), but Atomix stores it
  * only when it is committed. This class stores it at once.
  */
-final class RaftMembership {
+final class RaftConfiguration {
   /** Swarm's words (swarmkit manager/state/raft, ErrCannotRemoveMember). */
   static final String LOSES_QUORUM =
       "raft: member cannot be removed, because removing it may result in loss of quorum";
@@ -49,7 +49,7 @@ final class RaftMembership {
   private long refusedSince;
 
   /** {@code recent}: a member that answered within this time counts as reachable. */
-  RaftMembership(FollowerContact contact, Duration recent) {
+  RaftConfiguration(FollowerContact contact, Duration recent) {
     this.contact = contact;
     this.recent = recent;
   }

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.NullAndEmptySource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class MembershipRequestsTest {
+class SwarmRequestsTest {
   private static final InetSocketAddress OWN =
       new InetSocketAddress(InetAddress.getLoopbackAddress(), 2399);
 
@@ -29,7 +29,7 @@ class MembershipRequestsTest {
   @NullAndEmptySource
   @ValueSource(strings = {"0.0.0.0:2377", "0.0.0.0", "127.0.0.1:2399"})
   void listensWhereConfigurationSays(String asked) {
-    assertNull(MembershipRequests.otherListenAddress(asked, OWN));
+    assertNull(SwarmRequests.otherListenAddress(asked, OWN));
   }
 
   @ParameterizedTest
@@ -44,14 +44,13 @@ class MembershipRequestsTest {
   })
   void listensWhereRequestSays(String asked, String configured, @Nullable String other) {
     InetSocketAddress own = new InetSocketAddress(configured, 2377);
-    assertEquals(other, MembershipRequests.otherListenAddress(asked, own));
+    assertEquals(other, SwarmRequests.otherListenAddress(asked, own));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"192.0.2.77:2377", "nosuch0", "0.0.0.0:70000"})
   void refusesToListenElsewhere(String asked) {
-    assertThrows(
-        ApiException.class, () -> MembershipRequests.otherListenAddress(asked, OWN), asked);
+    assertThrows(ApiException.class, () -> SwarmRequests.otherListenAddress(asked, OWN), asked);
   }
 
   @ParameterizedTest
@@ -61,7 +60,7 @@ class MembershipRequestsTest {
         new Backup.Head("", "n1", "c", List.of(), "192.0.2.1", "192.0.2.1:2377", "192.0.2.1", 4789);
     Backup backup = new Backup(head, ClusterState.empty());
     assertEquals(
-        control, MembershipRequests.moved(backup, asked, OWN.getPort()).head().controlAddress());
+        control, SwarmRequests.moved(backup, asked, OWN.getPort()).head().controlAddress());
   }
 
   @ParameterizedTest
@@ -71,7 +70,7 @@ class MembershipRequestsTest {
     "192.0.2.77:2400,",
   })
   void restoredManagerListensWhereNodesKnowIt(String known, @Nullable String other) {
-    assertEquals(other, MembershipRequests.restoredListenAddress(known, OWN));
+    assertEquals(other, SwarmRequests.restoredListenAddress(known, OWN));
   }
 
   @Test
@@ -79,17 +78,17 @@ class MembershipRequestsTest {
     Nodes.NodeDescription node = TestManager.description("n1");
     Swarm.InitRequest init =
         new Swarm.InitRequest("lo", "", null, 0, List.of(), 24, false, null, false, "active");
-    assertEquals("127.0.0.1", MembershipRequests.plan(init, node, 2377).advertiseAddress());
+    assertEquals("127.0.0.1", SwarmRequests.plan(init, node, 2377).advertiseAddress());
     Swarm.JoinRequest join =
         new Swarm.JoinRequest("lo", "", null, List.of("192.0.2.1"), "token", null);
-    assertEquals("127.0.0.1", MembershipRequests.applicant(join, node, 2377).advertiseAddress());
+    assertEquals("127.0.0.1", SwarmRequests.applicant(join, node, 2377).advertiseAddress());
   }
 
   @Test
   void recoveredManagerKeepsListeningOnAllAddresses() {
     InetSocketAddress all = new InetSocketAddress(2377);
-    assertNull(MembershipRequests.restoredListenAddress("127.0.0.1:2377", all));
-    assertDoesNotThrow(() -> MembershipRequests.requireListening("127.0.0.1:2377", all));
+    assertNull(SwarmRequests.restoredListenAddress("127.0.0.1:2377", all));
+    assertDoesNotThrow(() -> SwarmRequests.requireListening("127.0.0.1:2377", all));
   }
 
   @Test
@@ -99,10 +98,10 @@ class MembershipRequestsTest {
             "this node advertises 10.0.0.2, but the manager sees it at 198.51.100.2. If that is"
                 + " address translation (NAT), the other nodes cannot reach this one: run swarm"
                 + " leave, then join again with --advertise-addr 198.51.100.2"),
-        MembershipRequests.warnings(joining(""), "10.0.0.2", "198.51.100.2"));
-    assertEquals(List.of(), MembershipRequests.warnings(joining(""), "10.0.0.2", null));
+        SwarmRequests.warnings(joining(""), "10.0.0.2", "198.51.100.2"));
+    assertEquals(List.of(), SwarmRequests.warnings(joining(""), "10.0.0.2", null));
     assertEquals(
-        List.of(), MembershipRequests.warnings(joining("10.0.0.2"), "10.0.0.2", "198.51.100.2"));
+        List.of(), SwarmRequests.warnings(joining("10.0.0.2"), "10.0.0.2", "198.51.100.2"));
   }
 
   private static Swarm.JoinRequest joining(String advertised) {
@@ -111,11 +110,11 @@ class MembershipRequestsTest {
 
   @Test
   void forceNewClusterKeepsListenAddress() {
-    assertDoesNotThrow(() -> MembershipRequests.requireListening("127.0.0.1:2399", OWN));
+    assertDoesNotThrow(() -> SwarmRequests.requireListening("127.0.0.1:2399", OWN));
     assertEquals(
         "--listen-addr lo:2400: --force-new-cluster keeps listening on 127.0.0.1:2399; omit the"
             + " flag",
-        assertThrows(ApiException.class, () -> MembershipRequests.requireListening("lo:2400", OWN))
+        assertThrows(ApiException.class, () -> SwarmRequests.requireListening("lo:2400", OWN))
             .text());
   }
 
@@ -126,7 +125,7 @@ class MembershipRequestsTest {
   }
 
   private static void keep(Swarm.InitRequest request) {
-    MembershipRequests.requireKept(request, "127.0.0.1:2377", "127.0.0.1", 4789);
+    SwarmRequests.requireKept(request, "127.0.0.1:2377", "127.0.0.1", 4789);
   }
 
   @Test
@@ -136,7 +135,7 @@ class MembershipRequestsTest {
     assertDoesNotThrow(() -> keep(forced("127.0.0.1", "lo", 0, List.of())));
     assertDoesNotThrow(
         () ->
-            MembershipRequests.requireKept(
+            SwarmRequests.requireKept(
                 forced("lo", "", 0, List.of()), "127.0.0.1:2400", "127.0.0.1", 4789));
     for (Swarm.InitRequest other :
         List.of(

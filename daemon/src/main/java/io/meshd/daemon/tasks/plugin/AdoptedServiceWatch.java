@@ -2,9 +2,9 @@ package io.meshd.daemon.tasks.plugin;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Mesh;
+import io.meshd.daemon.state.AdoptedNetwork;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
-import io.meshd.daemon.state.SwarmNetwork;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.dataplane.sys.thread.AlignedSleep;
 import io.meshd.dataplane.sys.thread.PeriodicCheck;
@@ -28,8 +28,8 @@ import org.slf4j.LoggerFactory;
  * which of their tasks run. Works on the node whose Engine leads the Swarm, and asks every second,
  * because an Engine has no events for tasks. Also removes networks that the Swarm no longer has.
  */
-final class SwarmWatch implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(SwarmWatch.class);
+final class AdoptedServiceWatch implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(AdoptedServiceWatch.class);
   private static final String RUNNING = "running";
   private static final Duration INTERVAL = Duration.ofSeconds(1);
   private static final Duration IDLE_INTERVAL = Duration.ofSeconds(3);
@@ -50,7 +50,8 @@ final class SwarmWatch implements AutoCloseable {
   private String lastError = "";
 
   /** {@code wanted}: whether this node's Engine has the managed plugin. */
-  SwarmWatch(Engine engine, OverlayLookup overlays, ClusterCalls cluster, BooleanSupplier wanted) {
+  AdoptedServiceWatch(
+      Engine engine, OverlayLookup overlays, ClusterCalls cluster, BooleanSupplier wanted) {
     this.engine = engine;
     this.overlays = overlays;
     this.cluster = cluster;
@@ -115,10 +116,10 @@ final class SwarmWatch implements AutoCloseable {
     for (JsonNode network : engine.document("/networks" + PluginOptions.ofSwarm())) {
       listed.add(network.path("Id").asText());
     }
-    Map<String, List<SwarmNetwork.Service>> services = services(adopted.keySet());
+    Map<String, List<AdoptedNetwork.Service>> services = services(adopted.keySet());
     IOException error = null;
     for (NetworkRecord network : adopted.values()) {
-      SwarmNetwork swarm = network.swarm();
+      AdoptedNetwork swarm = network.swarm();
       if (swarm == null) {
         continue;
       }
@@ -140,21 +141,21 @@ final class SwarmWatch implements AutoCloseable {
     }
   }
 
-  private void follow(SwarmNetwork before, List<SwarmNetwork.Service> now) throws IOException {
+  private void follow(AdoptedNetwork before, List<AdoptedNetwork.Service> now) throws IOException {
     if (!before.services().equals(now)) {
       cluster.follow(
           before.id(),
           now.stream()
               .map(
                   s ->
-                      new Mesh.SwarmService(
+                      new Mesh.AdoptedService(
                           s.id(), s.name(), s.virtualIp(), s.backends(), s.draining()))
               .toList());
     }
   }
 
   /** The Swarm's services by network, in the order of their IDs. */
-  private Map<String, List<SwarmNetwork.Service>> services(Set<String> networks)
+  private Map<String, List<AdoptedNetwork.Service>> services(Set<String> networks)
       throws IOException {
     Map<String, JsonNode> all = new TreeMap<>();
     for (JsonNode service : engine.document("/services")) {
@@ -168,7 +169,7 @@ final class SwarmWatch implements AutoCloseable {
       return Map.of();
     }
     Running running = running(all.keySet());
-    Map<String, List<SwarmNetwork.Service>> found = new HashMap<>();
+    Map<String, List<AdoptedNetwork.Service>> found = new HashMap<>();
     all.forEach(
         (id, service) -> {
           for (JsonNode vip : service.path("Endpoint").path("VirtualIPs")) {
@@ -177,7 +178,7 @@ final class SwarmWatch implements AutoCloseable {
               found
                   .computeIfAbsent(network, n -> new ArrayList<>())
                   .add(
-                      new SwarmNetwork.Service(
+                      new AdoptedNetwork.Service(
                           id,
                           service.path("Spec").path("Name").asText(),
                           IpamDriver.withoutPrefix(vip.path("Addr").asText()),

@@ -17,14 +17,14 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** Checks the requests of {@code swarm init} and {@code swarm join}, and fills in defaults. */
-public final class MembershipRequests {
+public final class SwarmRequests {
   private static final int VXLAN_PORT = 4789;
   private static final List<String> DEFAULT_POOLS = List.of("10.0.0.0/8");
   private static final int DEFAULT_SUBNET_SIZE = 24;
   private static final String DEFAULT_AVAILABILITY = "active";
   private static final String CLIENT_DEFAULT = "0.0.0.0:2377";
 
-  private MembershipRequests() {}
+  private SwarmRequests() {}
 
   /**
    * @param listenPort of this node, which it advertises unless the request names another

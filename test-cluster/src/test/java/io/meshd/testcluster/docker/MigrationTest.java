@@ -38,7 +38,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-public class ExistingSwarmTest {
+public class MigrationTest {
   private static final List<String> NODES = List.of("n1", "n2");
   private static final String PLUGIN = "meshd-swarm:latest";
   private static final String SERVER_SCRIPT =
@@ -47,7 +47,7 @@ public class ExistingSwarmTest {
 
   private final Cluster cluster =
       Cluster.up(
-          ExistingSwarmTest.class,
+          MigrationTest.class,
           "--nodes",
           "2",
           "--bare",
@@ -429,7 +429,7 @@ public class ExistingSwarmTest {
       cluster.stop(node);
       cluster.start(node);
     }
-    SwarmMove move = new SwarmMove(cluster, image);
+    Migration move = new Migration(cluster, image);
     move.createDockerSwarm();
     for (int i = 0; i < moves; i++) {
       move.move();

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param gateway the subnet of docker_gwbridge, whose second host address is the sandbox's
  */
-record SwarmView(Cidr gateway) {
+record DockerUserView(Cidr gateway) {
   private static final String BRIDGE = "docker_gwbridge";
   private static final Cidr DEFAULT_GATEWAY = Cidr.parse("172.18.0.0/16");
 
@@ -40,13 +40,13 @@ record SwarmView(Cidr gateway) {
   record Translation(@Nullable IptablesRule rule, @Nullable String doubt) {}
 
   /** The view on a table's host. Reads its routes, which may be many, only if it has the bridge. */
-  static SwarmView of(FilterTable table) throws IOException {
+  static DockerUserView of(FilterTable table) throws IOException {
     Path netns = table.iptables().netns();
     if (table.rules(DockerUserChain.NAME).stream().allMatch("-j RETURN"::equals)
         || Link.list(netns).stream().noneMatch(link -> link.name().equals(BRIDGE))) {
-      return new SwarmView(DEFAULT_GATEWAY);
+      return new DockerUserView(DEFAULT_GATEWAY);
     }
-    return new SwarmView(
+    return new DockerUserView(
         HostSubnets.hostRoutes(netns).stream()
             .filter(route -> route.device().equals(BRIDGE))
             .map(HostSubnets.Route::destination)

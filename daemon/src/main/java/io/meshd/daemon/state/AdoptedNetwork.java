@@ -9,7 +9,7 @@ import java.util.List;
  * @param id the network's ID in the Swarm
  * @param services services with a virtual IP on the network, sorted by ID
  */
-public record SwarmNetwork(String id, List<Service> services) {
+public record AdoptedNetwork(String id, List<Service> services) {
 
   /**
    * A service of that Swarm.

@@ -23,11 +23,11 @@ import org.slf4j.LoggerFactory;
  *   CreateEndpoint    takes the address for this node in the cluster
  *   Join, Leave       as for containers that a user runs ({@link NetworkDriver})
  *   DeleteEndpoint    returns the address
- *   FreeNetwork       on a manager: removes the network; if it is in use, {@link SwarmWatch} does later
+ *   FreeNetwork       on a manager: removes the network; if it is in use, {@link AdoptedServiceWatch} does later
  * </pre>
  */
-final class SwarmDriver {
-  private static final Logger LOG = LoggerFactory.getLogger(SwarmDriver.class);
+final class AdoptedNetworkDriver {
+  private static final Logger LOG = LoggerFactory.getLogger(AdoptedNetworkDriver.class);
 
   private final NetworkDriver endpoints;
   private final Bindings bindings;
@@ -36,7 +36,7 @@ final class SwarmDriver {
   private final EndpointRemovals removals;
   private final Engine engine;
 
-  SwarmDriver(
+  AdoptedNetworkDriver(
       NetworkDriver endpoints,
       Bindings bindings,
       OverlayLookup overlays,

@@ -11,22 +11,22 @@ import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
 /** The secret for the page: 256 random bits, in a file that only root can read. */
-public final class PageToken {
+public final class DashboardToken {
   private static final int BYTES = 32;
   private static final String SCHEME = "Bearer ";
 
   private final String text;
 
-  private PageToken(String text) {
+  private DashboardToken(String text) {
     this.text = text;
   }
 
   /** Reads the token from the file, or creates both. */
-  public static PageToken in(Path file) throws IOException {
+  public static DashboardToken in(Path file) throws IOException {
     if (Files.exists(file)) {
       String kept = Files.readString(file, StandardCharsets.ISO_8859_1).strip();
       if (kept.matches("\\p{Print}+")) {
-        return new PageToken(kept);
+        return new DashboardToken(kept);
       }
       DurableFiles.setAside(file, file);
     }
@@ -34,7 +34,7 @@ public final class PageToken {
     new SecureRandom().nextBytes(random);
     String made = Base64.getUrlEncoder().withoutPadding().encodeToString(random);
     DurableFiles.write(file, (made + "\n").getBytes(StandardCharsets.UTF_8));
-    return new PageToken(made);
+    return new DashboardToken(made);
   }
 
   /** Whether the header has the token; compares in constant time. */

@@ -63,8 +63,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Longer than most: everything that leading starts is stopped here, in the opposite order.
  */
-public final class ManagerMember extends ClusterMember {
-  private static final Logger LOG = LoggerFactory.getLogger(ManagerMember.class);
+public final class ManagerRole extends ClusterRole {
+  private static final Logger LOG = LoggerFactory.getLogger(ManagerRole.class);
 
   /** Silence after which traffic avoids a node that gossip suspects. */
   public static final Duration NODE_GRACE = Duration.ofSeconds(3);
@@ -115,7 +115,7 @@ public final class ManagerMember extends ClusterMember {
    *
    * @throws IOException in one sentence when the log is damaged, or cannot be joined
    */
-  ManagerMember(NodeContext context, LogOpener opener) throws IOException, InterruptedException {
+  ManagerRole(NodeContext context, LogOpener opener) throws IOException, InterruptedException {
     super(context);
     NodeIdentity identity = identity();
     NodeCredentials credentials = credentials();

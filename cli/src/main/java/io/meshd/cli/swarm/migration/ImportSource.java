@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /** Reads a Docker Swarm through the socket of a manager's Docker Engine. */
-final class SwarmSource {
+final class ImportSource {
   static final String DEFAULT = "unix:///var/run/docker.sock";
   private static final String SCHEME = "unix://";
 
@@ -21,7 +21,7 @@ final class SwarmSource {
   private final UnixHttp http;
 
   /** {@code address}: {@code unix:///path}. */
-  SwarmSource(String address) {
+  ImportSource(String address) {
     if (!address.startsWith(SCHEME + "/")) {
       throw new Failure(
           "unable to parse --from \"%s\": expected unix:///path; use ssh -L to forward a remote"
@@ -58,7 +58,7 @@ final class SwarmSource {
   }
 
   /** Reads all of the Swarm but its keys. */
-  SwarmCopy read() {
+  ImportFile read() {
     ObjectNode copy = Json.MAPPER.createObjectNode();
     if (get(Paths.SWARM) instanceof ObjectNode swarm) {
       copy.set("Swarm", swarm.without(List.of("JoinTokens", "TLSInfo")));
@@ -86,7 +86,7 @@ final class SwarmSource {
         tasks.add(object.retain("ServiceID", "Slot", "NodeID", "DesiredState", "Status"));
       }
     }
-    SwarmCopy swarm = SwarmCopy.of(copy);
+    ImportFile swarm = ImportFile.of(copy);
     copy.putArray("Containers").addAll(AttachedContainers.read(swarm, this::get));
     return swarm;
   }

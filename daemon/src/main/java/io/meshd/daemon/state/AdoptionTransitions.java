@@ -7,8 +7,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Applies commands for networks adopted from a Docker Swarm, which decides their addresses. */
-final class SwarmTransitions {
-  private SwarmTransitions() {}
+final class AdoptionTransitions {
+  private AdoptionTransitions() {}
 
   /**
    * @return the network's ID in this cluster, also if it was adopted before
@@ -16,7 +16,7 @@ final class SwarmTransitions {
   static String adopt(Draft draft, Command.AdoptNetwork command) {
     Cidr subnet = NetworkTransitions.parseCidr(command.subnet());
     for (NetworkRecord network : Draft.sorted(draft.networks)) {
-      SwarmNetwork swarm = network.swarm();
+      AdoptedNetwork swarm = network.swarm();
       if (swarm != null && swarm.id().equals(command.swarmId())) {
         if (!network.subnet().equals(subnet.toString())) {
           throw Refusal.invalid(
@@ -46,7 +46,7 @@ final class SwarmTransitions {
             false,
             command.options(),
             Map.of(),
-            new SwarmNetwork(command.swarmId(), List.of()),
+            new AdoptedNetwork(command.swarmId(), List.of()),
             null,
             null,
             null));
@@ -66,12 +66,12 @@ final class SwarmTransitions {
 
   static String follow(Draft draft, Command.FollowServices command) {
     NetworkRecord network = draft.network(command.network());
-    SwarmNetwork before = network.swarm();
+    AdoptedNetwork before = network.swarm();
     if (before == null) {
       throw Refusal.invalid("network " + network.name() + " does not belong to a Docker Swarm");
     }
     Cidr subnet = Cidr.parse(network.subnet());
-    for (SwarmNetwork.Service service : command.services()) {
+    for (AdoptedNetwork.Service service : command.services()) {
       if (!subnet.contains(NetworkTransitions.parseIpv4(service.virtualIp()))) {
         throw Refusal.invalid(
             "the virtual IP " + service.virtualIp() + " is not in the subnet " + subnet);
@@ -82,7 +82,7 @@ final class SwarmTransitions {
     if (!before.services().equals(command.services())) {
       NetworkTransitions.put(
           draft,
-          network.withSwarm(draft.version(), new SwarmNetwork(before.id(), command.services())));
+          network.withSwarm(draft.version(), new AdoptedNetwork(before.id(), command.services())));
     }
     return network.id();
   }

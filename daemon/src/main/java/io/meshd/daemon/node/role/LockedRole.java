@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
  * A manager whose keys are locked until an operator gives the unlock key: it has no certificate and
  * cannot read the log. The node works on with its last state, as it does without managers.
  */
-public final class LockedMember extends ClusterMember {
+public final class LockedRole extends ClusterRole {
   private final ClusterState state;
 
-  public LockedMember(NodeContext context) {
+  public LockedRole(NodeContext context) {
     super(context);
     state = context.cache().load();
   }

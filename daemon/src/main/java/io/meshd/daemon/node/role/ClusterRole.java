@@ -25,14 +25,14 @@ import org.slf4j.LoggerFactory;
  * This node's membership in a cluster, in one of its roles: where it gets the state from, and how
  * it reaches the managers. Methods for managers only return nothing by default.
  */
-public abstract sealed class ClusterMember implements AutoCloseable
-    permits ManagerMember, WorkerMember, LockedMember {
-  private static final Logger LOG = LoggerFactory.getLogger(ClusterMember.class);
+public abstract sealed class ClusterRole implements AutoCloseable
+    permits ManagerRole, WorkerRole, LockedRole {
+  private static final Logger LOG = LoggerFactory.getLogger(ClusterRole.class);
 
   private final NodeIdentity identity;
   private final NodeCredentials credentials;
 
-  ClusterMember(NodeContext context) {
+  ClusterRole(NodeContext context) {
     identity = context.identity();
     credentials = context.credentials();
     context.store().restorePrevious(credentials);

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(300)
 @Tag("root")
-class SwarmSocketTest {
+class MountedSocketsTest {
   @TempDir Path folder;
 
   private static ApiServer server(String name) {
@@ -41,8 +41,8 @@ class SwarmSocketTest {
     return server;
   }
 
-  private SwarmSocket socket(ApiServer server, boolean enabled) {
-    return new SwarmSocket(
+  private MountedSockets socket(ApiServer server, boolean enabled) {
+    return new MountedSockets(
         server, folder, Path.of("/srv/engine.sock"), folder.resolve("api"), enabled);
   }
 
@@ -65,7 +65,7 @@ class SwarmSocketTest {
   @Test
   void nextDaemonAnswersWhoeverConnectsMeanwhile() throws Exception {
     ApiServer before = server("before");
-    SwarmSocket first = socket(before, true);
+    MountedSockets first = socket(before, true);
     first.start();
     DesiredContainer mounted =
         first.mountedBy(
@@ -79,7 +79,7 @@ class SwarmSocketTest {
     try (RawHttpClient waiting = RawHttpClient.connect(file)) {
       waiting.send("GET /name HTTP/1.1\r\nHost: x\r\n\r\n");
       ApiServer after = server("after");
-      SwarmSocket next = socket(after, true);
+      MountedSockets next = socket(after, true);
       next.start();
       assertEquals("\"after\"\n", waiting.read(false).text());
       next.keepFor(Stream::empty);
@@ -92,7 +92,7 @@ class SwarmSocketTest {
   @Test
   void socketOutlivesMeshdThoughItsKeeperWasKilled() throws Exception {
     ApiServer before = server("before");
-    SwarmSocket first = socket(before, true);
+    MountedSockets first = socket(before, true);
     first.start();
     Path file = Path.of(sources(first.mountedBy(container("/var/run/docker.sock"))).getFirst());
     int killed = keeper();
@@ -102,7 +102,7 @@ class SwarmSocketTest {
     before.close();
     first.close();
     ApiServer after = server("after");
-    SwarmSocket next = socket(after, true);
+    MountedSockets next = socket(after, true);
     next.start();
     assertEquals("\"after\"\n", RawHttpClient.call(file, "GET", "/name", "").text());
     assertEquals(socket, Files.getAttribute(file, "unix:ino"), "tasks have the old file");
@@ -127,7 +127,7 @@ class SwarmSocketTest {
   void mountOfOwnSocketSurvivesRestartWithItsAccess() throws Exception {
     String own = folder.resolve("api").toString();
     ApiServer before = server("before");
-    SwarmSocket first = socket(before, true);
+    MountedSockets first = socket(before, true);
     first.start();
     String ofContainer =
         new ContainerSocket(first, folder.resolve("engine"), folder.resolve("used"))
@@ -139,7 +139,7 @@ class SwarmSocketTest {
     first.close();
 
     try (ApiServer after = server("after");
-        SwarmSocket next = socket(after, true)) {
+        MountedSockets next = socket(after, true)) {
       next.start();
       assertEquals("false\n", RawHttpClient.call(mount, "GET", "/task", "").text());
       assertEquals(

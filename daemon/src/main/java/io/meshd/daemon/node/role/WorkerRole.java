@@ -23,7 +23,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** A worker: gets its states from a manager's stream, and keeps the last one without it. */
-public final class WorkerMember extends ClusterMember {
+public final class WorkerRole extends ClusterRole {
   private static final Duration REFUSED_LIMIT = Duration.ofSeconds(3);
   private static final Duration SILENCE_LIMIT = Duration.ofSeconds(10);
 
@@ -37,7 +37,7 @@ public final class WorkerMember extends ClusterMember {
   private final Heartbeat heartbeat;
   private final LeaderForwarder forwarder;
 
-  public WorkerMember(NodeContext context) {
+  public WorkerRole(NodeContext context) {
     super(context);
     NodeCredentials credentials = credentials();
     client = ClusterClient.ofManagers(credentials);

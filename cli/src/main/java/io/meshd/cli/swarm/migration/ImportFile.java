@@ -16,15 +16,15 @@ import java.util.stream.Stream;
  * {@code Containers}. Saved to a file it has the number of its {@code Format}, which later versions
  * read as well.
  */
-record SwarmCopy(JsonNode root) {
+record ImportFile(JsonNode root) {
   private static final int FORMAT = 1;
 
-  static SwarmCopy of(ObjectNode root) {
+  static ImportFile of(ObjectNode root) {
     root.put("Format", FORMAT);
-    return new SwarmCopy(root);
+    return new ImportFile(root);
   }
 
-  static SwarmCopy parse(Path file, byte[] content) {
+  static ImportFile parse(Path file, byte[] content) {
     JsonNode root;
     try {
       root = Json.MAPPER.readTree(content);
@@ -40,7 +40,7 @@ record SwarmCopy(JsonNode root) {
           "%s was saved by a newer version of meshctl: use that version to import it"
               .formatted(file));
     }
-    return new SwarmCopy(root);
+    return new ImportFile(root);
   }
 
   private static Failure unusable(Path file) {

@@ -8,10 +8,10 @@ import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
+import io.meshd.daemon.state.AdoptedNetwork;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NetworkRecord;
-import io.meshd.daemon.state.SwarmNetwork;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -20,11 +20,11 @@ import org.jspecify.annotations.Nullable;
  * Networks that a Docker Swarm created. The network plugin of any node where that Swarm has a
  * manager calls these routes.
  */
-final class SwarmNetworkRoutes {
+final class AdoptedNetworkRoutes {
   private final ClusterAccess cluster;
   private final Ids ids;
 
-  SwarmNetworkRoutes(ClusterAccess cluster, Ids ids) {
+  AdoptedNetworkRoutes(ClusterAccess cluster, Ids ids) {
     this.cluster = cluster;
     this.ids = ids;
   }
@@ -37,7 +37,7 @@ final class SwarmNetworkRoutes {
   }
 
   private void adopt(Exchange exchange, Proposer proposer) {
-    Mesh.SwarmNetwork request = exchange.json(Mesh.SwarmNetwork.class);
+    Mesh.AdoptedNetwork request = exchange.json(Mesh.AdoptedNetwork.class);
     String id =
         EndpointRoutes.propose(
             proposer,
@@ -58,10 +58,10 @@ final class SwarmNetworkRoutes {
       throw new ApiException(404, "network " + exchange.param("id") + " not found");
     }
     var services =
-        exchange.json(Mesh.SwarmServices.class).services().stream()
+        exchange.json(Mesh.AdoptedServices.class).services().stream()
             .map(
                 s ->
-                    new SwarmNetwork.Service(
+                    new AdoptedNetwork.Service(
                         s.id(), s.name(), s.virtualIp(), s.backends(), s.draining()))
             .toList();
     var _ =

@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /** Asks the leader to remove a member or to hand over its leadership. */
-final class MembershipChanges {
+final class ConfigurationChanges {
   private static final Duration LIMIT = Duration.ofSeconds(10);
   private static final String STEP_DOWN = "stepDown";
   private static final String TAKE_OVER = "takeOver";
@@ -32,7 +32,7 @@ final class MembershipChanges {
   private final RemovedMembers removedMembers;
   private final DiskSpace disk;
 
-  MembershipChanges(
+  ConfigurationChanges(
       RaftContext raft,
       RaftMessages messages,
       LeaderClient leaderClient,

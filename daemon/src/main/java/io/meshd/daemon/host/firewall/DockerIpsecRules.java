@@ -11,8 +11,8 @@ import java.util.List;
  * dockerd leaves behind would cut one of meshd's networks. dockerd adds them again when it needs
  * them.
  */
-public final class SwarmEncryptionRules {
-  private SwarmEncryptionRules() {}
+public final class DockerIpsecRules {
+  private DockerIpsecRules() {}
 
   /** Deletes the rules for a VNI, if there are any. */
   public static void delete(int port, int vni) throws IOException {

@@ -12,10 +12,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Networks adopted from a Docker Swarm. */
-class SwarmNetworksTest {
+class AdoptedNetworksTest {
   private static final String AT = TestCluster.AT;
-  private static final SwarmNetwork.Service WEB =
-      new SwarmNetwork.Service("s", "web", "10.50.0.2", List.of("10.50.0.3"), List.of());
+  private static final AdoptedNetwork.Service WEB =
+      new AdoptedNetwork.Service("s", "web", "10.50.0.2", List.of("10.50.0.3"), List.of());
 
   private final TestCluster cluster = TestCluster.of(2);
 
@@ -33,7 +33,7 @@ class SwarmNetworksTest {
     return new Command.AttachContainer(AT, id, node, "a", address);
   }
 
-  private SwarmNetwork swarm() {
+  private AdoptedNetwork swarm() {
     return Objects.requireNonNull(cluster.network("swnet").swarm());
   }
 
@@ -44,7 +44,7 @@ class SwarmNetworksTest {
     assertEquals(4097, network.vni());
     assertFalse(network.attachable());
     assertEquals(Map.of("com.docker.network.driver.mtu", "1400"), network.options());
-    assertEquals(new SwarmNetwork("swarmid", List.of()), network.swarm());
+    assertEquals(new AdoptedNetwork("swarmid", List.of()), network.swarm());
     long version = cluster.state().version();
     assertEquals("a", cluster.done(adoption("b", "swarmid", "other", "10.50.0.0/24")).id());
     assertEquals(version, cluster.state().version());
@@ -113,7 +113,8 @@ class SwarmNetworksTest {
             new Command.FollowServices(
                 AT,
                 "a",
-                List.of(new SwarmNetwork.Service("s", "web", "10.51.0.2", List.of(), List.of())))));
+                List.of(
+                    new AdoptedNetwork.Service("s", "web", "10.51.0.2", List.of(), List.of())))));
     assertEquals(
         "network ingress does not belong to a Docker Swarm",
         cluster.refusal(new Command.FollowServices(AT, "ingress", List.of())));

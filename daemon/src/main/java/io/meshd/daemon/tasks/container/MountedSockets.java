@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *       clients on the node must fail rather than wait while meshd is stopped.
  * </ul>
  */
-public final class SwarmSocket implements AutoCloseable {
+public final class MountedSockets implements AutoCloseable {
   private final MovedSocket engine;
   private final boolean enabled;
   private final List<String> enginePaths;
@@ -38,7 +38,7 @@ public final class SwarmSocket implements AutoCloseable {
    * @param own meshd's socket
    * @param enabled false to give new tasks the Engine's own socket
    */
-  public SwarmSocket(ApiServer server, Path folder, Path engine, Path own, boolean enabled) {
+  public MountedSockets(ApiServer server, Path folder, Path engine, Path own, boolean enabled) {
     this.engine = new MovedSocket(engine);
     this.enabled = enabled;
     enginePaths = List.of("/run/docker.sock", canonical(engine.toString()));
@@ -110,15 +110,16 @@ public final class SwarmSocket implements AutoCloseable {
 
   /** Keeps a socket beyond the end of meshd only if one of these tasks mounts it. */
   void keepFor(Supplier<Stream<DesiredTask>> tasks) {
-    forEngine.keepIf(() -> tasks.get().flatMap(SwarmSocket::boundPaths).anyMatch(this::isEngines));
-    forOwn.keepIf(() -> tasks.get().flatMap(SwarmSocket::boundPaths).anyMatch(this::isOwn));
+    forEngine.keepIf(
+        () -> tasks.get().flatMap(MountedSockets::boundPaths).anyMatch(this::isEngines));
+    forOwn.keepIf(() -> tasks.get().flatMap(MountedSockets::boundPaths).anyMatch(this::isOwn));
   }
 
   private static Stream<String> boundPaths(DesiredTask task) {
     DesiredContainer container = task.container();
     return container == null
         ? Stream.empty()
-        : container.mounts().stream().map(SwarmSocket::boundPath);
+        : container.mounts().stream().map(MountedSockets::boundPath);
   }
 
   /** To be called after the server is closed. */

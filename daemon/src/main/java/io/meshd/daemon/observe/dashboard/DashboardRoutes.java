@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * Serves the dashboard's files, which contain no data of the cluster, and {@code GET /overview} for
  * its data. On loopback every user of this machine may read them; elsewhere the token is required.
  */
-public final class PageRoutes {
+public final class DashboardRoutes {
   private static final Map<String, String> TYPES =
       Map.of(
           "html", "text/html; charset=utf-8",
@@ -68,7 +68,7 @@ public final class PageRoutes {
       Pattern.compile("(localhost|[0-9.]+|\\[[0-9a-fA-F:.]+])(:[0-9]+)?");
 
   private final InetSocketAddress address;
-  private final @Nullable PageToken token;
+  private final @Nullable DashboardToken token;
   private final Handler overview;
   private final Map<String, byte[]> files = new HashMap<>();
 
@@ -76,13 +76,14 @@ public final class PageRoutes {
    * @param address where the dashboard is served
    * @param token null if none is required: on loopback
    */
-  public PageRoutes(InetSocketAddress address, @Nullable PageToken token, Handler overview)
+  public DashboardRoutes(
+      InetSocketAddress address, @Nullable DashboardToken token, Handler overview)
       throws IOException {
     this.address = address;
     this.token = token;
     this.overview = overview;
     for (String name : FILES) {
-      try (InputStream in = PageRoutes.class.getResourceAsStream(name)) {
+      try (InputStream in = DashboardRoutes.class.getResourceAsStream(name)) {
         if (in == null) {
           throw new IOException("dashboard file " + name + " is missing from this installation");
         }
