@@ -7,7 +7,7 @@ import io.meshd.daemon.host.systemd.Journal;
 import io.meshd.daemon.host.systemd.ServiceManager;
 import io.meshd.daemon.host.systemd.Watchdog;
 import io.meshd.daemon.node.HeapTrimmer;
-import io.meshd.daemon.node.MeshdNode;
+import io.meshd.daemon.node.Node;
 import io.meshd.daemon.node.NodeShutdown;
 import io.meshd.daemon.node.config.ConfigReader;
 import io.meshd.daemon.node.config.DataDirLock;
@@ -99,7 +99,7 @@ public final class Meshd {
     logMissingPrivileges();
     DataDirLock lock = DataDirLock.take(config.dataDir());
     HeapTrimmer.start();
-    MeshdNode node = new MeshdNode(config);
+    Node node = new Node(config);
     try {
       node.start();
     } catch (IOException e) {
@@ -137,7 +137,7 @@ public final class Meshd {
    * Reports readiness, even without the node's addresses: Docker's start waits for that. Then shows
    * the missing ones as the service's status, until all have appeared.
    */
-  private static void awaitAddresses(MeshdNode node, ServiceManager manager, String usual)
+  private static void awaitAddresses(Node node, ServiceManager manager, String usual)
       throws StartupException, InterruptedException {
     List<String> awaited = node.awaited();
     manager.ready(awaited.isEmpty() ? usual : String.join("; ", awaited));

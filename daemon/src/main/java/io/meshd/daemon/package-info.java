@@ -5,7 +5,7 @@
  * <pre>
  * Meshd                  the process: its start and end
  *   NodeShutdown         instead of the daemon: stops the tasks when the machine shuts down
- *   MeshdNode            the API's servers and routes
+ *   Node            the API's servers and routes
  *     LocalSwarm         the membership as the API sees it
  *     NodeMembership     whether the node is in a cluster
  *       ClusterEntry     init, join and restore
@@ -14,7 +14,7 @@
  *       NodeForwarding   switch, published ports, DNS and gossip: opened first, closed last
  *       ActiveNode       the rest of the node while it is in a cluster
  *         ClusterRole  the role: manager, worker or locked manager (package membership)
- *         NodeComponents the tasks' runtimes, their reconciler, the network plugin
+ *         NodeTasks the tasks' runtimes, their reconciler, the network plugin
  *         NodeInspection what doctor, trace and the metrics read
  * </pre>
  */

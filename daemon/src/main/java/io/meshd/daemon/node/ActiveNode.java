@@ -40,7 +40,7 @@ final class ActiveNode implements AutoCloseable {
   private NodeContext context;
   private volatile ClusterRole member;
   private @Nullable StateGate gate;
-  private final NodeComponents components;
+  private final NodeTasks components;
   private final ClusterClient nodes;
   private final NodeClient reader;
   private final PeriodicCheck leaderCheck;
@@ -74,7 +74,7 @@ final class ActiveNode implements AutoCloseable {
     this.member = factory.open(context);
     try {
       components =
-          new NodeComponents(
+          new NodeTasks(
               config,
               member.identity().nodeId(),
               forwarding,
@@ -205,7 +205,7 @@ final class ActiveNode implements AutoCloseable {
     return member;
   }
 
-  NodeComponents components() {
+  NodeTasks components() {
     return components;
   }
 

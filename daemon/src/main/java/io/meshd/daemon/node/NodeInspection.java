@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the parts of an active node for doctor, trace, the metrics and the dashboard. */
 record NodeInspection(
-    MeshdConfig config, NodeForwarding forwarding, NodeComponents components, ClusterRole member) {
+    MeshdConfig config, NodeForwarding forwarding, NodeTasks components, ClusterRole member) {
   /** Explains the way of a packet through this node. */
   NodeTrace trace() {
     return new NodeTrace(

@@ -343,8 +343,8 @@ final class NodeMembership implements AutoCloseable {
   private void endUnstarted(NodeIdentity stored) throws IOException {
     NodeIdentity identity = AddressWait.onLoopback(stored);
     NodeForwarding opened = new NodeForwarding(config, identity, ClusterState::empty);
-    try (NodeComponents left =
-        new NodeComponents(
+    try (NodeTasks left =
+        new NodeTasks(
             config,
             identity.nodeId(),
             opened,

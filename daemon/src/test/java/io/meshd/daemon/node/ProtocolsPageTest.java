@@ -42,7 +42,7 @@ class ProtocolsPageTest {
     MeshdConfig config =
         new ConfigReader()
             .read("--config=/dev/null", "--data-dir=" + folder, "--run-dir=" + folder);
-    try (MeshdNode node = new MeshdNode(config)) {
+    try (Node node = new Node(config)) {
       node.addRoutes(recording);
       DashboardRoutes.addNoneToSocket(recording);
     }

@@ -130,7 +130,7 @@ class ReleasedSurfaceTest {
     MeshdConfig config =
         new ConfigReader()
             .read("--config=/dev/null", "--data-dir=" + folder, "--run-dir=" + folder);
-    try (MeshdNode node = new MeshdNode(config)) {
+    try (Node node = new Node(config)) {
       Routes recording = recording(lines, false);
       node.addRoutes(recording);
       DashboardRoutes.addNoneToSocket(recording);

@@ -60,8 +60,8 @@ import org.slf4j.LoggerFactory;
  * A node: its API servers and its membership ({@link NodeMembership}). The API's unix socket is
  * open from start to end, :2377 only while the node is in a cluster.
  */
-public final class MeshdNode implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(MeshdNode.class);
+public final class Node implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Node.class);
   private static final String NOT_IN_SWARM = "This node is not part of a swarm";
 
   private final MeshdConfig config;
@@ -78,7 +78,7 @@ public final class MeshdNode implements AutoCloseable {
   private final PlainServers plainServers;
   private @Nullable PeriodicCheck shutdownWatch;
 
-  public MeshdNode(MeshdConfig config) {
+  public Node(MeshdConfig config) {
     this.config = config;
     this.host = named(HostFacts.read(Version.TEXT), config.hostname());
     this.engine = new Engine(config.dockerSocket(), config.socket());
@@ -120,10 +120,10 @@ public final class MeshdNode implements AutoCloseable {
     ClusterAccess cluster = new ClusterAccess(swarm, swarm::forward, clock);
     new RestApi(
             cluster,
-            () -> ofComponents(NodeComponents::tasks),
-            () -> ofComponents(NodeComponents::allTasks),
+            () -> ofComponents(NodeTasks::tasks),
+            () -> ofComponents(NodeTasks::allTasks),
             this::readFrom,
-            MeshdNode::portHolder,
+            Node::portHolder,
             () ->
                 or(inspect(NodeInspection::hostNetworks), new HostNetworks(null, null, null, null)),
             this::counters,
@@ -132,7 +132,7 @@ public final class MeshdNode implements AutoCloseable {
             engine,
             events,
             clock)
-        .addTo(routes, () -> ofComponents(NodeComponents::endpoints), containerSocket::mountSource);
+        .addTo(routes, () -> ofComponents(NodeTasks::endpoints), containerSocket::mountSource);
     new TraceRoutes(
             cluster,
             new NodeQuestions(
@@ -142,7 +142,7 @@ public final class MeshdNode implements AutoCloseable {
     new DoctorRoutes(cluster, this::readFrom, this::examination, host.hostname(), clock)
         .addTo(routes);
     new TrafficRoutes(cluster, this::readFrom, () -> ofActive(ActiveNode::traffic)).addTo(routes);
-    new ManagedPluginRoutes(() -> ofComponents(NodeComponents::managedPlugin)).addTo(routes);
+    new ManagedPluginRoutes(() -> ofComponents(NodeTasks::managedPlugin)).addTo(routes);
     ControlRoutes.register(routes, () -> ofActive(node -> node.member().controlRoutes()));
     overview.addTo(routes);
   }
@@ -221,7 +221,7 @@ public final class MeshdNode implements AutoCloseable {
     return membership.ofActive(part);
   }
 
-  private <T> @Nullable T ofComponents(Function<NodeComponents, @Nullable T> part) {
+  private <T> @Nullable T ofComponents(Function<NodeTasks, @Nullable T> part) {
     return ofActive(node -> part.apply(node.components()));
   }
 
@@ -247,7 +247,7 @@ public final class MeshdNode implements AutoCloseable {
   public List<Watchdog.Part> parts() {
     List<Watchdog.Part> parts = new ArrayList<>(Watchdog.partsOf("http", server.loops()));
     parts.addAll(or(ofForwarding(NodeForwarding::parts), List.of()));
-    Reconciler reconciler = ofComponents(NodeComponents::reconciler);
+    Reconciler reconciler = ofComponents(NodeTasks::reconciler);
     if (reconciler != null) {
       parts.add(new Watchdog.Part("reconcile", reconciler::runIfAlive));
     }

@@ -8,11 +8,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** All tasks of this node; passes each call on to the runtime that has the task. */
-public final class NodeTasks implements TaskRuntime {
+public final class CombinedRuntime implements TaskRuntime {
   private final TaskRuntime processes;
   private final TaskRuntime containers;
 
-  public NodeTasks(TaskRuntime processes, TaskRuntime containers) {
+  public CombinedRuntime(TaskRuntime processes, TaskRuntime containers) {
     this.processes = processes;
     this.containers = containers;
   }

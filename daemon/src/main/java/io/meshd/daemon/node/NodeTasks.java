@@ -17,7 +17,7 @@ import io.meshd.daemon.tasks.reconcile.ContainerTaps;
 import io.meshd.daemon.tasks.reconcile.NamespaceEndpoints;
 import io.meshd.daemon.tasks.reconcile.Reconciler;
 import io.meshd.daemon.tasks.reconcile.TaskReports;
-import io.meshd.daemon.tasks.runtime.NodeTasks;
+import io.meshd.daemon.tasks.runtime.CombinedRuntime;
 import io.meshd.daemon.tasks.runtime.PayloadFolders;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,12 +28,12 @@ import org.jspecify.annotations.Nullable;
  * The parts of a node that run its tasks and connect its containers: both runtimes, the reconciler
  * that drives them, and the Engine's network plugin. Closing leaves the tasks running.
  */
-final class NodeComponents implements AutoCloseable {
+final class NodeTasks implements AutoCloseable {
   private final OpenParts opened = new OpenParts();
   private final TaskSupervisor processes;
   private final Engine engine;
   private final ContainerSupervisor containers;
-  private final NodeTasks tasks;
+  private final CombinedRuntime tasks;
   private final PayloadFolders payloads;
   private final Reconciler reconciler;
   private final StateHolder states = new StateHolder();
@@ -49,7 +49,7 @@ final class NodeComponents implements AutoCloseable {
    * @param payloadFiles finds a task's secrets and configs in the newest state
    * @throws IOException in one sentence
    */
-  NodeComponents(
+  NodeTasks(
       MeshdConfig config,
       String nodeId,
       NodeForwarding forwarding,
@@ -85,7 +85,7 @@ final class NodeComponents implements AutoCloseable {
                   mountedSockets,
                   config.hostPermissions(),
                   reports));
-      tasks = new NodeTasks(processes, containers);
+      tasks = new CombinedRuntime(processes, containers);
 
       reconciler =
           new Reconciler(
@@ -145,7 +145,7 @@ final class NodeComponents implements AutoCloseable {
   }
 
   /** Process tasks and container tasks. */
-  NodeTasks allTasks() {
+  CombinedRuntime allTasks() {
     return tasks;
   }
 
