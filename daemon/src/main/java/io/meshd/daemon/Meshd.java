@@ -109,10 +109,10 @@ public final class Meshd {
     ServiceManager manager = ServiceManager.of(System.getenv(), ProcessHandle.current().pid());
     Watchdog.start(manager, node::parts);
     CountDownLatch ended = new CountDownLatch(1);
-    AtomicBoolean succeeded = new AtomicBoolean();
+    AtomicBoolean successorFollows = new AtomicBoolean();
     HangUp.handle(
         () -> {
-          succeeded.set(true);
+          successorFollows.set(true);
           System.exit(0);
         });
     Runtime.getRuntime()
@@ -123,7 +123,7 @@ public final class Meshd {
                     () -> {
                       LOG.info("stopping; tasks keep running");
                       manager.stopping("stopping; tasks keep running");
-                      node.windDown(succeeded.get());
+                      node.windDown(successorFollows.get());
                       node.close();
                       release(lock);
                       ended.countDown();

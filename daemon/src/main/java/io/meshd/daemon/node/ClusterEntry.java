@@ -3,17 +3,16 @@ package io.meshd.daemon.node;
 import io.meshd.api.Swarm;
 import io.meshd.daemon.cluster.backup.Backup;
 import io.meshd.daemon.cluster.command.Ids;
-import io.meshd.daemon.cluster.control.SelfDescription;
 import io.meshd.daemon.cluster.join.ClusterBootstrap;
 import io.meshd.daemon.cluster.join.JoinClient;
 import io.meshd.daemon.cluster.join.PendingJoin;
-import io.meshd.daemon.host.disk.DurableFiles;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.node.config.AdvertiseAddress;
 import io.meshd.daemon.node.config.MeshdConfig;
 import io.meshd.daemon.node.role.ControlListener;
 import io.meshd.daemon.node.role.ManagerRole;
 import io.meshd.daemon.node.role.RestoreRequest;
+import io.meshd.daemon.node.role.RoleOpener;
 import io.meshd.daemon.node.role.SwarmRequests;
 import io.meshd.daemon.security.IdentityStore;
 import io.meshd.daemon.security.NodeIdentity;
@@ -32,41 +31,49 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Takes a node that is in no cluster into one: by init, join or restore. The caller holds the lock
- * of the {@link NodeMembership}.
+ * of the {@link Node}.
  */
 final class ClusterEntry {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterEntry.class);
 
+  // moby daemon/cluster/errors.go
+  private static final String IN_SWARM =
+      "This node is already part of a swarm. Use \"docker swarm leave\" to leave this swarm and"
+          + " join another one.";
+
   /** How long Docker lets the caller of a join wait for a manager's response. */
   private static final Duration JOIN_PATIENCE = Duration.ofSeconds(20);
 
-  private final NodeMembership node;
+  private final Node node;
+  private final RoleOpener roles;
+  private final ClusterExit exit;
   private final MeshdConfig config;
   private final IdentityStore identities;
-  private final ControlListener control;
-  private final SelfDescription.Source description;
   private final Ids ids = Ids.random();
   private volatile @Nullable PendingJoin lastJoin;
 
-  ClusterEntry(
-      NodeMembership node,
-      MeshdConfig config,
-      IdentityStore identities,
-      ControlListener control,
-      SelfDescription.Source description) {
+  ClusterEntry(Node node, RoleOpener roles, ClusterExit exit) {
     this.node = node;
-    this.config = config;
-    this.identities = identities;
-    this.control = control;
-    this.description = description;
+    this.roles = roles;
+    this.exit = exit;
+    config = roles.config();
+    identities = roles.identities();
+  }
+
+  private void requireInactive() {
+    exit.requireFinished(); // or the old tasks would run on in the next swarm
+    node.refuseWhileWaiting();
+    if (node.active().find().isPresent() || pendingJoin() != null) {
+      throw new ApiException(503, IN_SWARM);
+    }
   }
 
   String init(Swarm.InitRequest request) throws IOException, InterruptedException {
-    node.requireInactive();
+    requireInactive();
     String listen = SwarmRequests.otherListenAddress(request.listenAddr(), config.listenAddr());
-    int port = node.listenAddress(listen).getPort();
+    int port = roles.listenAddress(listen).getPort();
     ClusterBootstrap bootstrap =
-        ClusterBootstrap.of(SwarmRequests.plan(request, description.read(), port), ids);
+        ClusterBootstrap.of(SwarmRequests.plan(request, roles.description().read(), port), ids);
     NodeIdentity identity = located(bootstrap.identity()).withListenAddress(listen);
     List<Command> entries = new ArrayList<>(List.of(bootstrap.init(), bootstrap.node()));
     UnlockKey lock = Boolean.TRUE.equals(request.autoLockManagers()) ? UnlockKey.drawn() : null;
@@ -82,10 +89,11 @@ final class ClusterEntry {
 
   /** Begins a join, which takes the lock itself once a manager has admitted the node. */
   PendingJoin join(Swarm.JoinRequest request) throws IOException {
-    node.requireInactive();
+    requireInactive();
     String listen = SwarmRequests.otherListenAddress(request.listenAddr(), config.listenAddr());
-    int port = node.listenAddress(listen).getPort();
-    JoinClient.Applicant applicant = SwarmRequests.applicant(request, description.read(), port);
+    int port = roles.listenAddress(listen).getPort();
+    JoinClient.Applicant applicant =
+        SwarmRequests.applicant(request, roles.description().read(), port);
     requireFreePorts(listen);
     PendingJoin join = new PendingJoin(() -> tryJoin(request, applicant, listen), JOIN_PATIENCE);
     lastJoin = join;
@@ -133,7 +141,7 @@ final class ClusterEntry {
     // Saved before the log counts on this node's vote, which has to return after a crash.
     identities.save(identity);
     try {
-      node.enter(identity, node::member);
+      node.enter(identity, roles::open);
     } catch (IOException | InterruptedException | RuntimeException e) {
       identities.delete();
       throw e;
@@ -144,7 +152,7 @@ final class ClusterEntry {
 
   String restore(byte[] file, @Nullable String advertiseAddr, @Nullable String unlockKey)
       throws IOException, InterruptedException {
-    node.requireInactive();
+    requireInactive();
     Backup backup =
         RestoreRequest.read(file, advertiseAddr, unlockKey, config.listenAddr().getPort());
     String listen =
@@ -158,7 +166,7 @@ final class ClusterEntry {
 
   /**
    * Starts the first manager of a cluster. Saves the identity last: after a crash before that, the
-   * log on disk belongs to no node and is deleted by the next membership.
+   * log on disk belongs to no node and is deleted when the node next enters a cluster.
    */
   private String startFirstManager(
       NodeIdentity identity, @Nullable UnlockKey lock, List<Command> entries, String verb)
@@ -169,19 +177,19 @@ final class ClusterEntry {
     node.enter(
         identity,
         context -> {
-          ManagerRole member = control.openFirstManager(context, node.logFolder());
-          if (member.write(entries) instanceof Outcome.Refused refused) {
-            member.close();
-            DurableFiles.deleteFolder(node.logFolder());
+          ManagerRole manager = roles.control().openFirstManager(context, roles.logDirectory());
+          if (manager.write(entries) instanceof Outcome.Refused refused) {
+            manager.close();
+            roles.deleteLog();
             throw new ApiException(refused.reason().httpStatus(), refused.message());
           }
-          return member;
+          return manager;
         });
     ActiveNode now = node.requireActive();
     try {
-      identities.save(identity.withManagers(now.member().managers()));
+      identities.save(identity.withManagers(now.role().managers()));
     } catch (IOException e) {
-      node.end(now); // otherwise the node would forget its cluster at the next start
+      exit.leave(now); // otherwise the node would forget its cluster at the next start
       throw e;
     }
     LOG.info("node {} {} cluster {}", identity.nodeId(), verb, identity.clusterId());
@@ -193,11 +201,10 @@ final class ClusterEntry {
     return identity.withTranslated(!AdvertiseAddress.isHere(identity.vtep()));
   }
 
-  /** Deletes the files of an earlier membership. */
+  /** Deletes what is left of an earlier cluster. */
   private void deleteOldFiles() throws IOException {
     identities.begin();
-    DurableFiles.deleteFolder(node.logFolder());
-    node.files().delete();
+    roles.deleteState();
   }
 
   /**
@@ -206,7 +213,7 @@ final class ClusterEntry {
    * list a node that is down.
    */
   private void requireFreePorts(@Nullable String listen) throws IOException {
-    ControlListener.requireFree(node.listenAddress(listen));
+    ControlListener.requireFree(roles.listenAddress(listen));
     ControlListener.requireFree(new InetSocketAddress(config.gossipPort()));
   }
 }

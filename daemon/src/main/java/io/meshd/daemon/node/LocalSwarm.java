@@ -16,28 +16,31 @@ import io.meshd.daemon.state.ClusterState;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The node's membership as the API sees it. Changes exclude one another; reads wait for none. */
-record LocalSwarm(MeshdConfig config, NodeMembership node) implements SwarmControl {
+/** The node as the API sees it. Changes exclude one another; reads wait for none. */
+record LocalSwarm(
+    MeshdConfig config, Node node, ClusterEntry entry, RoleChanges roleChanges, ClusterExit exit)
+    implements SwarmControl {
   @Override
   public String init(Swarm.InitRequest request) {
     return change(
         () ->
             Boolean.TRUE.equals(request.forceNewCluster())
-                ? node.roleChanges().forceNewCluster(request)
-                : node.entry().init(request));
+                ? roleChanges.forceNewCluster(request)
+                : entry.init(request));
   }
 
   @Override
   public List<String> join(Swarm.JoinRequest request) {
-    PendingJoin join = change(() -> node.entry().join(request));
+    PendingJoin join = change(() -> entry.join(request));
     return run(join::await);
   }
 
   @Override
   public String restore(byte[] file, @Nullable String advertiseAddr, @Nullable String unlockKey) {
-    return change(() -> node.entry().restore(file, advertiseAddr, unlockKey));
+    return change(() -> entry.restore(file, advertiseAddr, unlockKey));
   }
 
   @Override
@@ -45,7 +48,7 @@ record LocalSwarm(MeshdConfig config, NodeMembership node) implements SwarmContr
     var _ =
         change(
             () -> {
-              node.roleChanges().unlock(key);
+              roleChanges.unlock(key);
               return "";
             });
   }
@@ -55,7 +58,9 @@ record LocalSwarm(MeshdConfig config, NodeMembership node) implements SwarmContr
     var _ =
         change(
             () -> {
-              node.leave(force);
+              if (!entry.cancelJoin()) {
+                exit.leave(force);
+              }
               return "";
             });
   }
@@ -66,7 +71,7 @@ record LocalSwarm(MeshdConfig config, NodeMembership node) implements SwarmContr
     }
   }
 
-  /** Runs a step and answers its failure to the API's caller, in words. */
+  /** Runs a step and turns its failure into the API's error. */
   private static <T> T run(Step<T> step) {
     try {
       return step.run();
@@ -85,9 +90,9 @@ record LocalSwarm(MeshdConfig config, NodeMembership node) implements SwarmContr
 
   @Override
   public byte[] backup(boolean locked) {
-    ActiveNode now = node.requireActive();
-    if (!(now.member() instanceof ManagerRole manager)) {
-      throw RoleChanges.noManager(now);
+    ClusterRole role = node.requireActive().role();
+    if (!(role instanceof ManagerRole manager)) {
+      throw RoleChanges.noManager(role);
     }
     try {
       return manager.backup().toFile(locked);
@@ -96,13 +101,16 @@ record LocalSwarm(MeshdConfig config, NodeMembership node) implements SwarmContr
     }
   }
 
+  private Optional<ClusterRole> role() {
+    return node.active().find().map(ActiveNode::role);
+  }
+
   /** Forwards a call to the leader. */
   void forward(Exchange exchange) throws InterruptedException {
-    ClusterRole member = node.ofActive(ActiveNode::member);
-    if (member == null) {
-      throw new ApiException(503, RaftProposer.NO_LEADER);
-    }
-    member.forwarder().forward(exchange);
+    role()
+        .orElseThrow(() -> new ApiException(503, RaftProposer.NO_LEADER))
+        .forwarder()
+        .forward(exchange);
   }
 
   @Override
@@ -111,22 +119,22 @@ record LocalSwarm(MeshdConfig config, NodeMembership node) implements SwarmContr
     if (wait != null) {
       return wait.localStatus();
     }
-    PendingJoin join = node.entry().pendingJoin();
-    ClusterRole member = node.ofActive(ActiveNode::member);
-    if (member == null) {
+    PendingJoin join = entry.pendingJoin();
+    ClusterRole role = role().orElse(null);
+    if (role == null) {
       return join == null
           ? new LocalStatus("inactive", "", "", false, "", "", List.of())
           : new LocalStatus("pending", "", "", false, "", join.status(), List.of());
     }
-    NodeIdentity identity = member.identity();
+    NodeIdentity identity = role.identity();
     return new LocalStatus(
         identity.locked() ? "locked" : "active",
         identity.nodeId(),
         identity.advertiseAddress(),
         identity.manager(),
         identity.clusterId(),
-        member.error(),
-        member.managers());
+        role.error(),
+        role.managers());
   }
 
   @Override
@@ -136,36 +144,35 @@ record LocalSwarm(MeshdConfig config, NodeMembership node) implements SwarmContr
 
   @Override
   public void catchUp() {
-    if (node.ofActive(ActiveNode::member) instanceof ManagerRole manager && manager.hasLeader()) {
+    if (role().orElse(null) instanceof ManagerRole manager && manager.hasLeader()) {
       manager.catchUp();
     }
   }
 
   @Override
   public ClusterState state() {
-    ClusterState state = node.ofActive(active -> active.member().state());
-    return state == null ? ClusterState.empty() : state;
+    return role().map(ClusterRole::state).orElseGet(ClusterState::empty);
   }
 
   @Override
   public @Nullable Proposer proposer() {
-    return node.ofActive(active -> active.member().proposer());
+    return role().map(ClusterRole::proposer).orElse(null);
   }
 
   @Override
   public @Nullable String leaderAddress() {
-    return node.ofActive(active -> active.member().leaderAddress());
+    return role().map(ClusterRole::leaderAddress).orElse(null);
   }
 
   @Override
   public Map<String, String> schedulingProblems() {
-    return node.ofActive(ActiveNode::member) instanceof ManagerRole manager
+    return role().orElse(null) instanceof ManagerRole manager
         ? manager.schedulingProblems()
         : Map.of();
   }
 
   @Override
   public @Nullable Managers managers() {
-    return node.ofActive(active -> active.member().managersSeen());
+    return role().map(ClusterRole::managersSeen).orElse(null);
   }
 }

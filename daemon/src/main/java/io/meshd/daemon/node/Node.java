@@ -1,180 +1,253 @@
 package io.meshd.daemon.node;
 
-import io.meshd.api.Nodes;
-import io.meshd.api.Version;
-import io.meshd.daemon.cluster.control.ClusterAccess;
-import io.meshd.daemon.cluster.control.SelfDescription;
-import io.meshd.daemon.host.log.Logging;
-import io.meshd.daemon.host.socket.PortHolder;
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.meshd.daemon.cluster.control.SwarmControl;
+import io.meshd.daemon.cluster.control.WhileActive;
 import io.meshd.daemon.host.systemd.Watchdog;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.ApiServer;
-import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.node.config.MeshdConfig;
 import io.meshd.daemon.node.role.ControlListener;
-import io.meshd.daemon.node.role.ControlRoutes;
-import io.meshd.daemon.observe.dashboard.DashboardRoutes;
-import io.meshd.daemon.observe.dashboard.DashboardToken;
-import io.meshd.daemon.observe.doctor.DoctorRoutes;
-import io.meshd.daemon.observe.doctor.SelfExamination;
-import io.meshd.daemon.observe.metrics.MetricsRoutes;
-import io.meshd.daemon.observe.metrics.MetricsSnapshot;
-import io.meshd.daemon.observe.overview.HealthRoutes;
-import io.meshd.daemon.observe.overview.OverviewRoutes;
-import io.meshd.daemon.observe.trace.NodeQuestions;
-import io.meshd.daemon.observe.trace.TraceRoutes;
-import io.meshd.daemon.observe.traffic.TrafficRoutes;
-import io.meshd.daemon.rest.AccessRoutes;
-import io.meshd.daemon.rest.ClusterEvents;
-import io.meshd.daemon.rest.HostFacts;
-import io.meshd.daemon.rest.HostNetworks;
+import io.meshd.daemon.node.role.NodeContext;
+import io.meshd.daemon.node.role.RoleOpener;
 import io.meshd.daemon.rest.RestApi;
-import io.meshd.daemon.state.CommandFormat;
-import io.meshd.daemon.state.NodeRecord;
-import io.meshd.daemon.state.StateLimit;
-import io.meshd.daemon.tasks.container.ContainerSocket;
-import io.meshd.daemon.tasks.container.MountedSockets;
+import io.meshd.daemon.security.IdentityStore;
+import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.daemon.tasks.engine.Engine;
-import io.meshd.daemon.tasks.engine.EngineLabels;
-import io.meshd.daemon.tasks.plugin.ManagedPluginRoutes;
 import io.meshd.daemon.tasks.plugin.StandbyPlugin;
-import io.meshd.daemon.tasks.reconcile.Reconciler;
 import io.meshd.dataplane.sys.thread.PeriodicCheck;
 import java.io.IOException;
-import java.io.InputStream;
-import java.net.InetSocketAddress;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node: its API servers and its membership ({@link NodeMembership}). The API's unix socket is
- * open from start to end, :2377 only while the node is in a cluster.
+ * Starts a node's four parts in this order, and stops them in the opposite one.
+ *
+ * <ol>
+ *   <li>{@link NodeForwarding}: switch, published ports, DNS and gossip. It needs none of the
+ *       others, so traffic flows while they start, stop or fail.
+ *   <li>{@link CurrentRole}: manager or worker, which supplies the cluster's state.
+ *   <li>{@link NodeTasks}: runs the tasks that the state gives this node.
+ *   <li>{@link NodeApi}: the API's servers.
+ * </ol>
+ *
+ * <p>The first three exist only while the node is active; the API also runs in no cluster. Changes
+ * of this state and of the role exclude one another by the lock of this object.
+ *
+ * <pre>
+ *   inactive --init, restore--> active             identity on disk = active after a restart
+ *   active --restart without its address--> pending --the address appears--> active
+ *   inactive --join--> pending --a manager responds--> active
+ *   active, pending --leave--> inactive
+ * </pre>
  */
 public final class Node implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Node.class);
-  private static final String NOT_IN_SWARM = "This node is not part of a swarm";
+
+  /** Time for other nodes to hear of a stop, and for short requests to finish. */
+  private static final Duration WIND_DOWN = Duration.ofSeconds(1);
 
   private final MeshdConfig config;
-  private final HostFacts host;
-  private final ApiServer server;
-  private final Engine engine;
-  private final EngineLabels engineLabels;
-  private final ClusterEvents events = new ClusterEvents(Clock.systemUTC());
-  private final MountedSockets mountedSockets;
-  private final ContainerSocket containerSocket;
-  private final NodeMembership membership;
-  private final LocalSwarm swarm;
-  private final OverviewRoutes overview;
-  private final PlainServers plainServers;
+  private final ControlListener control;
+  private final RoleOpener roles;
+  private final RoleChanges roleChanges;
+  private final ClusterExit exit;
+  private final ClusterEntry entry;
+  private final StandbyPlugin standby;
+  private final NodeApi api;
   private @Nullable PeriodicCheck shutdownWatch;
+  private volatile boolean shuttingDown;
+
+  /** Set before {@link #active}: ports work while a manager still reads its Raft log. */
+  private volatile @Nullable NodeForwarding forwarding;
+
+  private volatile @Nullable ActiveNode active;
+  private volatile @Nullable AddressWait waiting;
 
   public Node(MeshdConfig config) {
     this.config = config;
-    this.host = named(HostFacts.read(Version.TEXT), config.hostname());
-    this.engine = new Engine(config.dockerSocket(), config.socket());
-    this.engineLabels = new EngineLabels(engine);
-    this.server = new ApiServer(RestApi.serverSettings(host));
-    this.plainServers = new PlainServers(RestApi.serverSettings(host));
-    this.mountedSockets =
-        new MountedSockets(
-            server,
-            config.runDir().resolve("task-socket"),
-            config.dockerSocket(),
-            config.socket(),
-            config.taskSocket() == MeshdConfig.TaskSocket.SWARM);
-    this.containerSocket =
-        new ContainerSocket(
-            mountedSockets, config.dockerSocket(), config.dataDir().resolve("container-socket"));
-    this.membership =
-        new NodeMembership(
-            config,
-            new ControlListener(server),
-            mountedSockets,
-            new StandbyPlugin(
-                engine, config.pluginSocket(), config.dataDir().resolve("docker-plugin.json")),
-            new Description(),
-            events);
-    this.swarm = new LocalSwarm(config, membership);
-    this.overview =
-        new OverviewRoutes(
-            swarm,
-            this::readFrom,
-            () -> inspect(parts -> parts.reading(counters())),
-            events::recent,
-            Clock.systemUTC());
-  }
-
-  /** Registers the routes of the unix socket and of :2377; each route says who may call it. */
-  void addRoutes(Routes routes) {
-    Clock clock = Clock.systemUTC();
-    ClusterAccess cluster = new ClusterAccess(swarm, swarm::forward, clock);
-    new RestApi(
-            cluster,
-            () -> ofComponents(NodeTasks::tasks),
-            () -> ofComponents(NodeTasks::allTasks),
-            this::readFrom,
-            Node::portHolder,
-            () ->
-                or(inspect(NodeInspection::hostNetworks), new HostNetworks(null, null, null, null)),
-            this::counters,
-            () -> inspect(NodeInspection::gossip),
-            host,
-            engine,
-            events,
-            clock)
-        .addTo(routes, () -> ofComponents(NodeTasks::endpoints), containerSocket::mountSource);
-    new TraceRoutes(
-            cluster,
-            new NodeQuestions(
-                cluster, this::readFrom, () -> inspect(parts -> parts.trace()::answer)))
-        .addTo(routes);
-    AccessRoutes.register(routes, cluster);
-    new DoctorRoutes(cluster, this::readFrom, this::examination, host.hostname(), clock)
-        .addTo(routes);
-    new TrafficRoutes(cluster, this::readFrom, () -> ofActive(ActiveNode::traffic)).addTo(routes);
-    new ManagedPluginRoutes(() -> ofComponents(NodeTasks::managedPlugin)).addTo(routes);
-    ControlRoutes.register(routes, () -> ofActive(node -> node.member().controlRoutes()));
-    overview.addTo(routes);
+    Engine engine = new Engine(config.dockerSocket(), config.socket());
+    LocalDescription description = new LocalDescription(config, engine);
+    ApiServer server = new ApiServer(RestApi.serverSettings(description.host()));
+    control = new ControlListener(server, active().map(ActiveNode::role));
+    roles = new RoleOpener(config, new IdentityStore(config.dataDir()), control, description);
+    roleChanges = new RoleChanges(this, roles);
+    exit = new ClusterExit(this, roles);
+    entry = new ClusterEntry(this, roles, exit);
+    standby =
+        new StandbyPlugin(
+            engine, config.pluginSocket(), config.dataDir().resolve("docker-plugin.json"));
+    LocalSwarm swarm = new LocalSwarm(config, this, entry, roleChanges, exit);
+    api = new NodeApi(config, description.host(), engine, server, this, swarm);
   }
 
   /**
-   * Continues the membership that is on disk, then opens the API.
+   * Returns to the cluster whose identity is on disk, if any, and then opens the API.
    *
    * @throws IOException in one sentence
    */
   public synchronized void start() throws IOException, InterruptedException {
-    addRoutes(server.routes());
-    MetricsRoutes metrics =
-        new MetricsRoutes(
-            () ->
-                new MetricsSnapshot(
-                    Version.TEXT, host.hostname(), counters(), inspect(NodeInspection::readings)));
-    metrics.addToSocket(server.routes());
-    shutdownWatch = NodeShutdown.watch(config, membership::prepareShutdown);
-    // A load balancer must not miss the ports that work while a manager reads its Raft log.
-    open(config.healthAddr(), new HealthRoutes(() -> ofForwarding(NodeForwarding::served))::addTo);
-    membership.start();
-    server.openUnix(config.socket());
-    mountedSockets.start();
-    containerSocket.start();
-    open(config.metricsAddr(), metrics::addToPlain);
-    servePage(config.pageAddr());
+    shutdownWatch = NodeShutdown.watch(config, this::prepareShutdown);
+    api.prepare();
+    NodeIdentity identity = roles.storedIdentity();
+    if (identity == null) {
+      standBy();
+      exit.finishInterruptedLeave();
+    } else {
+      resume(identity);
+    }
+    api.open();
+  }
+
+  /** Activates the node with its stored identity, unless the machine lacks one of its addresses. */
+  private void resume(NodeIdentity identity) throws IOException, InterruptedException {
+    AddressWait before = waiting;
+    AddressWait wait =
+        AddressWait.of(identity, roles.listenAddress(identity.listenAddress()).getAddress());
+    if (wait == null) {
+      if (before != null) {
+        LOG.info("no longer {}", before.reason());
+      }
+      activate(identity, roles::open, NodeForwarding::abandon);
+    } else if (before == null || !before.reason().equals(wait.reason())) {
+      LOG.warn("{}", wait.message());
+      standby.open(wait.reason());
+    }
+    waiting = wait;
+  }
+
+  /** Activates the node in a cluster that is new to it. A failure leaves nothing on the host. */
+  void enter(NodeIdentity identity, CurrentRole.Factory factory)
+      throws IOException, InterruptedException {
+    activate(identity, factory, failed -> failed.leave(() -> {}));
+  }
+
+  private void activate(
+      NodeIdentity identity, CurrentRole.Factory factory, Consumer<NodeForwarding> undo)
+      throws IOException, InterruptedException {
+    // 1. Forwarding. After a restart, it serves traffic from here on.
+    NodeForwarding traffic =
+        new NodeForwarding(config, identity, () -> roles.cache(identity).load());
+    forwarding = traffic;
+    OpenParts opened = new OpenParts();
+    try {
+      // 2. The role, after :2377, which a manager's Raft log needs.
+      NodeContext context = roleChanges.begin(identity);
+      roles.listen(identity, context.credentials());
+      CurrentRole role = opened.add(new CurrentRole(context, factory, traffic.peers()));
+
+      // 3. The tasks, with those that an earlier daemon left running.
+      NodeTasks tasks = opened.add(NodeTasks.of(config, traffic, api.mountedSockets(), role));
+      if (!context.files().keptSinceBoot()) {
+        tasks.reconciler().awaitCurrent();
+      }
+      active = new ActiveNode(traffic, role, tasks);
+      if (shuttingDown) {
+        prepareShutdown();
+      }
+      standby.close();
+
+      // From here on each state flows from the role through forwarding to the tasks.
+      traffic.serve(tasks::onState, role::askAssignments);
+      role.start(
+          tasks.reconciler()::onCurrent,
+          List.of(roleChanges.follower(), control.watch(), api.events()));
+      tasks.start();
+    } catch (IOException | InterruptedException | RuntimeException e) {
+      active = null;
+      opened.close();
+      control.close();
+      forwarding = null;
+      undo.accept(traffic);
+      throw e;
+    }
+  }
+
+  /** Takes the node out of its cluster for good: stops the tasks and removes the devices. */
+  void deactivate(ActiveNode node) {
+    active = null;
+    forwarding = null;
+    roleChanges.end();
+    node.forwarding().floating().stop(/* successorFollows= */ false);
+    node.role().announceLeave();
+    node.forwarding().leave(node.tasks()::leave);
+    closeTasksAndRole(node);
+    control.close();
+  }
+
+  /** From now on starts no task, and keeps new connections away from the tasks. Does not block. */
+  private void prepareShutdown() {
+    shuttingDown = true;
+    active().find().ifPresent(node -> node.tasks().reconciler().prepareShutdown());
+  }
+
+  /**
+   * Prepares a stop that tasks and other nodes do not notice; takes a second or a few in a cluster.
+   *
+   * @param successorFollows whether another meshd starts immediately
+   */
+  public synchronized void windDown(boolean successorFollows) {
+    ActiveNode node = active;
+    if (node == null) {
+      return;
+    }
+    if (!successorFollows) {
+      node.forwarding().floating().stop(successorFollows);
+    }
+    node.role().announcePause(successorFollows);
+    node.tasks().windDown();
+    node.forwarding().windDown(successorFollows);
+    Uninterruptibles.sleepUninterruptibly(WIND_DOWN);
+  }
+
+  /** Stops API, tasks, role and forwarding. The tasks' processes and the devices stay. */
+  @Override
+  public void close() {
+    if (shutdownWatch != null) {
+      shutdownWatch.close();
+    }
+    api.close(); // without the lock, for which its calls may wait
+    synchronized (this) {
+      var _ = entry.cancelJoin();
+      exit.close();
+      roleChanges.follower().close();
+      waiting = null;
+      standby.close();
+      ActiveNode node = active;
+      active = null;
+      if (node != null) {
+        closeTasksAndRole(node);
+      }
+      NodeForwarding last = forwarding;
+      forwarding = null;
+      if (last != null) {
+        last.close();
+      }
+    }
+    api.closeMountedSockets();
+  }
+
+  private static void closeTasksAndRole(ActiveNode node) {
+    node.currentRole().stopStates();
+    node.tasks().close();
+    node.currentRole().close();
+  }
+
+  /** Has the network plugin tell Docker that the node is in no cluster. */
+  void standBy() {
+    standby.open(SwarmControl.NOT_IN_SWARM);
   }
 
   /** The addresses that the node waits for, each as "waiting for ..."; empty for none. */
   public List<String> awaited() {
-    List<String> all = new ArrayList<>(swarm.warnings());
-    AddressWait wait = membership.waiting();
+    List<String> all = new ArrayList<>(AddressWait.ofOptionalServers(config));
+    AddressWait wait = waiting;
     if (wait != null) {
       all.addFirst(wait.reason());
     }
@@ -182,171 +255,56 @@ public final class Node implements AutoCloseable {
   }
 
   /**
-   * Continues the membership if the awaited address has appeared.
+   * Activates the node if the awaited address has appeared.
    *
    * @throws IOException as {@link #start} does
    */
-  public void checkAddress() throws IOException, InterruptedException {
-    membership.checkAddress();
-  }
-
-  private @Nullable SelfExamination examination() {
-    AddressWait wait = membership.waiting();
-    return wait == null
-        ? inspect(node -> node::examine)
-        : (_, _) -> List.of(wait.finding(host.hostname()));
-  }
-
-  /** Opens a server without TLS, if an address is configured for it. */
-  private void open(@Nullable InetSocketAddress address, Consumer<Routes> content) {
-    if (address != null) {
-      plainServers.open(address, content);
+  public synchronized void checkAddress() throws IOException, InterruptedException {
+    AddressWait wait = waiting;
+    if (wait != null) {
+      resume(wait.identity());
     }
   }
 
-  private void servePage(@Nullable InetSocketAddress address) throws IOException {
-    if (address == null) {
-      DashboardRoutes.addNoneToSocket(server.routes());
-      return;
+  /** What keeps the node from returning to its cluster, or null. */
+  @Nullable AddressWait waiting() {
+    return waiting;
+  }
+
+  void stopWaiting() {
+    waiting = null;
+  }
+
+  void refuseWhileWaiting() {
+    AddressWait wait = waiting;
+    if (wait != null) {
+      throw new ApiException(503, SwarmControl.PENDING + wait.message());
     }
-    boolean loopback = address.getAddress().isLoopbackAddress();
-    DashboardToken token =
-        loopback ? null : DashboardToken.in(config.dataDir().resolve("page-token"));
-    DashboardRoutes page = new DashboardRoutes(address, token, overview::respond);
-    page.addToSocket(server.routes(), () -> swarm.localStatus().nodeAddress());
-    open(address, page::addToPlain);
   }
 
-  private <T> @Nullable T ofActive(Function<ActiveNode, @Nullable T> part) {
-    return membership.ofActive(part);
+  /** The handle by which all other code reaches the parts of an active node. */
+  WhileActive<ActiveNode> active() {
+    return () -> Optional.ofNullable(active);
   }
 
-  private <T> @Nullable T ofComponents(Function<NodeTasks, @Nullable T> part) {
-    return ofActive(node -> part.apply(node.components()));
+  ActiveNode requireActive() {
+    refuseWhileWaiting();
+    return active().find().orElseThrow(() -> new ApiException(503, SwarmControl.NOT_IN_SWARM));
   }
 
-  private <T> @Nullable T inspect(Function<NodeInspection, @Nullable T> part) {
-    return ofActive(node -> part.apply(node.inspection()));
+  Optional<NodeForwarding> forwarding() {
+    return Optional.ofNullable(forwarding);
   }
 
-  private <T> @Nullable T ofForwarding(Function<NodeForwarding, @Nullable T> part) {
-    NodeForwarding now = membership.forwarding();
-    return now == null ? null : part.apply(now);
-  }
-
-  private Map<String, Long> counters() {
-    Map<String, Long> all = new TreeMap<>(or(inspect(NodeInspection::counters), Map.of()));
-    all.putAll(server.counters());
-    all.putAll(Logging.counters());
-    ControlRoutes control = ofActive(node -> node.member().controlRoutes());
-    all.putAll(control == null ? Map.of() : control.counters());
-    return all;
+  NodeApi api() {
+    return api;
   }
 
   /** Threads that the watchdog checks. */
   public List<Watchdog.Part> parts() {
-    List<Watchdog.Part> parts = new ArrayList<>(Watchdog.partsOf("http", server.loops()));
-    parts.addAll(or(ofForwarding(NodeForwarding::parts), List.of()));
-    Reconciler reconciler = ofComponents(NodeTasks::reconciler);
-    if (reconciler != null) {
-      parts.add(new Watchdog.Part("reconcile", reconciler::runIfAlive));
-    }
+    List<Watchdog.Part> parts = new ArrayList<>(api.parts());
+    forwarding().ifPresent(traffic -> parts.addAll(traffic.parts()));
+    active().find().ifPresent(node -> parts.add(node.tasks().part()));
     return parts;
-  }
-
-  private static <T> T or(@Nullable T value, T otherwise) {
-    return value == null ? otherwise : value;
-  }
-
-  private static HostFacts named(HostFacts machine, String hostname) {
-    return new HostFacts(
-        machine.engineVersion(),
-        hostname,
-        machine.operatingSystem(),
-        machine.architecture(),
-        machine.kernelVersion(),
-        machine.cpus(),
-        machine.memoryBytes());
-  }
-
-  private final class Description implements SelfDescription.Source {
-    @Override
-    public Nodes.NodeDescription read() {
-      return new Nodes.NodeDescription(
-          host.hostname(),
-          new Nodes.Platform(host.architecture(), "linux"),
-          new Nodes.Resources(host.cpus() * 1_000_000_000L, host.memoryBytes()),
-          new Nodes.Engine(host.engineVersion(), labels()));
-    }
-
-    @Override
-    public long changes() {
-      return engine.changes();
-    }
-  }
-
-  private Map<String, String> labels() {
-    Map<String, String> labels = new TreeMap<>(CommandFormat.labels());
-    labels.putAll(StateLimit.labels());
-    labels.putAll(config.hostPermissions().labels());
-    InetSocketAddress page = config.pageAddr();
-    if (page != null && !page.getAddress().isLoopbackAddress()) {
-      labels.put(NodeRecord.PAGE, page.getAddress().getHostAddress() + ":" + page.getPort());
-    }
-    if (!engine.hasSocket()) {
-      return labels;
-    }
-    try {
-      labels.put(NodeRecord.DOCKER, engine.version().newest());
-      labels.putAll(engineLabels.read());
-    } catch (IOException | ApiException _) {
-      // no Docker Engine at the moment
-    }
-    return labels;
-  }
-
-  private static Optional<String> portHolder(String protocol, @Nullable String address, int port) {
-    return PortHolder.serving(protocol, address, port)
-        .filter(holder -> holder.pid() != ProcessHandle.current().pid())
-        .map(PortHolder::toString);
-  }
-
-  private InputStream readFrom(NodeRecord node, String pathAndQuery, Duration limit)
-      throws IOException {
-    ActiveNode now = ofActive(active -> active);
-    if (now == null) {
-      throw new IOException(NOT_IN_SWARM);
-    }
-    return now.readFrom(node, pathAndQuery, limit);
-  }
-
-  /**
-   * Starts nothing new and lets connections and calls finish; takes a second in a cluster.
-   *
-   * @param succeeded whether another meshd follows at once
-   */
-  public void windDown(boolean succeeded) {
-    membership.windDown(succeeded);
-  }
-
-  /** Closes the API, then the membership; tasks and devices stay. */
-  @Override
-  public synchronized void close() {
-    if (shutdownWatch != null) {
-      shutdownWatch.close();
-    }
-    containerSocket.close();
-    try {
-      plainServers.close();
-      server.close();
-    } catch (IOException e) {
-      LOG.warn("cannot close the API socket: {}", e.getMessage());
-    }
-    membership.close();
-    try {
-      mountedSockets.close();
-    } catch (IOException e) {
-      LOG.warn("cannot close the API socket that tasks mount: {}", e.getMessage());
-    }
   }
 }

@@ -56,9 +56,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The parts of a node that carry traffic: switch, published ports, DNS, floating addresses, and the
- * gossip that keeps them current. They open before the membership and close after it, and need
- * neither it nor the tasks' runtimes.
+ * The parts of a node that serve traffic: switch, published ports, DNS, floating addresses, and the
+ * gossip that keeps them current. They open before the role and the tasks and close after them, and
+ * need neither.
  *
  * <p>After a restart they continue with the previous daemon's {@link StoredView}; frames and
  * connections have waited in the sockets. After a boot or a long stop there is none, and nothing is
@@ -93,7 +93,7 @@ final class NodeForwarding implements AutoCloseable {
   private final FloatingAddresses floating;
   private volatile @Nullable PeerView view;
   private volatile StateListener tasks = _ -> {};
-  private volatile boolean succeeded;
+  private volatile boolean successorFollows;
 
   /**
    * @param cached the state on disk, for the restart from a version that stored no view
@@ -322,11 +322,11 @@ final class NodeForwarding implements AutoCloseable {
 
   /**
    * Prepares the daemon's end. New connections are refused from now on, unless another daemon is to
-   * follow ({@code followed}): then everything works until {@link #close} hands it over.
+   * follow: then everything works until {@link #close} hands it over.
    */
-  void windDown(boolean followed) {
-    succeeded = followed;
-    if (followed) {
+  void windDown(boolean successorFollows) {
+    this.successorFollows = successorFollows;
+    if (successorFollows) {
       keeper.announceSuccessor();
     } else {
       loop.close();
@@ -375,7 +375,7 @@ final class NodeForwarding implements AutoCloseable {
       keepView(loop.taskFacts());
     }
     viewFile.flush();
-    if (succeeded) {
+    if (successorFollows) {
       floating.stop(true);
       ingress.handOver();
     }

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the parts of an active node for doctor, trace, the metrics and the dashboard. */
 record NodeInspection(
-    MeshdConfig config, NodeForwarding forwarding, NodeTasks components, ClusterRole member) {
+    MeshdConfig config, NodeForwarding forwarding, NodeTasks tasks, ClusterRole role) {
   /** Explains the way of a packet through this node. */
   NodeTrace trace() {
     return new NodeTrace(
@@ -45,7 +45,7 @@ record NodeInspection(
   /** Says why no process of the task accepts packets to that port, or null if one does. */
   private @Nullable String missingServer(
       String taskId, String protocol, int port, @Nullable InetAddress destination) {
-    Path netns = components.allTasks().netns(taskId);
+    Path netns = tasks.all().netns(taskId);
     try {
       return netns == null ? null : ListeningSockets.of(netns).missing(protocol, port, destination);
     } catch (IOException e) {
@@ -55,17 +55,15 @@ record NodeInspection(
 
   /** Null unless the task runs, in a network namespace of its own. */
   private @Nullable Path runningNetns(String taskId) {
-    var task = components.allTasks().task(taskId);
-    TaskStatus status = components.allTasks().status(taskId);
+    var task = tasks.all().task(taskId);
+    TaskStatus status = tasks.all().status(taskId);
     boolean runs = status != null && status.phase() == TaskStatus.Phase.RUNNING;
-    return runs && task != null && !task.onHostNetwork()
-        ? components.allTasks().netns(taskId)
-        : null;
+    return runs && task != null && !task.onHostNetwork() ? tasks.all().netns(taskId) : null;
   }
 
   /** Names a DNS client: an address on a node's bridge becomes its task's name. */
   private String named(String client) {
-    return components.tasks().list().stream()
+    return tasks.processes().list().stream()
         .filter(task -> task.addresses().stream().anyMatch(a -> a.startsWith(client + "/")))
         .findFirst()
         .map(LocalTasks.LocalTask::name)
@@ -74,11 +72,11 @@ record NodeInspection(
 
   NodeTraffic traffic() {
     return new NodeTraffic(
-        member.identity().nodeId(),
+        role.identity().nodeId(),
         forwarding.dataplane(),
         forwarding.ingress(),
         forwarding.plumbing().allowLists()::refused,
-        () -> member.state());
+        role::state);
   }
 
   /** {@code counters}: those of the whole daemon. */
@@ -101,15 +99,15 @@ record NodeInspection(
   List<Finding> examine(CheckContext.Clocks clocks, boolean alone) throws InterruptedException {
     return NodeDoctor.examine(
         new CheckContext(
-            member.identity().nodeId(),
-            member.state(),
+            role.identity().nodeId(),
+            role.state(),
             forwarding.dataplane(),
             forwarding.ingress().ports(),
             forwarding.ingress().bindErrors(),
             forwarding.floating().statuses(),
             this::counters,
-            member.credentials().certificate(),
-            member.identity().dataPathPort(),
+            role.credentials().certificate(),
+            role.identity().dataPathPort(),
             config.gossipPort(),
             (id, timeout) ->
                 forwarding
@@ -123,11 +121,11 @@ record NodeInspection(
                 null,
                 Path.of("/run"),
                 forwarding.plumbing().subnets(),
-                components.tasks().list().stream()
+                tasks.processes().list().stream()
                     .flatMap(task -> task.addresses().stream())
                     .toList(),
                 this::runningNetns),
-            components.engine(),
+            tasks.engine(),
             forwarding.names().limitedClients().stream()
                 .map(
                     held ->
@@ -135,20 +133,20 @@ record NodeInspection(
                             named(held.client()), held.refusedQueries(), held.sinceLast()))
                 .toList(),
             forwarding.plumbing().bridges().firewall(),
-            components.reconciler().problem(),
+            tasks.reconciler().problem(),
             this::isLeaderless,
             alone,
-            member.identity().locked()));
+            role.identity().locked()));
   }
 
   private boolean isLeaderless() {
-    MetricsSnapshot.Log log = member.log();
+    MetricsSnapshot.Log log = role.log();
     return log != null && !log.status().leaderKnown();
   }
 
   Map<String, Long> counters() {
     Map<String, Long> all = new TreeMap<>(forwarding.counters());
-    all.putAll(member.counters());
+    all.putAll(role.counters());
     return all;
   }
 
@@ -158,17 +156,17 @@ record NodeInspection(
 
   /** All that the metrics show except the counters. */
   MetricsSnapshot.Node readings() {
-    X509Certificate certificate = member.credentials().certificate();
+    X509Certificate certificate = role.credentials().certificate();
     return new MetricsSnapshot.Node(
-        member.identity().nodeId(),
-        member.state(),
-        member.proposer() != null,
+        role.identity().nodeId(),
+        role.state(),
+        role.proposer() != null,
         forwarding.ingress().ports(),
-        components.reconciler().status(),
+        tasks.reconciler().status(),
         gossip(),
-        member.log(),
+        role.log(),
         new MetricsSnapshot.Certificate(
-            CertificateRenewal.dueAt(certificate, member.state()),
+            CertificateRenewal.dueAt(certificate, role.state()),
             certificate.getNotAfter().toInstant()));
   }
 

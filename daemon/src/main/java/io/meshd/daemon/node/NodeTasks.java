@@ -3,8 +3,10 @@ package io.meshd.daemon.node;
 import io.meshd.daemon.host.NodePlumbing;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.LinuxException;
+import io.meshd.daemon.host.systemd.Watchdog;
 import io.meshd.daemon.node.config.MeshdConfig;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.view.StateHolder;
 import io.meshd.daemon.tasks.container.ContainerSupervisor;
 import io.meshd.daemon.tasks.container.MountedSockets;
@@ -16,6 +18,7 @@ import io.meshd.daemon.tasks.process.TaskSupervisor;
 import io.meshd.daemon.tasks.reconcile.ContainerTaps;
 import io.meshd.daemon.tasks.reconcile.NamespaceEndpoints;
 import io.meshd.daemon.tasks.reconcile.Reconciler;
+import io.meshd.daemon.tasks.reconcile.TaskPayloads;
 import io.meshd.daemon.tasks.reconcile.TaskReports;
 import io.meshd.daemon.tasks.runtime.CombinedRuntime;
 import io.meshd.daemon.tasks.runtime.PayloadFolders;
@@ -116,6 +119,24 @@ final class NodeTasks implements AutoCloseable {
     }
   }
 
+  /** Opens the tasks of an active node, which report to its role and read their secrets there. */
+  static NodeTasks of(
+      MeshdConfig config, NodeForwarding forwarding, MountedSockets sockets, CurrentRole role)
+      throws IOException {
+    return new NodeTasks(
+        config,
+        role.get().identity().nodeId(),
+        forwarding,
+        sockets,
+        reports -> role.get().report(reports),
+        id -> registryAuth(role.get().state().tasks().get(id)),
+        new TaskPayloads(() -> role.get().state()));
+  }
+
+  private static @Nullable String registryAuth(@Nullable TaskRecord task) {
+    return task == null || task.registryAuth() == null ? null : task.registryAuth().header();
+  }
+
   void start() {
     opened.add(reconciler).start();
     opened.add(plugin).start();
@@ -140,17 +161,22 @@ final class NodeTasks implements AutoCloseable {
     return reconciler.endpoints();
   }
 
-  LocalTasks tasks() {
+  LocalTasks processes() {
     return processes;
   }
 
   /** Process tasks and container tasks. */
-  CombinedRuntime allTasks() {
+  CombinedRuntime all() {
     return tasks;
   }
 
   Engine engine() {
     return engine;
+  }
+
+  /** The thread that the watchdog checks. */
+  Watchdog.Part part() {
+    return new Watchdog.Part("reconcile", reconciler::runIfAlive);
   }
 
   /** Starts nothing new. */
@@ -164,7 +190,7 @@ final class NodeTasks implements AutoCloseable {
     plugin.disconnectContainers();
   }
 
-  /** Ends the tasks and removes everything that was made for them. */
+  /** Stops the tasks and removes everything that was made for them. */
   void leave() throws LinuxException {
     ErrorList errors = new ErrorList();
     // In this order: the Engine tells the plugin which endpoints the tasks' containers release.

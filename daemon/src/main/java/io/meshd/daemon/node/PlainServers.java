@@ -10,12 +10,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The servers without TLS: health checks, metrics and the page. The node works without them, so one
- * whose address cannot be bound, because another program has the port, is opened later.
+ * The servers without TLS: health checks, metrics and the dashboard. The node works without them,
+ * so one whose address cannot be bound, because another program has the port, is opened later.
  */
 final class PlainServers implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PlainServers.class);
@@ -29,8 +30,11 @@ final class PlainServers implements AutoCloseable {
     this.settings = settings;
   }
 
-  /** Serves {@code content} on the address, at once or as soon as it is free. */
-  synchronized void open(InetSocketAddress address, Consumer<Routes> content) {
+  /** Serves {@code content} on the address, if there is one, as soon as it is free. */
+  synchronized void open(@Nullable InetSocketAddress address, Consumer<Routes> content) {
+    if (address == null) {
+      return;
+    }
     ApiServer server = new ApiServer(settings);
     servers.add(server);
     content.accept(server.routes());

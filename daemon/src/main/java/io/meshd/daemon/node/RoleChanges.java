@@ -3,17 +3,18 @@ package io.meshd.daemon.node;
 import io.meshd.api.Swarm;
 import io.meshd.daemon.cluster.control.OpenProblems;
 import io.meshd.daemon.cluster.control.SwarmControl;
-import io.meshd.daemon.host.disk.DurableFiles;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.node.role.ClusterRole;
-import io.meshd.daemon.node.role.ControlListener;
 import io.meshd.daemon.node.role.LockedRole;
 import io.meshd.daemon.node.role.ManagerRole;
+import io.meshd.daemon.node.role.NodeContext;
 import io.meshd.daemon.node.role.RoleCertificate;
 import io.meshd.daemon.node.role.RoleFollower;
+import io.meshd.daemon.node.role.RoleOpener;
 import io.meshd.daemon.node.role.SwarmRequests;
 import io.meshd.daemon.raft.AtomixLog;
 import io.meshd.daemon.security.IdentityStore;
+import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.daemon.security.NodeRole;
 import io.meshd.daemon.security.UnlockKey;
@@ -26,14 +27,13 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replaces the membership of an active node, while its forwarding and its tasks go on. Each change
- * holds the lock of the {@link NodeMembership}.
+ * Replaces the role of an active node, while its forwarding and its tasks go on. Each change holds
+ * the lock of the {@link Node}.
  *
  * <pre>
  *   worker --promoted--> manager --demoted--> worker
@@ -53,16 +53,16 @@ final class RoleChanges {
 
   private static final Duration REOPEN_PAUSE = Duration.ofSeconds(1);
 
-  private final NodeMembership node;
+  private final Node node;
+  private final RoleOpener roles;
   private final IdentityStore identities;
-  private final ControlListener control;
-  private final RoleFollower roles;
+  private final RoleFollower follower;
 
-  RoleChanges(NodeMembership node, IdentityStore identities, ControlListener control) {
+  RoleChanges(Node node, RoleOpener roles) {
     this.node = node;
-    this.identities = identities;
-    this.control = control;
-    roles =
+    this.roles = roles;
+    identities = roles.identities();
+    follower =
         new RoleFollower(
             role -> {
               synchronized (node) {
@@ -73,7 +73,25 @@ final class RoleChanges {
 
   /** Finds out when the node is promoted or demoted. */
   RoleFollower follower() {
-    return roles;
+    return follower;
+  }
+
+  /** Follows the role of a node that becomes active; returns what its roles are opened with. */
+  NodeContext begin(NodeIdentity identity) throws IOException {
+    follower.follow(identity.nodeId(), identity.role());
+    return new NodeContext(
+        identity,
+        new NodeCredentials(identity, identities.roots(identity)),
+        identities,
+        roles.description(),
+        roles.files(),
+        follower::want,
+        this::reopenLater);
+  }
+
+  /** Follows no role until the next {@link #begin}. */
+  void end() {
+    follower.follow("", NodeRole.WORKER);
   }
 
   /**
@@ -82,13 +100,13 @@ final class RoleChanges {
    * @throws IOException in words when that is not possible yet; {@link RoleFollower} tries again
    */
   private void changeRole(NodeRole role) throws IOException, InterruptedException {
-    ActiveNode now = node.ofActive(Function.identity());
+    CurrentRole now = node.active().find().map(ActiveNode::currentRole).orElse(null);
     if (now == null) {
       return;
     }
-    ClusterRole before = now.member();
+    ClusterRole before = now.get();
     if (before.identity().role() == role) {
-      roles.follow(before.identity().nodeId(), role);
+      follower.follow(before.identity().nodeId(), role);
       return;
     }
     if (before instanceof ManagerRole manager) {
@@ -109,24 +127,24 @@ final class RoleChanges {
       now.reopenAs(
           identity,
           context -> {
-            DurableFiles.deleteFolder(node.logFolder());
-            return node.member(context);
+            roles.deleteLog();
+            return roles.open(context);
           });
     } else {
       // A log that is here was left by an earlier time as a manager.
-      DurableFiles.deleteFolder(node.logFolder());
-      now.become(identity, node::member);
+      roles.deleteLog();
+      now.become(identity, roles::open);
     }
-    roles.follow(identity.nodeId(), identity.role());
+    follower.follow(identity.nodeId(), identity.role());
     LOG.info("node {} is now a {}", identity.nodeId(), identity.role().word());
   }
 
   void unlock(String key) throws IOException, InterruptedException {
-    ActiveNode now = node.requireActive();
-    if (!(now.member() instanceof LockedRole locked)) {
-      throw now.member() instanceof ManagerRole
+    CurrentRole now = node.requireActive().currentRole();
+    if (!(now.get() instanceof LockedRole locked)) {
+      throw now.get() instanceof ManagerRole
           ? new ApiException(409, "swarm is not locked")
-          : noManager(now);
+          : noManager(now.get());
     }
     UnlockKey given = SwarmRequests.unlockKey(key);
     NodeIdentity identity = identities.unlock(given);
@@ -135,11 +153,11 @@ final class RoleChanges {
       throw new ApiException(401, "swarm could not be unlocked: invalid key provided");
     }
     locked.credentials().renew(own, identity.certificate());
-    node.openControl(identity, locked.credentials());
+    roles.listen(identity, locked.credentials());
     try {
-      now.reopenAs(identity, node::member);
+      now.reopenAs(identity, roles::open);
     } catch (IOException | InterruptedException | RuntimeException e) {
-      control.close();
+      roles.control().close();
       throw e;
     }
     LOG.info("node {} is unlocked", identity.nodeId());
@@ -150,14 +168,14 @@ final class RoleChanges {
    * managers are lost. Those that return become workers.
    */
   String forceNewCluster(Swarm.InitRequest request) throws IOException, InterruptedException {
-    ActiveNode now = node.requireActive();
-    NodeIdentity identity = now.member().identity();
+    CurrentRole now = node.requireActive().currentRole();
+    NodeIdentity identity = now.get().identity();
     SwarmRequests.requireListening(
-        request.listenAddr(), node.listenAddress(identity.listenAddress()));
+        request.listenAddr(), roles.listenAddress(identity.listenAddress()));
     SwarmRequests.requireKept(
         request, identity.controlAddress(), identity.vtep(), identity.dataPathPort());
-    if (!(now.member() instanceof ManagerRole before)) {
-      throw noManager(now);
+    if (!(now.get() instanceof ManagerRole before)) {
+      throw noManager(now.get());
     }
     if (!before.halted().isEmpty()) {
       throw new IOException(before.halted());
@@ -166,12 +184,12 @@ final class RoleChanges {
     now.reopen(
         context -> {
           try {
-            var _ = AtomixLog.forceAlone(node.logFolder(), identities.dataKeys());
+            var _ = AtomixLog.forceAlone(roles.logDirectory(), identities.dataKeys());
           } catch (IOException e) {
             failure.set(e.getMessage());
-            return control.openManager(context, node.logFolder());
+            return roles.control().openManager(context, roles.logDirectory());
           }
-          ManagerRole alone = control.openManager(context, node.logFolder());
+          ManagerRole alone = roles.control().openManager(context, roles.logDirectory());
           Command takeOver = new Command.TakeOver(Instant.now().toString(), identity.nodeId());
           if (alone.write(List.of(takeOver)) instanceof Outcome.Refused refused) {
             failure.set(refused.message());
@@ -186,12 +204,11 @@ final class RoleChanges {
     return identity.nodeId();
   }
 
-  static ApiException noManager(ActiveNode now) {
-    return new ApiException(
-        503, now.member() instanceof LockedRole ? SwarmControl.LOCKED : NO_MANAGER);
+  static ApiException noManager(ClusterRole role) {
+    return new ApiException(503, role instanceof LockedRole ? SwarmControl.LOCKED : NO_MANAGER);
   }
 
-  void reopenLater() {
+  private void reopenLater() {
     Thread.ofVirtual().name("log-reopen").start(Supervisor.restarting(this::reopen));
   }
 
@@ -211,12 +228,12 @@ final class RoleChanges {
   }
 
   private boolean tryReopen(OpenProblems problems) throws InterruptedException {
-    ActiveNode now = node.ofActive(Function.identity());
+    CurrentRole now = node.active().find().map(ActiveNode::currentRole).orElse(null);
     if (now == null) {
       return true;
     }
     try {
-      now.reopen(node::member);
+      now.reopen(roles::open);
       if (problems.end()) {
         LOG.info("reopened the Raft log");
       }

@@ -10,10 +10,10 @@ import io.meshd.daemon.state.ClusterState;
 import java.util.List;
 
 /** {@code GET /mesh/v1/access}, answered on the leader. */
-public final class AccessRoutes {
+final class AccessRoutes {
   private AccessRoutes() {}
 
-  public static void register(Routes routes, ClusterAccess cluster) {
+  static void register(Routes routes, ClusterAccess cluster) {
     cluster.add(routes, "GET", Paths.ACCESS, AccessRoutes::respond);
   }
 

@@ -3,6 +3,7 @@ package io.meshd.daemon.rest;
 import com.fasterxml.jackson.core.type.TypeReference;
 import io.meshd.api.Paths;
 import io.meshd.daemon.cluster.control.NodeRequests;
+import io.meshd.daemon.cluster.control.WhileActive;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
@@ -16,8 +17,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The interfaces of endpoints in users' namespaces. Only an endpoint's node knows whether the
@@ -30,10 +29,9 @@ final class EndpointInterfaces {
   private static final TypeReference<Map<String, String>> NAMES = new TypeReference<>() {};
 
   private final NodeRequests nodes;
-  private final Supplier<@Nullable NamespaceEndpoints> local;
+  private final WhileActive<NamespaceEndpoints> local;
 
-  /** {@code local}: gives null while this node is in no cluster. */
-  EndpointInterfaces(NodeRequests nodes, Supplier<@Nullable NamespaceEndpoints> local) {
+  EndpointInterfaces(NodeRequests nodes, WhileActive<NamespaceEndpoints> local) {
     this.nodes = nodes;
     this.local = local;
   }
@@ -44,16 +42,15 @@ final class EndpointInterfaces {
   }
 
   private Map<String, String> ofThisNode() {
-    NamespaceEndpoints endpoints = local.get();
-    return endpoints == null ? Map.of() : endpoints.interfaces();
+    return local.find().map(NamespaceEndpoints::interfaces).orElse(Map.of());
   }
 
   private void await(Exchange exchange) throws InterruptedException {
-    NamespaceEndpoints endpoints = local.get();
     String id = exchange.param("id");
-    if (endpoints == null) {
-      throw new ApiException(404, "endpoint " + id + " is not on this node");
-    }
+    NamespaceEndpoints endpoints =
+        local
+            .find()
+            .orElseThrow(() -> new ApiException(404, "endpoint " + id + " is not on this node"));
     try {
       endpoints.awaitInterface(id, WAIT_LIMIT);
     } catch (IOException e) {

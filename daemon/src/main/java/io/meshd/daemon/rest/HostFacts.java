@@ -73,4 +73,9 @@ public record HostFacts(
     String digits = text.replaceAll("[^0-9]", "");
     return digits.isEmpty() ? 0 : Long.parseLong(digits);
   }
+
+  public HostFacts withHostname(String name) {
+    return new HostFacts(
+        engineVersion, name, operatingSystem, architecture, kernelVersion, cpus, memoryBytes);
+  }
 }

@@ -1,8 +1,8 @@
 package io.meshd.daemon.rest;
 
 import io.meshd.api.Paths;
-import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.cluster.control.SwarmControl;
+import io.meshd.daemon.cluster.control.WhileActive;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
@@ -18,7 +18,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Finds a task of this node by ID, name, prefix of the ID, or {@code service.slot}. */
@@ -27,12 +26,12 @@ final class LocalContainers {
   /** The length of IDs in tables. */
   private static final int SHORT_ID = 12;
 
-  private final Supplier<@Nullable LocalTasks> tasks;
+  private final WhileActive<LocalTasks> tasks;
   private final SwarmControl control;
 
   private final Engine engine;
 
-  LocalContainers(Supplier<@Nullable LocalTasks> tasks, SwarmControl control, Engine engine) {
+  LocalContainers(WhileActive<LocalTasks> tasks, SwarmControl control, Engine engine) {
     this.tasks = tasks;
     this.control = control;
     this.engine = engine;
@@ -123,20 +122,13 @@ final class LocalContainers {
 
   /** This node's process tasks, newest first as in {@code docker ps}. */
   List<LocalTask> list() {
-    LocalTasks local = tasks.get();
-    return local == null
-        ? List.of()
-        : local.list().stream()
-            .sorted(Comparator.comparing(LocalTask::created).reversed())
-            .toList();
+    return tasks.find().map(LocalTasks::list).orElse(List.of()).stream()
+        .sorted(Comparator.comparing(LocalTask::created).reversed())
+        .toList();
   }
 
   LocalTasks runtime() {
-    LocalTasks local = tasks.get();
-    if (local == null) {
-      throw new ApiException(503, ClusterAccess.NO_SWARM);
-    }
-    return local;
+    return tasks.require();
   }
 
   /** Finds a task, or throws 409 with the name of its node when it runs elsewhere, else 404. */

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Json;
 import io.meshd.api.Networks;
 import io.meshd.api.Paths;
+import io.meshd.daemon.cluster.control.WhileActive;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.tasks.engine.Engine;
@@ -14,7 +15,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -24,13 +24,13 @@ import org.jspecify.annotations.Nullable;
  * networks.
  */
 final class LocalNetworks {
-  private final Supplier<HostNetworks> hostNetworks;
+  private final WhileActive<HostNetworks> hostNetworks;
   private final String hostname;
   private final Engine engine;
   private final EngineNetworkMirror mirror;
 
   LocalNetworks(
-      Supplier<HostNetworks> hostNetworks,
+      WhileActive<HostNetworks> hostNetworks,
       String hostname,
       Engine engine,
       EngineNetworkMirror mirror) {
@@ -42,7 +42,8 @@ final class LocalNetworks {
 
   /** Meshd's own networks: bridge, docker_gwbridge, host, none. */
   List<Networks.Network> own() {
-    return NetworkView.local(hostname, hostNetworks.get());
+    return NetworkView.local(
+        hostname, hostNetworks.find().orElse(new HostNetworks(null, null, null, null)));
   }
 
   /** The networks that match the request's filters; {@code filter} applies them to meshd's own. */

@@ -5,6 +5,7 @@ import io.meshd.api.Services;
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.cluster.control.NodeReader;
+import io.meshd.daemon.cluster.control.WhileActive;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
@@ -21,9 +22,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.Set;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Logs of services and tasks. The leader gathers them from its own tasks and, over {@link
@@ -38,10 +37,10 @@ final class LogRoutes {
   private static final Duration SEARCH_INTERVAL = Duration.ofMillis(500);
 
   private final ClusterAccess cluster;
-  private final Supplier<@Nullable TaskLogs> local;
+  private final WhileActive<TaskLogs> local;
   private final RemoteLogs remote;
 
-  LogRoutes(ClusterAccess cluster, Supplier<@Nullable TaskLogs> local, NodeReader nodes) {
+  LogRoutes(ClusterAccess cluster, WhileActive<TaskLogs> local, NodeReader nodes) {
     this.cluster = cluster;
     this.local = local;
     this.remote = new RemoteLogs(nodes);
@@ -181,7 +180,7 @@ final class LogRoutes {
 
   private void copyLocal(String taskId, LogRequest request, TaskLogs.LogSink sink)
       throws IOException, InterruptedException {
-    TaskLogs tasks = local.get();
+    TaskLogs tasks = local.find().orElse(null);
     // A task that was replaced long ago has no log any more.
     if (tasks != null && tasks.knows(taskId)) {
       tasks.logs(taskId, request.selection(), sink);
@@ -190,7 +189,7 @@ final class LogRoutes {
 
   /** Sends the log of a task on this node to the leader. */
   private void local(Exchange exchange) throws IOException, InterruptedException {
-    TaskLogs tasks = local.get();
+    TaskLogs tasks = local.find().orElse(null);
     String id = exchange.param("id");
     TaskLogs.Selection selection = LogRequest.selection(exchange, exchange.flag("times"));
     if (tasks == null || !tasks.knows(id)) {

@@ -155,7 +155,7 @@ final class SwarmRoutes {
     exchange.respond(200, nodeId);
   }
 
-  /** The result of a membership call, with the ID of the changed cluster. */
+  /** The result of a call that enters or leaves a cluster, with the ID of the changed cluster. */
   private record Result<T>(T answer, String clusterId) {}
 
   /** Writes the audit line of a call that changes the cluster without proposing a command. */

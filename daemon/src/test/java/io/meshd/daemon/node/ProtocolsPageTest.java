@@ -2,6 +2,7 @@ package io.meshd.daemon.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.meshd.api.Access;
 import io.meshd.api.Paths;
 import io.meshd.daemon.http.Handler;
 import io.meshd.daemon.http.Routes;
@@ -43,7 +44,7 @@ class ProtocolsPageTest {
         new ConfigReader()
             .read("--config=/dev/null", "--data-dir=" + folder, "--run-dir=" + folder);
     try (Node node = new Node(config)) {
-      node.addRoutes(recording);
+      node.api().addRoutes(recording);
       DashboardRoutes.addNoneToSocket(recording);
     }
     String listed =

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.api.Access;
 import io.meshd.api.Json;
 import io.meshd.api.Paths;
 import io.meshd.api.settings.LabelKeys;
@@ -132,7 +133,7 @@ class ReleasedSurfaceTest {
             .read("--config=/dev/null", "--data-dir=" + folder, "--run-dir=" + folder);
     try (Node node = new Node(config)) {
       Routes recording = recording(lines, false);
-      node.addRoutes(recording);
+      node.api().addRoutes(recording);
       DashboardRoutes.addNoneToSocket(recording);
     }
     new HealthRoutes(() -> null).addTo(recording(lines, true));

@@ -68,25 +68,35 @@ abstract class ApiOnSocket {
                 swarm,
                 exchange -> exchange.respond(200, Map.of("forwarded", exchange.path())),
                 Clock.systemUTC()),
-            () -> tasks,
-            () -> tasks,
+            localNode(),
             this::fromNode,
-            (protocol, address, port) ->
-                switch (port) {
-                  case 8098 -> Optional.of("dockerd (PID 7)");
-                  case 8099 -> Optional.of("nginx (PID 812)");
-                  default -> Optional.empty();
-                },
-            () -> new HostNetworks("172.17.0.0/16", "172.17.0.1", "172.18.0.0/16", "172.18.0.1"),
-            () -> Map.of("frames-forwarded", 7L),
-            () -> null,
             HostFacts.read("0.1.0"),
             new Engine(folder.resolve("engine"), socket),
             events,
             Clock.systemUTC())
         // A busy node would be skipped after a second.
-        .addTo(server.routes(), () -> null, Duration.ofSeconds(90));
+        .addTo(server.routes(), Duration.ofSeconds(90));
     server.openUnix(socket);
+  }
+
+  private LocalNode localNode() {
+    return new LocalNode(
+        () -> Optional.of(tasks),
+        () -> Optional.of(tasks),
+        Optional::empty,
+        Optional::empty,
+        () ->
+            Optional.of(
+                new HostNetworks("172.17.0.0/16", "172.17.0.1", "172.18.0.0/16", "172.18.0.1")),
+        Optional::empty,
+        () -> Map.of("frames-forwarded", 7L),
+        (protocol, address, port) ->
+            switch (port) {
+              case 8098 -> Optional.of("dockerd (PID 7)");
+              case 8099 -> Optional.of("nginx (PID 812)");
+              default -> Optional.empty();
+            },
+        source -> source);
   }
 
   /** The response of another node. */

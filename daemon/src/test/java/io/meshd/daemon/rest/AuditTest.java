@@ -51,20 +51,24 @@ class AuditTest {
         new RestApi(
             new ClusterAccess(
                 swarm, exchange -> exchange.respond(200, Map.of()), Clock.systemUTC()),
-            () -> null,
-            () -> null,
+            new LocalNode(
+                Optional::empty,
+                Optional::empty,
+                Optional::empty,
+                Optional::empty,
+                Optional::empty,
+                Optional::empty,
+                Map::of,
+                (protocol, address, port) -> Optional.empty(),
+                source -> source),
             (node, path, limit) -> {
               throw new IOException("no node here");
             },
-            (protocol, address, port) -> Optional.empty(),
-            () -> new HostNetworks(null, null, null, null),
-            Map::of,
-            () -> null,
             HostFacts.read("0.1.0"),
             new Engine(folder.resolve("engine"), folder.resolve("s")),
             new ClusterEvents(Clock.systemUTC()),
             Clock.systemUTC());
-    api.addTo(server.routes(), () -> null);
+    api.addTo(server.routes());
     server.openUnix(folder.resolve("s"));
     lines.start();
     logger().setLevel(Level.INFO);
@@ -204,7 +208,7 @@ class AuditTest {
     Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
     Path socket = folder.resolve("group");
     try (ApiServer open = new ApiServer(RestApi.serverSettings(HostFacts.read("0.1.0")))) {
-      Objects.requireNonNull(api).addTo(open.routes(), () -> null);
+      Objects.requireNonNull(api).addTo(open.routes());
       open.openUnix(socket, "audio");
       return asNobody(socket, path);
     }

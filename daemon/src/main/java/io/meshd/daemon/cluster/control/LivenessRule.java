@@ -183,9 +183,9 @@ final class LivenessRule {
     of(nodeId).departed = true;
   }
 
-  /** {@code followed}: another daemon takes the place of the one that stops. */
-  synchronized void paused(String nodeId, boolean followed, long now) {
-    of(nodeId).pause = new Pause(now, now + (followed ? REPLACEMENT : grace), false);
+  /** {@code successorFollows}: another daemon takes the place of the one that stops. */
+  synchronized void paused(String nodeId, boolean successorFollows, long now) {
+    of(nodeId).pause = new Pause(now, now + (successorFollows ? REPLACEMENT : grace), false);
   }
 
   /** Returns the changes of status that are due. */

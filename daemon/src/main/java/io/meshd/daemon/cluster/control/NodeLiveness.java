@@ -138,10 +138,10 @@ public final class NodeLiveness implements AutoCloseable {
    * Records that a node's daemon stops while its tasks run on: they keep their connections and get
    * no new ones.
    *
-   * @param followed another daemon takes its place at once, and connections wait for it
+   * @param successorFollows another daemon takes its place immediately, and connections wait for it
    */
-  public void paused(String nodeId, boolean followed) {
-    rule.paused(nodeId, followed, System.nanoTime());
+  public void paused(String nodeId, boolean successorFollows) {
+    rule.paused(nodeId, successorFollows, System.nanoTime());
     wake();
   }
 

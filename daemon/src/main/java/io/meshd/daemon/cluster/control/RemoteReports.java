@@ -111,11 +111,12 @@ public final class RemoteReports {
    * Announces that this node's daemon stops while its tasks run on, so that they get no new
    * connections.
    *
-   * @param followed another daemon takes its place at once
+   * @param successorFollows another daemon takes its place immediately
    * @throws IOException when no manager receives it
    */
-  public void pause(boolean followed) throws IOException, InterruptedException {
-    String path = AgentMessages.PAUSE + (followed ? "?" + AgentMessages.FOLLOWED + "=true" : "");
+  public void pause(boolean successorFollows) throws IOException, InterruptedException {
+    String path =
+        AgentMessages.PAUSE + (successorFollows ? "?" + AgentMessages.FOLLOWED + "=true" : "");
     announce(path, PAUSE_PATIENCE);
   }
 

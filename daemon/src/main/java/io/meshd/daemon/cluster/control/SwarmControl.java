@@ -7,13 +7,16 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** This node's membership in a cluster, for {@code /swarm} and forwarded calls. All calls block. */
+/** This node's place in a cluster, for {@code /swarm} and forwarded calls. All calls block. */
 public interface SwarmControl {
 
   /** moby daemon/cluster/errors.go. */
   String LOCKED =
       "Swarm is encrypted and needs to be unlocked before it can be used. Please use \"docker swarm"
           + " unlock\" to unlock it.";
+
+  /** moby daemon/cluster/errors.go. */
+  String NOT_IN_SWARM = "This node is not part of a swarm";
 
   /** Begins the error of a node that waits for its address or is joining; the reason follows. */
   String PENDING = "This node is part of a swarm, but is ";

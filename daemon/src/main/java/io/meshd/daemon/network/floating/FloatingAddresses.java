@@ -267,10 +267,10 @@ public final class FloatingAddresses implements StateListener, AutoCloseable {
 
   /**
    * Hands this node's addresses over to other nodes, which takes up to some seconds. If another
-   * daemon follows ({@code succeeded}), leaves them to that one instead.
+   * daemon follows, leaves them to that one instead.
    */
-  public synchronized void stop(boolean succeeded) {
-    if (succeeded) {
+  public synchronized void stop(boolean successorFollows) {
+    if (successorFollows) {
       addresses.values().forEach(address -> address.keepFor(RESTART_LIMIT));
     } else {
       stopping = true;

@@ -47,7 +47,7 @@ final class LocalStateView {
   /** IDs of the tasks that are {@link Heard#WITHDRAWN}. */
   private PSet<String> withdrawn = HashTreePSet.empty();
 
-  /** Selects from a membership's state while that is older than the newest one. */
+  /** Selects from a role's state while that is older than the newest one. */
   private @Nullable NodePart olderParts;
 
   // The last call's input and result.

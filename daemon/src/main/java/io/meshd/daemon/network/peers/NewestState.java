@@ -4,9 +4,9 @@ import io.meshd.daemon.state.ClusterState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps forwarding from going back to older rules. A membership that starts without a leader brings
- * the state on disk, which may be older than what this daemon or the previous one has applied. Only
- * a state that a manager confirms replaces a newer one, as after a restore. Not thread-safe.
+ * Keeps forwarding from going back to older rules. A role that starts without a leader brings the
+ * state on disk, which may be older than what this daemon or the previous one has applied. Only a
+ * state that a manager confirms replaces a newer one, as after a restore. Not thread-safe.
  */
 final class NewestState {
   private @Nullable ClusterState newest;
@@ -37,7 +37,7 @@ final class NewestState {
     return newest;
   }
 
-  /** The state that the membership gave last. */
+  /** The state that the role gave last. */
   @Nullable ClusterState given() {
     return given;
   }

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param part the node's part of the newest state that it or the previous daemon has had
  * @param live that part, corrected by gossip; frames, ports and names follow it
- * @param fromManagers the node's part of the state that its membership gave it last, which is all
- *     that tasks follow; null before the first one
+ * @param fromManagers the node's part of the state that its role gave it last, which is all that
+ *     tasks follow; null before the first one
  * @param assignments those that are newer than {@code part}
  * @param withdrawn IDs of other nodes' tasks that have ended according to gossip alone
  */

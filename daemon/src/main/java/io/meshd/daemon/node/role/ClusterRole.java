@@ -22,8 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's membership in a cluster, in one of its roles: where it gets the state from, and how
- * it reaches the managers. Methods for managers only return nothing by default.
+ * This node's role in its cluster: where it gets the state from, and how it reaches the managers.
+ * Methods for managers only return nothing by default.
  */
 public abstract sealed class ClusterRole implements AutoCloseable
     permits ManagerRole, WorkerRole, LockedRole {
@@ -54,6 +54,11 @@ public abstract sealed class ClusterRole implements AutoCloseable
 
   /** Whether the state is the cluster's current one, not an old one from disk. */
   public abstract boolean upToDate();
+
+  /** Whether this node receives every change of the state now. */
+  public boolean followsLeader() {
+    return upToDate();
+  }
 
   /** Whether to use the old state, {@code waited} after the start: no manager answers. */
   public abstract boolean worksAlone(Duration waited);
@@ -107,7 +112,7 @@ public abstract sealed class ClusterRole implements AutoCloseable
   /** Control addresses of all managers. */
   public abstract List<String> managers();
 
-  /** Describes what is wrong with the membership; empty when nothing is. */
+  /** Describes what is wrong with the role; empty when nothing is. */
   public abstract String error();
 
   /** Delivers reports of this node's tasks, as {@link TaskReports.Sink} describes it. */
@@ -118,9 +123,9 @@ public abstract sealed class ClusterRole implements AutoCloseable
    * Tells the managers, as far as they can be reached, that this daemon ends while its tasks run
    * on.
    *
-   * @param followed whether another daemon takes its place at once
+   * @param successorFollows whether another daemon takes its place immediately
    */
-  public abstract void announcePause(boolean followed);
+  public abstract void announcePause(boolean successorFollows);
 
   /** Tells the managers, as far as they can be reached, that this node leaves for good. */
   public abstract void announceLeave();

@@ -3,6 +3,7 @@ package io.meshd.daemon.node.role;
 import io.meshd.daemon.cluster.control.AgentMessages;
 import io.meshd.daemon.cluster.control.NodeAuthorizer;
 import io.meshd.daemon.cluster.control.RemoteReports;
+import io.meshd.daemon.cluster.control.WhileActive;
 import io.meshd.daemon.http.ApiServer;
 import io.meshd.daemon.node.config.StartupChecks;
 import io.meshd.daemon.node.config.StartupException;
@@ -28,31 +29,25 @@ import org.jspecify.annotations.Nullable;
 /** Listens on :2377, and opens the managers' log, whose members connect there too. */
 public final class ControlListener {
   private final ApiServer server;
+  private final WhileActive<ClusterRole> role;
   private volatile @Nullable ManagerTransport transport;
 
-  public ControlListener(ApiServer server) {
+  /** {@code role}: empty while the first one is being opened. */
+  public ControlListener(ApiServer server, WhileActive<ClusterRole> role) {
     this.server = server;
+    this.role = role;
   }
 
   /**
-   * @param member gives null while the membership is being opened
    * @throws IOException in one sentence when the port is taken
    */
-  public void open(
-      InetSocketAddress address,
-      NodeCredentials credentials,
-      Supplier<@Nullable ClusterRole> member)
-      throws IOException {
+  void open(InetSocketAddress address, NodeCredentials credentials) throws IOException {
     requireFree(address);
     server.openTls(
         address,
         TlsContexts.server(credentials, List.of(ManagerTransport.PROTOCOL, ControlRoutes.BEATS)),
-        new NodeAuthorizer(new KnownNodes(member), () -> isCurrent(member.get())),
-        Map.of(
-            ManagerTransport.PROTOCOL,
-            this::serve,
-            ControlRoutes.BEATS,
-            channel -> serveBeats(channel, member.get())));
+        new NodeAuthorizer(new KnownNodes(), this::isCurrent),
+        Map.of(ManagerTransport.PROTOCOL, this::serve, ControlRoutes.BEATS, this::serveBeats));
   }
 
   /**
@@ -73,8 +68,8 @@ public final class ControlListener {
   }
 
   /** Hands over a node's connection for beats; closes it while this node is no manager. */
-  private static void serveBeats(Channel channel, @Nullable ClusterRole member) {
-    ControlRoutes routes = member == null ? null : member.controlRoutes();
+  private void serveBeats(Channel channel) {
+    ControlRoutes routes = role.find().map(ClusterRole::controlRoutes).orElse(null);
     if (routes == null) {
       var _ = channel.close();
     } else {
@@ -97,32 +92,21 @@ public final class ControlListener {
     return NodeAuthorizer.onChange(server::recheck);
   }
 
-  /**
-   * Whether this node receives every change of the state now. If not, it may not know nodes that
-   * have joined.
-   */
-  private static boolean isCurrent(@Nullable ClusterRole member) {
-    return member != null
-        && member.upToDate()
-        && (!(member instanceof ManagerRole manager) || manager.hasLeader());
+  /** If not, this node may not know nodes that have joined. */
+  private boolean isCurrent() {
+    return role.find().filter(ClusterRole::followsLeader).isPresent();
   }
 
   /**
    * The state by which calling nodes are accepted or refused. Empty, which refuses no node, until
    * this node has seen the cluster's current state once: an old state must not keep anybody out.
    */
-  private static final class KnownNodes implements Supplier<ClusterState> {
-    private final Supplier<@Nullable ClusterRole> member;
+  private final class KnownNodes implements Supplier<ClusterState> {
     private volatile boolean seen;
-
-    /** {@code member}: gives null while the membership is being opened. */
-    KnownNodes(Supplier<@Nullable ClusterRole> member) {
-      this.member = member;
-    }
 
     @Override
     public ClusterState get() {
-      ClusterRole current = member.get();
+      ClusterRole current = role.find().orElse(null);
       if (current == null) {
         return ClusterState.empty();
       }

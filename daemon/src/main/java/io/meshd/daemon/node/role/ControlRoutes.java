@@ -16,6 +16,7 @@ import io.meshd.daemon.cluster.control.LeaderForwarder;
 import io.meshd.daemon.cluster.control.Managers;
 import io.meshd.daemon.cluster.control.NodeLiveness;
 import io.meshd.daemon.cluster.control.TaskReportHandler;
+import io.meshd.daemon.cluster.control.WhileActive;
 import io.meshd.daemon.cluster.join.JoinHandler;
 import io.meshd.daemon.cluster.watch.StateFeed;
 import io.meshd.daemon.cluster.watch.WatchStreams;
@@ -106,10 +107,10 @@ public final class ControlRoutes {
   }
 
   /**
-   * Registers the calls. {@code parts} is read on every call; null means that this node is no
-   * manager, and the call is refused.
+   * Registers the calls. {@code parts} is read on every call; while this node is no manager, it is
+   * empty and the call is refused.
    */
-  public static void register(Routes routes, Supplier<@Nullable ControlRoutes> parts) {
+  public static void register(Routes routes, WhileActive<ControlRoutes> parts) {
     routes.add(Access.ANYONE, "POST", AgentMessages.JOIN, call -> of(parts).join(call));
     routes.add(Access.NODES, "GET", AgentMessages.WATCH, call -> of(parts).watch(call));
     routes.add(Access.NODES, "POST", AgentMessages.REPORT, call -> of(parts).report(call));
@@ -122,13 +123,11 @@ public final class ControlRoutes {
     routes.add(Access.MANAGERS, "GET", AgentMessages.MEMBERS, call -> of(parts).members(call));
   }
 
-  private static ControlRoutes of(Supplier<@Nullable ControlRoutes> parts) {
-    ControlRoutes routes = parts.get();
-    if (routes == null) {
-      // moby daemon/cluster/errors.go
-      throw new ApiException(503, "This node is not a swarm manager.");
-    }
-    return routes;
+  private static ControlRoutes of(WhileActive<ControlRoutes> parts) {
+    // moby daemon/cluster/errors.go
+    return parts
+        .find()
+        .orElseThrow(() -> new ApiException(503, "This node is not a swarm manager."));
   }
 
   /** The refused joins: {@code control.refused.token} and {@code control.refused.join}. */

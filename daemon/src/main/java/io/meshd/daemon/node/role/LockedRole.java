@@ -93,7 +93,7 @@ public final class LockedRole extends ClusterRole {
   }
 
   @Override
-  public void announcePause(boolean followed) {
+  public void announcePause(boolean successorFollows) {
     // without a certificate no manager would accept it
   }
 

@@ -49,9 +49,9 @@ final class ManagerExit {
   }
 
   /** Announces a pause, as {@link RemoteReports#pause} does. */
-  void pause(boolean followed) {
+  void pause(boolean successorFollows) {
     if (handOver()) {
-      ClusterRole.sendOrLog(() -> remote.pause(followed), "this daemon is stopping");
+      ClusterRole.sendOrLog(() -> remote.pause(successorFollows), "this daemon is stopping");
       return;
     }
     Outcome outcome =

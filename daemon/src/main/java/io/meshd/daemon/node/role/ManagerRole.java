@@ -372,6 +372,11 @@ public final class ManagerRole extends ClusterRole {
     return states.live();
   }
 
+  @Override
+  public boolean followsLeader() {
+    return upToDate() && hasLeader();
+  }
+
   /** A removed node does not start its old tasks again: others have replaced them. */
   @Override
   public boolean worksAlone(Duration waited) {
@@ -505,11 +510,11 @@ public final class ManagerRole extends ClusterRole {
   }
 
   @Override
-  public void announcePause(boolean followed) {
+  public void announcePause(boolean successorFollows) {
     heartbeat.close();
     fallback.close();
     liveness.close();
-    exit.pause(followed);
+    exit.pause(successorFollows);
   }
 
   @Override

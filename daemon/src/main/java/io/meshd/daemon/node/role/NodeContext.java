@@ -14,7 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What every membership of this node is opened with, whatever its role.
+ * What each role of this node is opened with.
  *
  * @param credentials the node's certificate and key, renewed in place
  * @param description of this machine, its daemon and its Docker Engine

@@ -20,14 +20,14 @@ public final class RoleCertificate {
    * @return the node's identity in the certificate's role
    * @throws IOException in words when no manager gives one
    */
-  public static NodeIdentity ask(ClusterRole member) throws IOException, InterruptedException {
+  public static NodeIdentity ask(ClusterRole current) throws IOException, InterruptedException {
     KeyPair keys = NodeKeys.generate();
-    NodeCredentials credentials = member.credentials();
+    NodeCredentials credentials = current.credentials();
     X509Certificate certificate;
     try {
-      certificate = member.askCertificate(NodeKeys.request(keys));
+      certificate = current.askCertificate(NodeKeys.request(keys));
     } catch (RemovedNodeException e) {
-      if (member instanceof ManagerRole manager && manager.demoted()) {
+      if (current instanceof ManagerRole manager && manager.demoted()) {
         return credentials
             .renewed(manager.identity())
             .withManagers(manager.managers())
@@ -41,9 +41,9 @@ public final class RoleCertificate {
       throw new IOException("the managers issued a certificate without a role");
     }
     credentials.renew(keys.getPrivate(), certificate);
-    return member
+    return current
         .identity()
-        .withManagers(member.managers())
+        .withManagers(current.managers())
         .withRole(role, keys.getPrivate(), certificate);
   }
 }

@@ -159,11 +159,11 @@ public final class WorkerRole extends ClusterRole {
   }
 
   @Override
-  public void announcePause(boolean followed) {
+  public void announcePause(boolean successorFollows) {
     heartbeat.close();
     // Closed first: a stream that is opened after the pause would look like the next daemon's.
     watch.close();
-    sendOrLog(() -> remote.pause(followed), "this daemon is stopping");
+    sendOrLog(() -> remote.pause(successorFollows), "this daemon is stopping");
   }
 
   @Override

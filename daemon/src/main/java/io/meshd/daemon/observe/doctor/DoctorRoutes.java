@@ -9,6 +9,7 @@ import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.cluster.control.NodeReader;
 import io.meshd.daemon.cluster.control.NodeRequests;
+import io.meshd.daemon.cluster.control.WhileActive;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Caller;
 import io.meshd.daemon.http.Exchange;
@@ -24,8 +25,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Routes of the doctor:
@@ -50,15 +49,14 @@ public final class DoctorRoutes {
 
   private final ClusterAccess cluster;
   private final NodeReader nodes;
-  private final Supplier<@Nullable SelfExamination> here;
+  private final WhileActive<SelfExamination> here;
   private final String hostname;
   private final Clock clock;
 
-  /** {@code here}: null while this node is in no cluster. */
   public DoctorRoutes(
       ClusterAccess cluster,
       NodeReader nodes,
-      Supplier<@Nullable SelfExamination> here,
+      WhileActive<SelfExamination> here,
       String hostname,
       Clock clock) {
     this.cluster = cluster;
@@ -101,12 +99,8 @@ public final class DoctorRoutes {
   }
 
   private Checkup own(boolean alone) throws InterruptedException {
-    SelfExamination examination = here.get();
-    if (examination == null) {
-      throw new ApiException(503, ClusterAccess.NO_SWARM);
-    }
     return new Checkup(
-        List.of(hostname), examination.examine(new SharedClocks(this::timeOf), alone));
+        List.of(hostname), here.require().examine(new SharedClocks(this::timeOf), alone));
   }
 
   private Checkups.Time timeOf(NodeRecord node, int padding)

@@ -9,6 +9,7 @@ import io.meshd.api.Paths;
 import io.meshd.daemon.cluster.control.NodeReader;
 import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.cluster.control.SwarmControl;
+import io.meshd.daemon.cluster.control.WhileActive;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
@@ -21,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * {@code GET /mesh/v1/overview}, answered by any manager. Requests within a second get the same
@@ -37,7 +37,7 @@ public final class OverviewRoutes {
 
   private final SwarmControl control;
   private final NodeRequests nodes;
-  private final Supplier<@Nullable Reading> here;
+  private final WhileActive<Reading> here;
   private final Supplier<List<Event>> events;
   private final Clock clock;
   private final NodePoller readings = new NodePoller(this::ask);
@@ -46,13 +46,13 @@ public final class OverviewRoutes {
   private long validUntilNanos;
 
   /**
-   * @param here this node's own reading; null while it is in no cluster
+   * @param here this node's own reading
    * @param events of the cluster's records, oldest first
    */
   public OverviewRoutes(
       SwarmControl control,
       NodeReader reader,
-      Supplier<@Nullable Reading> here,
+      WhileActive<Reading> here,
       Supplier<List<Event>> events,
       Clock clock) {
     this.control = control;
@@ -73,11 +73,7 @@ public final class OverviewRoutes {
   }
 
   private Reading own() {
-    Reading reading = here.get();
-    if (reading == null) {
-      throw new ApiException(503, "This node is not part of a swarm");
-    }
-    return reading;
+    return here.find().orElseThrow(() -> new ApiException(503, SwarmControl.NOT_IN_SWARM));
   }
 
   private Reading ask(NodeRecord node) throws IOException, InterruptedException {

@@ -7,27 +7,25 @@ import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.cluster.control.NodeReader;
 import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.cluster.control.NodeRequests.Question;
-import io.meshd.daemon.http.ApiException;
+import io.meshd.daemon.cluster.control.WhileActive;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.state.NodeRecord;
 import java.io.IOException;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /** Sends {@link Traces.Question}s to this node and to others, and answers those of others. */
 public final class NodeQuestions {
   private static final String LOCAL_TRACE = Paths.MESH + "/local/trace";
 
   private final NodeRequests nodes;
-  private final Supplier<@Nullable Question<Traces.Question, Traces.Found>> here;
+  private final WhileActive<Question<Traces.Question, Traces.Found>> here;
 
-  /** {@code here}: answers from this node's own tables; null while it is in no cluster. */
+  /** {@code here}: answers from this node's own tables. */
   public NodeQuestions(
       ClusterAccess cluster,
       NodeReader nodes,
-      Supplier<@Nullable Question<Traces.Question, Traces.Found>> here) {
+      WhileActive<Question<Traces.Question, Traces.Found>> here) {
     this.nodes = new NodeRequests(cluster.control(), nodes);
     this.here = here;
   }
@@ -46,11 +44,7 @@ public final class NodeQuestions {
   }
 
   private Traces.Found local(Traces.Question question) throws IOException, InterruptedException {
-    Question<Traces.Question, Traces.Found> answers = here.get();
-    if (answers == null) {
-      throw new ApiException(503, ClusterAccess.NO_SWARM);
-    }
-    return answers.ask(question);
+    return here.require().ask(question);
   }
 
   /**

@@ -10,7 +10,7 @@ import io.meshd.daemon.cluster.control.FanIn;
 import io.meshd.daemon.cluster.control.NodeReader;
 import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.cluster.control.StreamedResponse;
-import io.meshd.daemon.http.ApiException;
+import io.meshd.daemon.cluster.control.WhileActive;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
@@ -19,8 +19,6 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Shows the flows, drops and packets of all nodes. The leader sends one {@link Traffic.Question} to
@@ -36,11 +34,9 @@ public final class TrafficRoutes {
 
   private final ClusterAccess cluster;
   private final NodeReader nodes;
-  private final Supplier<@Nullable NodeTraffic> here;
+  private final WhileActive<NodeTraffic> here;
 
-  /** {@code here} is null while this node is in no cluster. */
-  public TrafficRoutes(
-      ClusterAccess cluster, NodeReader nodes, Supplier<@Nullable NodeTraffic> here) {
+  public TrafficRoutes(ClusterAccess cluster, NodeReader nodes, WhileActive<NodeTraffic> here) {
     this.cluster = cluster;
     this.nodes = nodes;
     this.here = here;
@@ -136,7 +132,7 @@ public final class TrafficRoutes {
   /** Answers for this node alone. */
   private void answerLocally(Exchange exchange, Traffic.Question question)
       throws IOException, InterruptedException {
-    view();
+    here.require();
     Thread teller = Thread.currentThread();
     exchange.onDisconnect(teller::interrupt);
     writeOwn(question, new DocumentLines(exchange));
@@ -144,14 +140,6 @@ public final class TrafficRoutes {
 
   private void writeOwn(Traffic.Question question, DocumentLines lines)
       throws IOException, InterruptedException {
-    view().write(question, document -> lines.write(Json.bytes(document)));
-  }
-
-  private NodeTraffic view() {
-    NodeTraffic view = here.get();
-    if (view == null) {
-      throw new ApiException(503, ClusterAccess.NO_SWARM);
-    }
-    return view;
+    here.require().write(question, document -> lines.write(Json.bytes(document)));
   }
 }

@@ -35,6 +35,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -147,7 +148,7 @@ public final class TestManager implements AutoCloseable {
             List::of,
             () -> null,
             () -> true);
-    ControlRoutes.register(server.routes(), () -> routes);
+    ControlRoutes.register(server.routes(), () -> Optional.of(routes));
     liveness.start();
     String address = identity.controlAddress();
     server.openTls(

@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -67,20 +68,21 @@ class TracerTest {
               throw new IOException("no node here");
             },
             () ->
-                question -> {
-                  asked.add(question);
-                  if (question instanceof Traces.Name) {
-                    return new Traces.Found(
-                        new Traces.Names("dns.forward.sent", List.of()), null, null, null);
-                  }
-                  if (question instanceof Traces.Send && sent != null) {
-                    return new Traces.Found(null, sent, null, null);
-                  }
-                  if (question instanceof Traces.Listen) {
-                    return new Traces.Found(null, null, null, new Traces.Server(missing));
-                  }
-                  throw new IOException("no switch here");
-                });
+                Optional.of(
+                    question -> {
+                      asked.add(question);
+                      if (question instanceof Traces.Name) {
+                        return new Traces.Found(
+                            new Traces.Names("dns.forward.sent", List.of()), null, null, null);
+                      }
+                      if (question instanceof Traces.Send && sent != null) {
+                        return new Traces.Found(null, sent, null, null);
+                      }
+                      if (question instanceof Traces.Listen) {
+                        return new Traces.Found(null, null, null, new Traces.Server(missing));
+                      }
+                      throw new IOException("no switch here");
+                    }));
     return new Tracer(cluster.state(), nodes, to, 80, "tcp").trace(from);
   }
 

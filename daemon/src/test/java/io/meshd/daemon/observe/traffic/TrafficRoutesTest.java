@@ -24,6 +24,7 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -50,7 +51,7 @@ class TrafficRoutesTest {
       new TrafficRoutes(
               new ClusterAccess(TestSwarm.leader(cluster), exchange -> {}, Clock.systemUTC()),
               (record, path, limit) -> answerThatNeverEnds(client, node),
-              () -> null)
+              Optional::empty)
           .addTo(server.routes());
       server.openUnix(socket);
       RawHttpClient.Answer answer =
@@ -77,7 +78,7 @@ class TrafficRoutesTest {
               (record, path, limit) -> {
                 throw new IOException("no node is asked");
               },
-              () -> null)
+              Optional::empty)
           .addTo(server.routes());
       server.openUnix(socket);
       String query = "?src=client&dst=host2&protocol=udp&port=";

@@ -1,19 +1,18 @@
-package io.meshd.daemon.tasks.plugin;
+package io.meshd.daemon.rest;
 
 import io.meshd.api.Paths;
+import io.meshd.daemon.cluster.control.WhileActive;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
+import io.meshd.daemon.tasks.plugin.ManagedPlugin;
 import java.io.IOException;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /** The routes of {@code meshctl plugin}, which install and remove the managed plugin. */
-public final class ManagedPluginRoutes {
-  private final Supplier<@Nullable ManagedPlugin> plugin;
+final class ManagedPluginRoutes {
+  private final WhileActive<ManagedPlugin> plugin;
 
-  /** {@code plugin}: gives null while this node is in no cluster. */
-  public ManagedPluginRoutes(Supplier<@Nullable ManagedPlugin> plugin) {
+  ManagedPluginRoutes(WhileActive<ManagedPlugin> plugin) {
     this.plugin = plugin;
   }
 
@@ -23,7 +22,7 @@ public final class ManagedPluginRoutes {
     void with(ManagedPlugin plugin) throws IOException;
   }
 
-  public void addTo(Routes routes) {
+  void addTo(Routes routes) {
     routes.add(
         Routes.Access.LOCAL,
         "POST",
@@ -37,7 +36,7 @@ public final class ManagedPluginRoutes {
   }
 
   private void run(Exchange exchange, Work work) {
-    ManagedPlugin now = plugin.get();
+    ManagedPlugin now = plugin.find().orElse(null);
     if (now == null) {
       throw new ApiException(
           503,

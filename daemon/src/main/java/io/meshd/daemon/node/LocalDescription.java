@@ -1,0 +1,70 @@
+package io.meshd.daemon.node;
+
+import io.meshd.api.Nodes;
+import io.meshd.api.Version;
+import io.meshd.daemon.cluster.control.SelfDescription;
+import io.meshd.daemon.http.ApiException;
+import io.meshd.daemon.node.config.MeshdConfig;
+import io.meshd.daemon.rest.HostFacts;
+import io.meshd.daemon.state.CommandFormat;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.StateLimit;
+import io.meshd.daemon.tasks.engine.Engine;
+import io.meshd.daemon.tasks.engine.EngineLabels;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** What this node tells the managers about its machine, its daemon and its Docker Engine. */
+final class LocalDescription implements SelfDescription.Source {
+  private final MeshdConfig config;
+  private final HostFacts host;
+  private final Engine engine;
+  private final EngineLabels engineLabels;
+
+  LocalDescription(MeshdConfig config, Engine engine) {
+    this.config = config;
+    this.engine = engine;
+    host = HostFacts.read(Version.TEXT).withHostname(config.hostname());
+    engineLabels = new EngineLabels(engine);
+  }
+
+  HostFacts host() {
+    return host;
+  }
+
+  @Override
+  public Nodes.NodeDescription read() {
+    return new Nodes.NodeDescription(
+        host.hostname(),
+        new Nodes.Platform(host.architecture(), "linux"),
+        new Nodes.Resources(host.cpus() * 1_000_000_000L, host.memoryBytes()),
+        new Nodes.Engine(host.engineVersion(), labels()));
+  }
+
+  @Override
+  public long changes() {
+    return engine.changes();
+  }
+
+  private Map<String, String> labels() {
+    Map<String, String> labels = new TreeMap<>(CommandFormat.labels());
+    labels.putAll(StateLimit.labels());
+    labels.putAll(config.hostPermissions().labels());
+    InetSocketAddress page = config.pageAddr();
+    if (page != null && !page.getAddress().isLoopbackAddress()) {
+      labels.put(NodeRecord.PAGE, page.getAddress().getHostAddress() + ":" + page.getPort());
+    }
+    if (!engine.hasSocket()) {
+      return labels;
+    }
+    try {
+      labels.put(NodeRecord.DOCKER, engine.version().newest());
+      labels.putAll(engineLabels.read());
+    } catch (IOException | ApiException _) {
+      // no Docker Engine at the moment
+    }
+    return labels;
+  }
+}

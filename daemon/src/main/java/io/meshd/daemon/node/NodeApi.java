@@ -1,0 +1,241 @@
+package io.meshd.daemon.node;
+
+import io.meshd.api.Version;
+import io.meshd.daemon.cluster.control.ClusterAccess;
+import io.meshd.daemon.cluster.control.SwarmControl;
+import io.meshd.daemon.cluster.control.WhileActive;
+import io.meshd.daemon.host.log.Logging;
+import io.meshd.daemon.host.socket.PortHolder;
+import io.meshd.daemon.host.systemd.Watchdog;
+import io.meshd.daemon.http.ApiServer;
+import io.meshd.daemon.http.Routes;
+import io.meshd.daemon.node.config.MeshdConfig;
+import io.meshd.daemon.node.role.ControlRoutes;
+import io.meshd.daemon.observe.dashboard.DashboardRoutes;
+import io.meshd.daemon.observe.dashboard.DashboardToken;
+import io.meshd.daemon.observe.doctor.DoctorRoutes;
+import io.meshd.daemon.observe.doctor.SelfExamination;
+import io.meshd.daemon.observe.metrics.MetricsRoutes;
+import io.meshd.daemon.observe.metrics.MetricsSnapshot;
+import io.meshd.daemon.observe.overview.HealthRoutes;
+import io.meshd.daemon.observe.overview.OverviewRoutes;
+import io.meshd.daemon.observe.trace.NodeQuestions;
+import io.meshd.daemon.observe.trace.TraceRoutes;
+import io.meshd.daemon.observe.traffic.TrafficRoutes;
+import io.meshd.daemon.rest.ClusterEvents;
+import io.meshd.daemon.rest.HostFacts;
+import io.meshd.daemon.rest.LocalNode;
+import io.meshd.daemon.rest.RestApi;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.StateListener;
+import io.meshd.daemon.tasks.container.ContainerSocket;
+import io.meshd.daemon.tasks.container.MountedSockets;
+import io.meshd.daemon.tasks.engine.Engine;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetSocketAddress;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A node's routes, and the listeners that are open whether or not it is in a cluster: the unix
+ * socket, the sockets that containers mount, health checks, metrics and the dashboard.
+ */
+final class NodeApi implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeApi.class);
+
+  private final Clock clock = Clock.systemUTC();
+  private final ClusterEvents events = new ClusterEvents(clock);
+  private final MeshdConfig config;
+  private final HostFacts host;
+  private final Engine engine;
+  private final ApiServer server;
+  private final Node node;
+  private final LocalSwarm swarm;
+  private final WhileActive<NodeInspection> inspection;
+  private final WhileActive<ControlRoutes> controlRoutes;
+  private final MountedSockets mountedSockets;
+  private final ContainerSocket containerSocket;
+  private final OverviewRoutes overview;
+  private final MetricsRoutes metrics;
+  private final PlainServers plainServers;
+
+  NodeApi(
+      MeshdConfig config,
+      HostFacts host,
+      Engine engine,
+      ApiServer server,
+      Node node,
+      LocalSwarm swarm) {
+    this.config = config;
+    this.host = host;
+    this.engine = engine;
+    this.server = server;
+    this.node = node;
+    this.swarm = swarm;
+    inspection =
+        node.active()
+            .map(now -> new NodeInspection(config, now.forwarding(), now.tasks(), now.role()));
+    controlRoutes = node.active().map(now -> now.role().controlRoutes());
+    plainServers = new PlainServers(RestApi.serverSettings(host));
+    mountedSockets =
+        new MountedSockets(
+            server,
+            config.runDir().resolve("task-socket"),
+            config.dockerSocket(),
+            config.socket(),
+            config.taskSocket() == MeshdConfig.TaskSocket.SWARM);
+    containerSocket =
+        new ContainerSocket(
+            mountedSockets, config.dockerSocket(), config.dataDir().resolve("container-socket"));
+    overview =
+        new OverviewRoutes(
+            swarm,
+            this::readFrom,
+            inspection.map(parts -> parts.reading(counters())),
+            events::recent,
+            clock);
+    metrics = new MetricsRoutes(this::metricsSnapshot);
+  }
+
+  /** Registers the routes of the unix socket and of :2377; each route says who may call it. */
+  void addRoutes(Routes routes) {
+    ClusterAccess cluster = new ClusterAccess(swarm, swarm::forward, clock);
+    WhileActive<NodeTasks> tasks = node.active().map(ActiveNode::tasks);
+    LocalNode local =
+        new LocalNode(
+            tasks.map(NodeTasks::processes),
+            tasks.map(NodeTasks::all),
+            tasks.map(NodeTasks::endpoints),
+            tasks.map(NodeTasks::managedPlugin),
+            inspection.map(NodeInspection::hostNetworks),
+            inspection.map(NodeInspection::gossip),
+            this::counters,
+            NodeApi::portHolder,
+            containerSocket::mountSource);
+    new RestApi(cluster, local, this::readFrom, host, engine, events, clock).addTo(routes);
+    NodeQuestions questions =
+        new NodeQuestions(cluster, this::readFrom, inspection.map(parts -> parts.trace()::answer));
+    new TraceRoutes(cluster, questions).addTo(routes);
+    new DoctorRoutes(cluster, this::readFrom, this::examination, host.hostname(), clock)
+        .addTo(routes);
+    new TrafficRoutes(cluster, this::readFrom, inspection.map(NodeInspection::traffic))
+        .addTo(routes);
+    ControlRoutes.register(routes, controlRoutes);
+    overview.addTo(routes);
+  }
+
+  /**
+   * Registers the routes, which :2377 needs, and opens the health checks. A load balancer must not
+   * miss the ports that work while a manager reads its Raft log.
+   */
+  void prepare() {
+    addRoutes(server.routes());
+    metrics.addToSocket(server.routes());
+    HealthRoutes health =
+        new HealthRoutes(() -> node.forwarding().map(NodeForwarding::served).orElse(null));
+    plainServers.open(config.healthAddr(), health::addTo);
+  }
+
+  /** Opens the other listeners. */
+  void open() throws IOException {
+    server.openUnix(config.socket());
+    mountedSockets.start();
+    containerSocket.start();
+    plainServers.open(config.metricsAddr(), metrics::addToPlain);
+    openDashboard(config.pageAddr());
+  }
+
+  private void openDashboard(@Nullable InetSocketAddress address) throws IOException {
+    if (address == null) {
+      DashboardRoutes.addNoneToSocket(server.routes());
+      return;
+    }
+    boolean loopback = address.getAddress().isLoopbackAddress();
+    DashboardToken token =
+        loopback ? null : DashboardToken.in(config.dataDir().resolve("page-token"));
+    DashboardRoutes dashboard = new DashboardRoutes(address, token, overview::respond);
+    dashboard.addToSocket(server.routes(), () -> swarm.localStatus().nodeAddress());
+    plainServers.open(address, dashboard::addToPlain);
+  }
+
+  MountedSockets mountedSockets() {
+    return mountedSockets;
+  }
+
+  /** Turns each state into the events of {@code /events}. */
+  StateListener events() {
+    return events;
+  }
+
+  /** Threads that the watchdog checks. */
+  List<Watchdog.Part> parts() {
+    return Watchdog.partsOf("http", server.loops());
+  }
+
+  private Optional<SelfExamination> examination() {
+    AddressWait wait = node.waiting();
+    return wait == null
+        ? inspection.find().map(parts -> parts::examine)
+        : Optional.of((_, _) -> List.of(wait.finding(host.hostname())));
+  }
+
+  private MetricsSnapshot metricsSnapshot() {
+    return new MetricsSnapshot(
+        Version.TEXT,
+        host.hostname(),
+        counters(),
+        inspection.find().map(NodeInspection::readings).orElse(null));
+  }
+
+  private Map<String, Long> counters() {
+    Map<String, Long> all = new TreeMap<>();
+    inspection.find().ifPresent(parts -> all.putAll(parts.counters()));
+    all.putAll(server.counters());
+    all.putAll(Logging.counters());
+    controlRoutes.find().ifPresent(routes -> all.putAll(routes.counters()));
+    return all;
+  }
+
+  private static Optional<String> portHolder(String protocol, @Nullable String address, int port) {
+    return PortHolder.serving(protocol, address, port)
+        .filter(holder -> holder.pid() != ProcessHandle.current().pid())
+        .map(PortHolder::toString);
+  }
+
+  private InputStream readFrom(NodeRecord other, String pathAndQuery, Duration limit)
+      throws IOException {
+    return node.active()
+        .find()
+        .orElseThrow(() -> new IOException(SwarmControl.NOT_IN_SWARM))
+        .currentRole()
+        .readFrom(other, pathAndQuery, limit);
+  }
+
+  @Override
+  public void close() {
+    containerSocket.close();
+    try {
+      plainServers.close();
+      server.close();
+    } catch (IOException e) {
+      LOG.warn("cannot close the API socket: {}", e.getMessage());
+    }
+  }
+
+  /** To be called when no task can start any more. */
+  void closeMountedSockets() {
+    try {
+      mountedSockets.close();
+    } catch (IOException e) {
+      LOG.warn("cannot close the API socket that tasks mount: {}", e.getMessage());
+    }
+  }
+}
