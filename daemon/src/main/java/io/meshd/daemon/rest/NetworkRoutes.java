@@ -195,7 +195,7 @@ final class NetworkRoutes {
           NetworkView.inspected(
               network, state, node, exchange.flag("verbose"), showsUsage(exchange)));
     } else if (scope.equals("swarm")
-        && (reference.equals(ServiceSpecs.HOST) || reference.equals(ServiceBody.BRIDGE))) {
+        && (reference.equals(ServiceSpecs.HOST) || reference.equals(ServiceSpecs.BRIDGE))) {
       exchange.respond(200, NetworkView.ofServices(reference));
     } else if (scope.equals("swarm")) {
       throw notFound(reference);

@@ -15,7 +15,6 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.PayloadKind;
 import io.meshd.daemon.state.StateCodec;
 import io.meshd.daemon.tasks.engine.Engine;
-import java.security.SecureRandom;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Map;
@@ -61,58 +60,38 @@ public record RestApi(
   void addTo(Routes routes, Duration surveyLimit) {
     Ids ids = Ids.random();
     SwarmControl control = cluster.control();
-    LocalContainers containers = new LocalContainers(local.processes(), control, engine);
-    new SystemRoutes(control, host, engine, containers).addTo(routes);
-    new EventRoutes(control, events, engine, clock).addTo(routes);
-    EngineRoutes relay = new EngineRoutes(engine, containers);
-    relay.addTo(routes);
     new SwarmRoutes(cluster, ids).addTo(routes);
     new KeyRoutes(cluster).addTo(routes);
-    new NetworkUpdateRoutes(cluster).addTo(routes);
     SpecVersions versions = new SpecVersions();
     new NodeRoutes(cluster, versions).addTo(routes);
-    EngineNetworkMirror mirror = new EngineNetworkMirror(engine);
-    LocalNetworks networks = new LocalNetworks(local.bridges(), host.hostname(), engine, mirror);
+
     PortSurvey survey = new PortSurvey(cluster, nodes, local.ports(), surveyLimit);
-    survey.addTo(routes);
-    NetworkRoutes networkRoutes = new NetworkRoutes(cluster, ids, engine, networks, mirror, survey);
-    networkRoutes.addTo(routes);
-    new NetworkPruneRoutes(
-            new UnusedOverlays(cluster, mirror, networkRoutes::remove), engine, clock)
-        .addTo(routes);
-    new AttachRoutes(control, engine, mirror, relay, local.mountSources()).addTo(routes);
-    RandomNames names = new RandomNames(new SecureRandom());
-    new ServiceRoutes(cluster, survey, versions, ids, names).addTo(routes);
-    new TaskRoutes(cluster).addTo(routes);
-    for (PayloadKind kind : PayloadKind.values()) {
-      new PayloadRoutes(cluster, ids, kind).addTo(routes);
-    }
-    PortSurvey expected = survey.afterDockerSwarm();
+    NetworkApi networks = new NetworkApi(cluster, engine, local.bridges(), host.hostname(), survey);
+    networks.addTo(
+        routes, ids, new NodeRequests(control, nodes), local.endpoints(), local.plugin(), clock);
+    ServiceApi services = new ServiceApi(cluster, survey, versions);
+    services.addTo(routes, ids);
     new DryRunRoutes(
             cluster,
             host,
             Map.of(
                 Paths.NETWORKS,
-                own -> new NetworkRoutes(cluster, own, engine, networks, mirror, survey)::create,
+                networks::create,
                 Paths.CONFIGS,
-                own -> new PayloadRoutes(cluster, own, PayloadKind.CONFIG)::create,
+                own -> services.createPayload(own, PayloadKind.CONFIG),
                 Paths.SECRETS,
-                own -> new PayloadRoutes(cluster, own, PayloadKind.SECRET)::create,
+                own -> services.createPayload(own, PayloadKind.SECRET),
                 Paths.SERVICES,
-                own -> new ServiceRoutes(cluster, expected, versions, own, names)::create))
+                services::createService))
         .addTo(routes);
     new LogRoutes(cluster, local.logs(), nodes).addTo(routes);
-    new ContainerRoutes(containers, engine, mirror, clock).addTo(routes);
-    new ExecRoutes(containers, engine, ids).addTo(routes);
-    new EndpointRoutes(
-            cluster,
-            ids,
-            new EndpointInterfaces(new NodeRequests(control, nodes), local.endpoints()))
-        .addTo(routes);
-    new ContainerEndpointRoutes(cluster, ids).addTo(routes);
-    new ManagedPluginRoutes(local.plugin()).addTo(routes);
-    AccessRoutes.register(routes, cluster);
-    new AdoptedNetworkRoutes(cluster, ids).addTo(routes);
+
+    LocalContainers containers = new LocalContainers(local.processes(), control, engine);
+    new ContainerApi(control, engine, containers)
+        .addTo(routes, ids, networks.mirror(), local.mountSources(), clock);
+
+    new SystemRoutes(control, host, engine, containers).addTo(routes);
+    new EventRoutes(control, events, engine, clock).addTo(routes);
     routes.add(
         Access.LOCAL,
         "GET",

@@ -12,6 +12,7 @@ import io.meshd.daemon.state.Constraint;
 import io.meshd.daemon.state.FloatingIps;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskTemplates;
 import java.util.List;
 import java.util.Set;
@@ -20,9 +21,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads and completes the service spec in a request's body. */
 final class ServiceBody {
-  /** The node's own bridge, as services name it. */
-  static final String BRIDGE = "bridge";
-
   private static final List<String> UPDATE_PARTS = List.of("UpdateConfig", "RollbackConfig");
 
   private ServiceBody() {}
@@ -105,7 +103,7 @@ final class ServiceBody {
   private static void withoutBridge(JsonNode networks) {
     if (networks instanceof ArrayNode list
         && list.size() == 1
-        && list.get(0).path("Target").asText().equals(BRIDGE)) {
+        && list.get(0).path("Target").asText().equals(ServiceSpecs.BRIDGE)) {
       list.removeAll();
     }
   }

@@ -15,6 +15,9 @@ public final class ServiceSpecs {
   /** Name and ID of the network that stands for each node's own interfaces. */
   public static final String HOST = "host";
 
+  /** Name of each node's own bridge. */
+  public static final String BRIDGE = "bridge";
+
   private ServiceSpecs() {}
 
   /** The lowest {@link CommandFormat} that supports such a service. */
