@@ -5,7 +5,7 @@ import io.meshd.api.Version;
 import io.meshd.daemon.cluster.control.SelfDescription;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.node.config.MeshdConfig;
-import io.meshd.daemon.rest.HostFacts;
+import io.meshd.daemon.rest.system.HostFacts;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.StateLimit;

@@ -15,7 +15,7 @@ import io.meshd.daemon.observe.metrics.MetricsSnapshot;
 import io.meshd.daemon.observe.overview.NodeReading;
 import io.meshd.daemon.observe.trace.NodeTrace;
 import io.meshd.daemon.observe.traffic.NodeTraffic;
-import io.meshd.daemon.rest.HostNetworks;
+import io.meshd.daemon.rest.network.HostNetworks;
 import io.meshd.daemon.tasks.process.LocalTasks;
 import io.meshd.daemon.tasks.runtime.TaskStatus;
 import java.io.IOException;

@@ -13,6 +13,8 @@ import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.JsonBody;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
+import io.meshd.daemon.rest.request.CallForClient;
+import io.meshd.daemon.rest.system.HostFacts;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.CommandFormat;

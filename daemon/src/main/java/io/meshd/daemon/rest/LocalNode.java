@@ -2,6 +2,8 @@ package io.meshd.daemon.rest;
 
 import io.meshd.api.Mesh;
 import io.meshd.daemon.cluster.control.WhileActive;
+import io.meshd.daemon.rest.network.HostNetworks;
+import io.meshd.daemon.rest.network.PortSurvey;
 import io.meshd.daemon.tasks.plugin.ManagedPlugin;
 import io.meshd.daemon.tasks.process.LocalTasks;
 import io.meshd.daemon.tasks.reconcile.NamespaceEndpoints;

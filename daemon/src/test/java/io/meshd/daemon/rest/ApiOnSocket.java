@@ -7,6 +7,9 @@ import io.meshd.api.Nodes;
 import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.http.ApiServer;
 import io.meshd.daemon.http.RawHttpClient;
+import io.meshd.daemon.rest.network.HostNetworks;
+import io.meshd.daemon.rest.system.ClusterEvents;
+import io.meshd.daemon.rest.system.HostFacts;
 import io.meshd.daemon.security.ClusterCa;
 import io.meshd.daemon.state.Authority;
 import io.meshd.daemon.state.Command;
@@ -34,20 +37,20 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Base of tests that call the API of a leader of three nodes over a unix socket. */
 @Timeout(300)
-abstract class ApiOnSocket {
-  static final String SERVICE =
+public abstract class ApiOnSocket {
+  public static final String SERVICE =
       """
       {"Name":"web","Labels":{},"TaskTemplate":{"ContainerSpec":{"Command":["serve"]},
       "Networks":[{"Target":"ov1"}],"ForceUpdate":0,"Runtime":"process"},
       "Mode":{"Replicated":{"Replicas":2}},"EndpointSpec":{"Mode":"vip","Ports":[
       {"Protocol":"tcp","TargetPort":80,"PublishedPort":8080,"PublishMode":"ingress"}]}}
       """;
-  @TempDir Path folder;
-  final TestCluster machine = TestCluster.of(3, authority());
-  final TestTasks tasks = new TestTasks();
-  final ClusterEvents events = new ClusterEvents(Clock.systemUTC());
-  Path socket = Path.of("unset");
-  ApiServer server = new ApiServer(RestApi.serverSettings(HostFacts.read("0.1.0")));
+  @TempDir public Path folder;
+  public final TestCluster machine = TestCluster.of(3, authority());
+  public final TestTasks tasks = new TestTasks();
+  public final ClusterEvents events = new ClusterEvents(Clock.systemUTC());
+  public Path socket = Path.of("unset");
+  public ApiServer server = new ApiServer(RestApi.serverSettings(HostFacts.read("0.1.0")));
 
   static Authority authority() {
     ClusterCa ca = ClusterCa.create();
@@ -60,7 +63,7 @@ abstract class ApiOnSocket {
     serve(TestSwarm.leader(machine));
   }
 
-  void serve(TestSwarm swarm) throws IOException {
+  public void serve(TestSwarm swarm) throws IOException {
     server.close();
     server = new ApiServer(RestApi.serverSettings(HostFacts.read("0.1.0")));
     new RestApi(
@@ -100,7 +103,7 @@ abstract class ApiOnSocket {
   }
 
   /** The response of another node. */
-  InputStream fromNode(NodeRecord node, String path, Duration limit) throws IOException {
+  protected InputStream fromNode(NodeRecord node, String path, Duration limit) throws IOException {
     throw new IOException("no node here");
   }
 
@@ -109,34 +112,34 @@ abstract class ApiOnSocket {
     server.close();
   }
 
-  RawHttpClient.Answer call(String method, String target, String body) throws IOException {
+  public RawHttpClient.Answer call(String method, String target, String body) throws IOException {
     return RawHttpClient.call(socket, method, target, body);
   }
 
-  JsonNode get(String target) throws IOException {
+  public JsonNode get(String target) throws IOException {
     RawHttpClient.Answer answer = call("GET", target, "");
     assertEquals(200, answer.status(), answer.text());
     return answer.json();
   }
 
-  void assertRefused(int status, String message, String method, String target, String body)
+  public void assertRefused(int status, String message, String method, String target, String body)
       throws IOException {
     RawHttpClient.Answer answer = call(method, target, body);
     assertEquals(message, answer.message());
     assertEquals(status, answer.status());
   }
 
-  static String filters(String json) {
+  public static String filters(String json) {
     return "filters=" + URLEncoder.encode(json, StandardCharsets.UTF_8);
   }
 
-  static List<String> values(JsonNode list, String field) {
+  public static List<String> values(JsonNode list, String field) {
     return StreamSupport.stream(list.spliterator(), false)
         .map(n -> n.path(field).asText())
         .toList();
   }
 
-  String createNetwork() throws IOException {
+  public String createNetwork() throws IOException {
     RawHttpClient.Answer created =
         call("POST", "/v1.47/networks/create", "{\"Name\":\"ov1\",\"Driver\":\"overlay\"}");
     assertEquals(201, created.status(), created.text());
@@ -144,7 +147,7 @@ abstract class ApiOnSocket {
   }
 
   /** Gives the first node's engine one more label. */
-  void labelEngine(String name, String value) {
+  public void labelEngine(String name, String value) {
     Map<String, String> labels = new TreeMap<>(CommandFormat.labels());
     labels.put(name, value);
     machine.done(
@@ -159,7 +162,7 @@ abstract class ApiOnSocket {
   }
 
   /** Creates the service and two running tasks, the first on this node and the second on n2. */
-  String runService(String spec) throws IOException {
+  public String runService(String spec) throws IOException {
     createNetwork();
     RawHttpClient.Answer created = call("POST", "/v1.47/services/create", spec);
     assertEquals(201, created.status(), created.text());
@@ -175,7 +178,7 @@ abstract class ApiOnSocket {
     return id;
   }
 
-  String createService() throws IOException {
+  public String createService() throws IOException {
     createNetwork();
     RawHttpClient.Answer created = call("POST", "/v1.47/services/create", SERVICE);
     assertEquals(201, created.status(), created.text());

@@ -11,6 +11,8 @@ import io.meshd.api.Json;
 import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.http.ApiServer;
 import io.meshd.daemon.http.RawHttpClient;
+import io.meshd.daemon.rest.system.ClusterEvents;
+import io.meshd.daemon.rest.system.HostFacts;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.tasks.engine.Engine;

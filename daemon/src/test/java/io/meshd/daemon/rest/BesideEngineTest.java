@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.http.RawHttpClient;
+import io.meshd.daemon.rest.network.NetworkView;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TestCluster;
@@ -43,7 +44,7 @@ final class BesideEngineTest extends ApiOnSocket {
   private volatile String portsElsewhere = "{}";
 
   @Override
-  InputStream fromNode(NodeRecord node, String path, Duration limit) throws IOException {
+  protected InputStream fromNode(NodeRecord node, String path, Duration limit) throws IOException {
     return path.startsWith("/mesh/v1/local/ports?")
         ? new ByteArrayInputStream(portsElsewhere.getBytes(UTF_8))
         : super.fromNode(node, path, limit);

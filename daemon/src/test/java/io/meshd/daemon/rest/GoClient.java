@@ -11,7 +11,7 @@ import java.util.Map;
  * api/types/swarm. Unknown fields are dropped, and zero values too where the field has {@code
  * omitempty}; all other fields are always present.
  */
-final class GoClient {
+public final class GoClient {
   private GoClient() {}
 
   private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
@@ -68,7 +68,7 @@ final class GoClient {
           Map.entry("Dns", "Nameservers?:list Search?:list Options?:list"),
           Map.entry("Ulimit", "Name Hard:number Soft:number"));
 
-  static ObjectNode sentBack(JsonNode spec) {
+  public static ObjectNode sentBack(JsonNode spec) {
     return struct("ServiceSpec", spec);
   }
 

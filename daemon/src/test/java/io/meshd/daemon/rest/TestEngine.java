@@ -9,6 +9,8 @@ import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.ApiServer;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes.Access;
+import io.meshd.daemon.rest.network.NetworkView;
+import io.meshd.daemon.rest.request.Filters;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

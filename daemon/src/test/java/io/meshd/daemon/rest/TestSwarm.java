@@ -24,7 +24,7 @@ public final class TestSwarm implements SwarmControl {
   private final boolean manages;
 
   /** The request that created the cluster, or null. */
-  volatile Swarm.@Nullable InitRequest initRequest;
+  public volatile Swarm.@Nullable InitRequest initRequest;
 
   private TestSwarm(StateMachine stateMachine, boolean active, boolean leads) {
     this(stateMachine, active, leads, leads);
@@ -51,7 +51,7 @@ public final class TestSwarm implements SwarmControl {
   }
 
   /** A node without a cluster, which leads the given one after {@code init}. */
-  static TestSwarm beforeInit(TestCluster cluster) {
+  public static TestSwarm beforeInit(TestCluster cluster) {
     return new TestSwarm(cluster.machine(), false, true);
   }
 

@@ -13,21 +13,21 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** The process tasks of this node, with their logs. */
-final class TestTasks implements LocalTasks {
+public final class TestTasks implements LocalTasks {
   private final List<LocalTask> all = new ArrayList<>();
   private final Map<String, List<String>> logs = new LinkedHashMap<>();
 
   /** The threads that opened logs, by task ID. */
-  final Map<String, Thread> readers = new ConcurrentHashMap<>();
+  public final Map<String, Thread> readers = new ConcurrentHashMap<>();
 
   /** Adds a running task of service web with these log lines. */
-  void run(String id, int slot, String... lines) {
+  public void run(String id, int slot, String... lines) {
     add(id, slot, null);
     logs.put(id, List.of(lines));
   }
 
   /** Adds a task of service web, which has ended if it has an exit code. */
-  void add(String id, int slot, @Nullable Integer exitCode) {
+  public void add(String id, int slot, @Nullable Integer exitCode) {
     all.add(
         new LocalTask(
             id,

@@ -1,7 +1,6 @@
 /**
- * The node's kernel network: links, addresses, routes and namespaces by system calls. Callers list
- * their changes (IpChanges), and can apply a list again at any time. Knows no services and no
- * cluster: it decides nothing.
+ * What the other packages of {@code host} need from Linux: namespaces, kernel parameters, limits,
+ * privileges and the base system's programs. Knows no devices and no sockets.
  */
 @NullMarked
 package io.meshd.daemon.host.linux;

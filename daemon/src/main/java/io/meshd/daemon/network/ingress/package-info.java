@@ -22,19 +22,19 @@
  * such as a name server on 127.0.0.53, the others are bound one by one (PortAddresses).
  *
  * <p>With {@code client-address=preserve} the connection to the task is bound to the client's own
- * address ({@code sys.TransparentBind}, IP_TRANSPARENT) and takes its source port from the node's
- * PortSlice, which follows from the node's number in the state. Replies go to the overlay's gateway
- * ({@code linux.ReplyRoutes}), and the switch brings them to the node that owns the port. The
- * routes go some seconds after the port, so that resets still arrive. Where the address cannot be
- * preserved, SourcePlan chooses another, counted for each port and reason (Preservation).
+ * address ({@code sys.socket.TransparentBind}, IP_TRANSPARENT) and takes its source port from the
+ * node's PortSlice, which follows from the node's number in the state. Replies go to the overlay's
+ * gateway ({@code host.link.ReplyRoutes}), and the switch brings them to the node that owns the
+ * port. The routes go some seconds after the port, so that resets still arrive. Where the address
+ * cannot be preserved, SourcePlan chooses another, counted for each port and reason (Preservation).
  *
  * <p>Open connections and UDP sessions pass to the next daemon too: see Handover.
  *
  * <p>A port's AllowList is checked before a backend is chosen, so an unlisted client costs no
  * connection to a task. No kernel rule is involved: while meshd is down, nobody gets through.
  *
- * <p>Ports in host mode have no proxy: {@code linux.HostPortRules} leads them to the task by
- * destination NAT. Where {@code net.bridge.bridge-nf-call-iptables} is 1, a task cannot reach
+ * <p>Ports in host mode have no proxy: {@code host.firewall.HostPortRules} leads them to the task
+ * by destination NAT. Where {@code net.bridge.bridge-nf-call-iptables} is 1, a task cannot reach
  * another overlay task of its own node through a host-mode port of that node.
  */
 @NullMarked

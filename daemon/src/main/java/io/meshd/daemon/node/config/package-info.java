@@ -1,7 +1,6 @@
 /**
  * Settings and the checks before the start: flags and meshd.yaml, this machine's abilities and
- * addresses, the lock on the data directory, the daemon's log output. Knows no cluster, no tasks
- * and no state.
+ * addresses, and the lock on the data directory. Knows no cluster, no tasks and no state.
  */
 @NullMarked
 package io.meshd.daemon.node.config;

@@ -2,8 +2,8 @@
  * Runs tasks as containers of the node's Docker Engine. Must not know the cluster's state: it is
  * given the specification of each task.
  *
- * <p>ContainerSupervisor implements {@code tasks.TaskRuntime} for containers, as {@code
- * tasks.TaskSupervisor} does for processes. ContainerTask takes one task through its states on a
+ * <p>ContainerSupervisor implements {@code runtime.TaskRuntime} for containers, as {@code
+ * process.TaskSupervisor} does for processes. ContainerTask takes one task through its states on a
  * virtual thread: it pulls the image, makes the networks and the container, and starts it. Then it
  * asks the Engine for the container's state after every event. While there are none, it looks every
  * ten seconds whether the process is alive, and asks the Engine once a minute. A task is running

@@ -1,6 +1,6 @@
 /**
  * The interface of a task runtime, and what its implementations, {@code tasks.process} and {@code
- * docker.containers}, have in common. Must not know the cluster's state or frames.
+ * tasks.container}, have in common. Must not know the cluster's state or frames.
  *
  * <p>RUNNING means ready: a task with published TCP ports is reported as running when it listens on
  * them, or after ten seconds at the latest.

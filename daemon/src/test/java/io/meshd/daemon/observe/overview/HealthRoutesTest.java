@@ -9,8 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.api.Nodes;
 import io.meshd.daemon.http.ApiServer;
-import io.meshd.daemon.rest.HostFacts;
 import io.meshd.daemon.rest.RestApi;
+import io.meshd.daemon.rest.system.HostFacts;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.NodeRecord.NodeState;

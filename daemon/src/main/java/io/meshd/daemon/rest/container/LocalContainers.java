@@ -1,0 +1,188 @@
+package io.meshd.daemon.rest.container;
+
+import io.meshd.api.Paths;
+import io.meshd.daemon.cluster.control.SwarmControl;
+import io.meshd.daemon.cluster.control.WhileActive;
+import io.meshd.daemon.http.ApiException;
+import io.meshd.daemon.rest.request.Lookup;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.tasks.engine.Engine;
+import io.meshd.daemon.tasks.engine.EngineAnswer;
+import io.meshd.daemon.tasks.engine.NoEngineException;
+import io.meshd.daemon.tasks.process.LocalTasks;
+import io.meshd.daemon.tasks.process.LocalTasks.LocalTask;
+import java.io.IOException;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** Finds a task of this node by ID, name, prefix of the ID, or {@code service.slot}. */
+public final class LocalContainers {
+
+  /** The length of IDs in tables. */
+  private static final int SHORT_ID = 12;
+
+  private final WhileActive<LocalTasks> tasks;
+  private final SwarmControl control;
+
+  private final Engine engine;
+
+  public LocalContainers(WhileActive<LocalTasks> tasks, SwarmControl control, Engine engine) {
+    this.tasks = tasks;
+    this.control = control;
+    this.engine = engine;
+  }
+
+  /** The process task with that reference, or null where the Engine has to answer. */
+  @Nullable LocalTask findProcess(String reference) throws IOException {
+    if (containerOf(reference) != null) {
+      return null;
+    }
+    try {
+      return find(reference);
+    } catch (ApiException e) {
+      if (e.status() == 404 && engine.answers()) {
+        return null; // the Engine reports an unknown container in its own words
+      }
+      String path = Paths.CONTAINERS + "/" + Lookup.encoded(reference) + "/json";
+      try (EngineAnswer answer = engine.call("GET", null, path, null)) {
+        if (answer.ok()) {
+          return null;
+        }
+      } catch (NoEngineException _) {
+        // without an Engine there are only process tasks
+      }
+      throw e;
+    }
+  }
+
+  /**
+   * Finds a task like {@link #findProcess}, for a client that inspects containers first and then
+   * objects of other kinds with that name or ID. So everything but a container of this node is not
+   * found.
+   *
+   * @throws ApiException 404, also for the ID of a task whose container has another ID
+   */
+  @Nullable LocalTask findForInspect(String reference) throws IOException {
+    boolean slot = reference.contains("."); // service.slot, not an ID
+    if (!slot && containerOf(reference) != null) {
+      throw new ApiException(
+          404,
+          "No such container: %s, which is a task: inspect it with --type task"
+              .formatted(reference));
+    }
+    try {
+      return findProcess(reference);
+    } catch (ApiException e) {
+      throw e.status() == 409 ? new ApiException(404, e.text()) : e;
+    }
+  }
+
+  /**
+   * The request's path with the container ID that the Engine knows, where it names a task of this
+   * node by ID, at least twelve characters of it, or {@code service.slot}.
+   */
+  String enginesPath(String path) {
+    String[] parts = path.split("/", 4);
+    if (parts.length < 3 || !parts[1].equals("containers")) {
+      return path;
+    }
+    String reference = URLDecoder.decode(parts[2].replace("+", "%2B"), StandardCharsets.UTF_8);
+    String container = containerOf(reference);
+    return container == null
+        ? path
+        : "/containers/" + container + (parts.length > 3 ? "/" + parts[3] : "");
+  }
+
+  /** The container of a task on this node, a running one first, or null. */
+  private @Nullable String containerOf(String reference) {
+    String here = control.localStatus().nodeId();
+    return control.state().tasks().values().stream()
+        .filter(task -> task.nodeId().equals(here) && task.status().containerId() != null)
+        .filter(
+            task ->
+                task.id().equals(reference)
+                    || (reference.length() >= SHORT_ID && task.id().startsWith(reference))
+                    || (task.serviceName() + "." + task.slot()).equals(reference))
+        .max(
+            Comparator.comparing((TaskRecord task) -> task.reachable())
+                .thenComparing(TaskRecord::createdAt))
+        .map(task -> task.status().containerId())
+        .orElse(null);
+  }
+
+  /** The newest state on this node. */
+  ClusterState state() {
+    return control.state();
+  }
+
+  /** This node's process tasks, newest first as in {@code docker ps}. */
+  public List<LocalTask> list() {
+    return tasks.find().map(LocalTasks::list).orElse(List.of()).stream()
+        .sorted(Comparator.comparing(LocalTask::created).reversed())
+        .toList();
+  }
+
+  LocalTasks runtime() {
+    return tasks.require();
+  }
+
+  /** Finds a task, or throws 409 with the name of its node when it runs elsewhere, else 404. */
+  LocalTask find(String reference) {
+    String name = reference.startsWith("/") ? reference.substring(1) : reference;
+    List<LocalTask> all = list();
+    List<Predicate<LocalTask>> criteria =
+        List.of(
+            task -> task.id().equals(name),
+            task -> task.name().equals(name),
+            task -> task.name().startsWith(name + ".") && name.contains(".") && running(task),
+            task -> !name.isEmpty() && task.id().startsWith(name));
+    for (Predicate<LocalTask> criterion : criteria) {
+      List<LocalTask> matches = all.stream().filter(criterion).toList();
+      if (matches.size() == 1) {
+        return matches.getFirst();
+      }
+      if (matches.size() > 1) {
+        throw new ApiException(
+            400, "container %s is ambiguous (%d matches found)".formatted(name, matches.size()));
+      }
+    }
+    throw notOnThisNode(name);
+  }
+
+  private static boolean running(LocalTask task) {
+    return task.state().equals("running");
+  }
+
+  private ApiException notOnThisNode(String reference) {
+    ClusterState state = control.state();
+    String here = control.localStatus().nodeId();
+    return state.tasks().values().stream()
+        .filter(task -> !task.nodeId().equals(here) && matches(task, reference))
+        .max(
+            Comparator.comparing((TaskRecord task) -> task.reachable())
+                .thenComparing(TaskRecord::createdAt))
+        .map(task -> runsOn(task, state.nodes().get(task.nodeId()), reference))
+        .orElseGet(() -> new ApiException(404, "No such container: " + reference));
+  }
+
+  private static boolean matches(TaskRecord task, String reference) {
+    return !task.nodeId().isEmpty()
+        && !reference.isEmpty()
+        && (task.id().startsWith(reference)
+            || task.name().equals(reference)
+            || (task.serviceName() + "." + task.slot()).equals(reference));
+  }
+
+  private static ApiException runsOn(TaskRecord task, @Nullable NodeRecord node, String reference) {
+    return new ApiException(
+        409,
+        "task %s runs on node %s: run the command on that node"
+            .formatted(reference, node == null ? task.nodeId() : node.hostname()));
+  }
+}

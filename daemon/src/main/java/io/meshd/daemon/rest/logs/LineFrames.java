@@ -1,0 +1,101 @@
+package io.meshd.daemon.rest.logs;
+
+import io.meshd.daemon.tasks.runtime.TaskLogs.Line;
+import io.meshd.daemon.tasks.runtime.TaskLogs.Selection;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A task's log on its way from its node to the leader: a frame for each line, without line ends.
+ * These are Docker's frames with one more byte in use.
+ *
+ * <pre>
+ *   0        1       2       3       4                             8
+ *   +--------+-------+-------+-------+-----------------------------+---------
+ *   | stream | parts |   0       0   | length, big-endian, 32 bits | payload
+ *   +--------+-------+-------+-------+-----------------------------+---------
+ *   stream: 1 stdout, 2 stderr
+ *   parts:  0: the payload is the text. 1: it is TIME SP DETAILS SP TEXT, the first two may be
+ *           empty. Earlier versions neither ask for 1 nor send it.
+ * </pre>
+ */
+final class LineFrames {
+  private static final int HEADER = 8;
+  private static final int STDOUT = 1;
+  private static final int STDERR = 2;
+
+  /** Longest payload that is accepted, in bytes. */
+  private static final int MAX_PAYLOAD = 4 << 20;
+
+  private LineFrames() {}
+
+  /** Writes a line in a single call; {@code parts}: with its time and details. */
+  static void write(OutputStream out, Line line, boolean parts) throws IOException {
+    String before = "";
+    if (parts) {
+      before = (line.time() == null ? "" : line.time()) + " " + line.details() + " ";
+    }
+    byte[] first = before.getBytes(StandardCharsets.UTF_8);
+    int length = first.length + line.text().length;
+    out.write(
+        ByteBuffer.allocate(HEADER + length)
+            .put((byte) (line.stderr() ? STDERR : STDOUT))
+            .put((byte) (parts ? 1 : 0))
+            .putInt(4, length)
+            .position(HEADER)
+            .put(first)
+            .put(line.text())
+            .array());
+  }
+
+  /**
+   * Reads the next line, or null at the end.
+   *
+   * @param node its hostname, for the errors
+   * @param asked what the node was asked for
+   * @throws IOException when the stream is cut off, has another format, or lacks times that were
+   *     asked for
+   */
+  static @Nullable Line read(InputStream in, String node, Selection asked) throws IOException {
+    byte[] header = in.readNBytes(HEADER);
+    if (header.length == 0) {
+      return null;
+    }
+    if (header.length < HEADER) {
+      throw new EOFException("the log stream from node " + node + " was interrupted");
+    }
+    int length = ByteBuffer.wrap(header).getInt(4);
+    if ((header[0] != STDOUT && header[0] != STDERR) || length < 0 || length > MAX_PAYLOAD) {
+      throw new IOException("the response from node " + node + " is not a log stream");
+    }
+    byte[] payload = in.readNBytes(length);
+    if (payload.length < length) {
+      throw new EOFException("the log stream from node " + node + " was interrupted");
+    }
+    boolean stderr = header[0] == STDERR;
+    if (header[1] == 1) {
+      return withParts(stderr, payload);
+    }
+    if (asked.needsTimes()) {
+      throw new IOException(
+          "node " + node + " runs an older meshd version that does not support log timestamps");
+    }
+    return new Line(stderr, payload, null, "");
+  }
+
+  private static Line withParts(boolean stderr, byte[] payload) {
+    // Latin-1 maps each byte to one character, so the text keeps its bytes.
+    String[] parts = new String(payload, StandardCharsets.ISO_8859_1).split(" ", 3);
+    return new Line(
+        stderr,
+        parts[2].getBytes(StandardCharsets.ISO_8859_1),
+        parts[0].isEmpty() ? null : Instant.parse(parts[0]),
+        parts[1]);
+  }
+}

@@ -1,0 +1,149 @@
+package io.meshd.daemon.rest.logs;
+
+import io.meshd.api.Paths;
+import io.meshd.daemon.cluster.command.Proposer;
+import io.meshd.daemon.cluster.control.NodeReader;
+import io.meshd.daemon.cluster.control.StreamedResponse;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.tasks.runtime.TaskLogs;
+import java.io.IOException;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the logs of other nodes' tasks on the leader. */
+final class RemoteLogs {
+  /** The route on which a node gives the log of one of its tasks. */
+  static final String PATH = Paths.MESH + "/local/tasks/{id}/logs";
+
+  private static final Duration POLL = Duration.ofMillis(500);
+
+  /** How long a node that has died may still be READY. */
+  private static final Duration DETECTION = Duration.ofSeconds(5);
+
+  private final NodeReader nodes;
+
+  RemoteLogs(NodeReader nodes) {
+    this.nodes = nodes;
+  }
+
+  /** The error of a node that has deleted the task's log, which is not reported as missing. */
+  static String unknownTask(String taskId) {
+    return "task " + taskId + " is not on this node";
+  }
+
+  static String unavailable(NodeRecord node) {
+    return "node " + node.hostname() + " is not available";
+  }
+
+  /** Copies a log until it ends; fails when its node goes down before. */
+  void copy(
+      NodeRecord node, String taskId, LogRequest request, TaskLogs.LogSink sink, Proposer leader)
+      throws IOException, InterruptedException {
+    if (!copyWhileUp(node, taskId, request, sink, leader)) {
+      throw new IOException(unavailable(node));
+    }
+  }
+
+  /** Copies a log until it ends, or returns false when its node goes down before. */
+  private boolean copyWhileUp(
+      NodeRecord node, String taskId, LogRequest request, TaskLogs.LogSink sink, Proposer leader)
+      throws IOException, InterruptedException {
+    TaskLogs.Selection wanted = request.selection();
+    String path =
+        "%s?tail=%d&follow=%s&times=%s&details=%s%s"
+            .formatted(
+                PATH.replace("{id}", taskId),
+                wanted.tail(),
+                wanted.follow(),
+                wanted.times() || wanted.follow(), // see LogPosition
+                wanted.details(),
+                wanted.timeQuery());
+    try {
+      return new StreamedResponse(nodes, leader)
+          .read(
+              node,
+              path,
+              answer -> {
+                for (TaskLogs.Line line = LineFrames.read(answer, node.hostname(), wanted);
+                    line != null;
+                    line = LineFrames.read(answer, node.hostname(), wanted)) {
+                  sink.line(line);
+                }
+              });
+    } catch (IOException e) {
+      if (unknownTask(taskId).equals(e.getMessage())) {
+        return true;
+      }
+      throw e;
+    }
+  }
+
+  /**
+   * Follows the log of a service's task until the task has ended or the service is removed. After
+   * an absence of the node, the log continues after the last line that was copied.
+   */
+  void follow(TaskRecord task, LogRequest request, TaskLogs.LogSink sink, Proposer leader)
+      throws IOException, InterruptedException {
+    LogPosition position = new LogPosition();
+    TaskLogs.LogSink newLines =
+        line -> {
+          if (position.advance(line)) {
+            sink.line(line);
+          }
+        };
+    NodeRecord node = awaitNode(task, request, leader);
+    while (node != null) {
+      try {
+        boolean ended = copyWhileUp(node, task.id(), position.rest(request), newLines, leader);
+        if (ended && !isAway(task, leader, Duration.ZERO)) {
+          return;
+        }
+      } catch (IOException e) {
+        if (!isAway(task, leader, DETECTION)) {
+          throw e;
+        }
+      }
+      node = awaitNode(task, request, leader);
+    }
+  }
+
+  /**
+   * The task's node once it is ready, or null when it, the task or the service is removed, or time
+   * is up.
+   */
+  private static @Nullable NodeRecord awaitNode(
+      TaskRecord task, LogRequest request, Proposer leader) throws InterruptedException {
+    while (true) {
+      ClusterState state = leader.state();
+      NodeRecord node = state.nodes().get(task.nodeId());
+      if (node == null || !state.services().containsKey(task.serviceId())) {
+        return null;
+      }
+      if (node.responds()) {
+        return node;
+      }
+      if (request.isOver() || !state.tasks().containsKey(task.id())) {
+        return null;
+      }
+      Thread.sleep(POLL);
+    }
+  }
+
+  /** Whether the task's node is not ready, now or within a time. */
+  private static boolean isAway(TaskRecord task, Proposer leader, Duration within)
+      throws InterruptedException {
+    long end = System.nanoTime() + within.toNanos();
+    while (true) {
+      NodeRecord node = leader.state().nodes().get(task.nodeId());
+      if (node == null || !node.responds()) {
+        return true;
+      }
+      if (System.nanoTime() - end >= 0) {
+        return false;
+      }
+      Thread.sleep(POLL);
+    }
+  }
+}

@@ -1,0 +1,65 @@
+package io.meshd.daemon.rest.network;
+
+import io.meshd.daemon.cluster.command.Ids;
+import io.meshd.daemon.cluster.control.ClusterAccess;
+import io.meshd.daemon.cluster.control.NodeRequests;
+import io.meshd.daemon.cluster.control.WhileActive;
+import io.meshd.daemon.http.Routes;
+import io.meshd.daemon.tasks.engine.Engine;
+import io.meshd.daemon.tasks.plugin.ManagedPlugin;
+import io.meshd.daemon.tasks.reconcile.NamespaceEndpoints;
+import java.time.Clock;
+
+/** The routes of networks and of the endpoints on them. */
+public final class NetworkApi {
+  private final ClusterAccess cluster;
+  private final Engine engine;
+  private final EngineNetworkMirror mirror;
+  private final LocalNetworks localNetworks;
+  private final PortSurvey survey;
+
+  public NetworkApi(
+      ClusterAccess cluster,
+      Engine engine,
+      WhileActive<HostNetworks> bridges,
+      String hostname,
+      PortSurvey survey) {
+    this.cluster = cluster;
+    this.engine = engine;
+    this.survey = survey;
+    mirror = new EngineNetworkMirror(engine);
+    localNetworks = new LocalNetworks(bridges, hostname, engine, mirror);
+  }
+
+  public void addTo(
+      Routes routes,
+      Ids ids,
+      NodeRequests nodes,
+      WhileActive<NamespaceEndpoints> endpoints,
+      WhileActive<ManagedPlugin> plugin,
+      Clock clock) {
+    NetworkRoutes networks = networks(ids);
+    networks.addTo(routes);
+    new NetworkUpdateRoutes(cluster).addTo(routes);
+    new NetworkPruneRoutes(new UnusedOverlays(cluster, mirror, networks::remove), engine, clock)
+        .addTo(routes);
+    new EndpointRoutes(cluster, ids, new EndpointInterfaces(nodes, endpoints)).addTo(routes);
+    new ContainerEndpointRoutes(cluster, ids).addTo(routes);
+    new AdoptedNetworkRoutes(cluster, ids).addTo(routes);
+    new ManagedPluginRoutes(plugin).addTo(routes);
+    survey.addTo(routes);
+  }
+
+  /** The handler that creates a network, for dry runs. */
+  public ClusterAccess.OnLeader create(Ids ids) {
+    return networks(ids)::create;
+  }
+
+  public EngineNetworkMirror mirror() {
+    return mirror;
+  }
+
+  private NetworkRoutes networks(Ids ids) {
+    return new NetworkRoutes(cluster, ids, engine, localNetworks, mirror, survey);
+  }
+}

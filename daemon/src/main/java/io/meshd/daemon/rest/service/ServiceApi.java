@@ -1,0 +1,42 @@
+package io.meshd.daemon.rest.service;
+
+import io.meshd.daemon.cluster.command.Ids;
+import io.meshd.daemon.cluster.control.ClusterAccess;
+import io.meshd.daemon.http.Routes;
+import io.meshd.daemon.rest.network.PortSurvey;
+import io.meshd.daemon.rest.request.SpecVersions;
+import io.meshd.daemon.state.PayloadKind;
+import java.security.SecureRandom;
+
+/** The routes of services and tasks, and of the secrets and configs that they use. */
+public final class ServiceApi {
+  private final RandomNames names = new RandomNames(new SecureRandom());
+  private final ClusterAccess cluster;
+  private final PortSurvey survey;
+  private final SpecVersions versions;
+
+  public ServiceApi(ClusterAccess cluster, PortSurvey survey, SpecVersions versions) {
+    this.cluster = cluster;
+    this.survey = survey;
+    this.versions = versions;
+  }
+
+  public void addTo(Routes routes, Ids ids) {
+    new ServiceRoutes(cluster, survey, versions, ids, names).addTo(routes);
+    new TaskRoutes(cluster).addTo(routes);
+    AccessRoutes.register(routes, cluster);
+    for (PayloadKind kind : PayloadKind.values()) {
+      new PayloadRoutes(cluster, ids, kind).addTo(routes);
+    }
+  }
+
+  /** The handler that creates a service, for the dry run of an import. */
+  public ClusterAccess.OnLeader createService(Ids ids) {
+    return new ServiceRoutes(cluster, survey.afterDockerSwarm(), versions, ids, names)::create;
+  }
+
+  /** The handler that creates a secret or a config, for dry runs. */
+  public ClusterAccess.OnLeader createPayload(Ids ids, PayloadKind kind) {
+    return new PayloadRoutes(cluster, ids, kind)::create;
+  }
+}

@@ -1,0 +1,285 @@
+package io.meshd.daemon.rest.service;
+
+import io.meshd.api.Paths;
+import io.meshd.api.Services;
+import io.meshd.daemon.cluster.command.Ids;
+import io.meshd.daemon.cluster.command.Proposer;
+import io.meshd.daemon.cluster.control.ClusterAccess;
+import io.meshd.daemon.http.ApiException;
+import io.meshd.daemon.http.Exchange;
+import io.meshd.daemon.http.Routes;
+import io.meshd.daemon.rest.network.OlderManagers;
+import io.meshd.daemon.rest.network.PortSurvey;
+import io.meshd.daemon.rest.request.Filters;
+import io.meshd.daemon.rest.request.LabelSettings;
+import io.meshd.daemon.rest.request.Lookup;
+import io.meshd.daemon.rest.request.RequestFields;
+import io.meshd.daemon.rest.request.SpecVersions;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.Outcome;
+import io.meshd.daemon.state.RegistryAuth;
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.TaskRecord;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** {@code /services}, except their logs. */
+final class ServiceRoutes {
+  private static final Set<String> FILTERS = Set.of("id", "name", "label", "mode", "runtime");
+
+  private static final Set<String> MODES =
+      Set.of("replicated", "global", "replicated-job", "global-job");
+
+  private final ClusterAccess cluster;
+  private final PortSurvey survey;
+  private final SpecVersions versions;
+  private final Ids ids;
+  private final RandomNames names;
+
+  ServiceRoutes(
+      ClusterAccess cluster, PortSurvey survey, SpecVersions versions, Ids ids, RandomNames names) {
+    this.cluster = cluster;
+    this.survey = survey;
+    this.versions = versions;
+    this.ids = ids;
+    this.names = names;
+  }
+
+  void addTo(Routes routes) {
+    cluster.add(routes, "GET", Paths.SERVICES, this::list);
+    cluster.add(routes, "GET", Paths.SERVICES + "/{id}", this::inspect);
+    addChange(routes, "/create", _ -> null, this::create);
+    addChange(routes, "/{id}/update", exchange -> exchange.param("id"), this::update);
+    cluster.add(routes, "DELETE", Paths.SERVICES + "/{id}", this::remove);
+  }
+
+  /** Adds a call with a spec, which this node checks before an older leader can get it. */
+  private void addChange(
+      Routes routes,
+      String path,
+      Function<Exchange, @Nullable String> service,
+      ClusterAccess.OnLeader handler) {
+    routes.add(
+        Routes.Access.LOCAL_AND_NODES,
+        "POST",
+        Paths.SERVICES + path,
+        exchange -> {
+          if (cluster.control().localStatus().manager()) {
+            OlderManagers.checkService(
+                exchange, service.apply(exchange), cluster.control().state());
+          }
+          cluster.onManager(exchange, handler, ClusterAccess.WORKER);
+        });
+  }
+
+  private void list(Exchange exchange, Proposer proposer) {
+    Filters filters = Filters.of(exchange, FILTERS);
+    for (String mode : filters.get("mode")) {
+      if (!MODES.contains(mode)) {
+        throw new ApiException(400, "Invalid mode filter: '" + mode + "'");
+      }
+    }
+    ClusterState state = versions.read(proposer.state());
+    boolean status = exchange.flag("status");
+    Map<String, List<TaskRecord>> tasks =
+        status
+            ? state.tasks().values().stream().collect(Collectors.groupingBy(TaskRecord::serviceId))
+            : Map.of();
+    Map<String, String> problems = cluster.control().schedulingProblems();
+    List<Services.Service> services =
+        state.services().values().stream()
+            .filter(service -> matches(service, filters))
+            .sorted(Comparator.comparing(ServiceRecord::createdAt))
+            .map(
+                service ->
+                    status
+                        ? ServiceView.withStatus(
+                            service, tasks.getOrDefault(service.id(), List.of()), state, problems)
+                        : ServiceView.of(service, false, state, problems))
+            .toList();
+    exchange.respond(200, services);
+  }
+
+  private static boolean matches(ServiceRecord service, Filters filters) {
+    return filters.any("id", service.id()::startsWith)
+        && filters.any("name", service.name()::startsWith)
+        && filters.any("mode", ServiceSpecs.mode(service.spec())::equals)
+        && filters.any("runtime", runtime -> runs(service.spec(), runtime))
+        && filters.swarmLabels("label", service.spec().labels());
+  }
+
+  /** Processes are found as containers too, as Docker's clients know no others. */
+  private static boolean runs(Services.ServiceSpec spec, String runtime) {
+    return runtime.equals("container")
+        || (runtime.equals(Services.TaskSpec.PROCESS) && !ServiceSpecs.container(spec));
+  }
+
+  private void inspect(Exchange exchange, Proposer proposer) {
+    ClusterState state = versions.read(proposer.state());
+    ServiceRecord service = Lookup.service(state, exchange.param("id"));
+    exchange.respond(
+        200,
+        ServiceView.of(
+            service,
+            exchange.flag("insertDefaults"),
+            state,
+            cluster.control().schedulingProblems()));
+  }
+
+  void create(Exchange exchange, Proposer proposer) throws InterruptedException {
+    RequestFields fields = new RequestFields();
+    Services.ServiceSpec spec =
+        ServiceBody.created(exchange, fields, names.next(), proposer.state());
+    requireName(spec.name(), proposer.state());
+    requireEngine(spec, proposer.state());
+    survey.refuseTaken(spec, List.of(), proposer.state());
+    RegistryAuth auth = RegistryAuthHeader.of(exchange);
+    String id =
+        ClusterAccess.propose(
+            proposer,
+            new Command.CreateService(cluster.now(), ids.next(), spec, forImage(spec, auth)));
+    List<String> warnings = new ArrayList<>(fields.warnings());
+    warnings.addAll(PlacementWarnings.of(spec, proposer.state()));
+    exchange.respond(201, new Services.CreateResponse(id, warnings.isEmpty() ? null : warnings));
+  }
+
+  /** Drops registry credentials of a process: it has no image. */
+  private static @Nullable RegistryAuth forImage(
+      Services.ServiceSpec spec, @Nullable RegistryAuth auth) {
+    return ServiceSpecs.container(spec) ? auth : null;
+  }
+
+  /**
+   * Refuses a name that differs from another service's only in case, as DNS ignores case. The state
+   * allows such names, which older clusters may have, and itself refuses only an equal name.
+   */
+  private static void requireName(String name, ClusterState state) {
+    for (ServiceRecord service : state.services().values()) {
+      if (service.name().equalsIgnoreCase(name) && !service.name().equals(name)) {
+        throw refused(
+            Outcome.Reason.ALREADY_EXISTS,
+            "name conflicts with an existing object: service %s already exists"
+                .formatted(service.name()));
+      }
+    }
+  }
+
+  private static ApiException refused(Outcome.Reason reason, String message) {
+    return ClusterAccess.error(new Outcome.Refused(reason, message), true);
+  }
+
+  /** Refuses a container service when no node has a Docker Engine. */
+  private static void requireEngine(Services.ServiceSpec spec, ClusterState state) {
+    if (ServiceSpecs.container(spec)
+        && state.nodes().values().stream().noneMatch(NodeRecord::runsContainers)) {
+      throw refused(
+          Outcome.Reason.FAILED_PRECONDITION,
+          "no node of this swarm has a Docker Engine, which is required to run an image: start"
+              + " one, or use --runtime process with a command");
+    }
+  }
+
+  private void update(Exchange exchange, Proposer proposer) throws InterruptedException {
+    long version = ClusterAccess.version(exchange, "service");
+    ServiceRecord service = Lookup.service(proposer.state(), exchange.param("id"));
+    String rollback = exchange.query("rollback");
+    Services.ServiceSpec spec;
+    Services.ServiceSpec previous = service.rollbackSpec();
+    String why = null;
+    RegistryAuth auth = null;
+    RequestFields fields = new RequestFields();
+    if (rollback == null || rollback.isEmpty() || rollback.equals("none")) {
+      spec = ServiceBody.updated(exchange, fields, service, proposer.state());
+      auth = forImage(spec, registryAuth(exchange, service));
+    } else if (!rollback.equals("previous")) {
+      throw new ApiException(400, "unrecognized rollback option " + rollback);
+    } else if (previous == null) {
+      throw refused(
+          Outcome.Reason.FAILED_PRECONDITION,
+          "service %s does not have a previous spec".formatted(service.id()));
+    } else {
+      // The previous spec may have labels that an earlier meshd stored without reading them.
+      spec =
+          ServiceEdit.of(
+              LabelSettings.apply(previous, previous, fields::warn), previous, proposer.state());
+      why = Command.UpdateService.BY_USER;
+    }
+    // Existing containers wait for an Engine that is down; a process would be replaced by nothing.
+    if (!ServiceSpecs.container(service.spec())) {
+      requireEngine(spec, proposer.state());
+    }
+    survey.refuseTaken(spec, service.ports(), proposer.state());
+    String rolledBack = why;
+    RegistryAuth credentials = auth;
+    versions.propose(
+        proposer,
+        service.id(),
+        version,
+        state -> Lookup.service(state, service.id()).version(),
+        newest ->
+            new Command.UpdateService(
+                cluster.now(), service.id(), newest, spec, rolledBack, credentials));
+    List<String> warnings = new ArrayList<>(fields.warnings());
+    warnings.addAll(PlacementWarnings.of(spec, proposer.state()));
+    warnings.addAll(warnings(service, proposer.state()));
+    exchange.respond(200, new Services.UpdateResponse(warnings.isEmpty() ? null : warnings));
+  }
+
+  /** The new registry credentials, or null to keep the present ones. */
+  private static @Nullable RegistryAuth registryAuth(Exchange exchange, ServiceRecord service) {
+    RegistryAuth sent = RegistryAuthHeader.of(exchange);
+    if (sent != null) {
+      return sent;
+    }
+    String from = exchange.query("registryAuthFrom");
+    return switch (from == null ? "" : from) {
+      case "", "spec" -> null;
+      case "previous-spec" -> {
+        if (service.rollbackSpec() == null) {
+          throw new ApiException(400, "service does not have a previous spec");
+        }
+        yield service.previousRegistryAuth() == null
+            ? RegistryAuth.NONE
+            : service.previousRegistryAuth();
+      }
+      default -> throw new ApiException(400, "unsupported registryAuthFrom value");
+    };
+  }
+
+  /** Warns that all tasks are replaced for a published port, which Swarm's users do not expect. */
+  private static List<String> warnings(ServiceRecord old, ClusterState state) {
+    ServiceRecord now = state.services().get(old.id());
+    boolean unexpected =
+        now != null
+            && now.jobStatus() == null
+            && ServiceSpecs.networks(now.spec()).isEmpty()
+            && now.specVersion() != old.specVersion()
+            && now.spec().taskTemplate().equals(old.spec().taskTemplate())
+            && now.ports().stream()
+                .filter(ServiceSpecs::host)
+                .toList()
+                .equals(old.ports().stream().filter(ServiceSpecs::host).toList());
+    return unexpected
+        ? List.of(
+            "the tasks of service "
+                + old.name()
+                + " are not on a network that a published port can reach: a rolling update"
+                + " replaces them with tasks on the ingress network")
+        : List.of();
+  }
+
+  private void remove(Exchange exchange, Proposer proposer) {
+    ServiceRecord service = Lookup.service(proposer.state(), exchange.param("id"));
+    ClusterAccess.propose(proposer, new Command.RemoveService(cluster.now(), service.id()));
+    exchange.respond(200, null);
+  }
+}

@@ -1,0 +1,181 @@
+package io.meshd.daemon.rest.service;
+
+import io.meshd.api.Services;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NetworkRecord;
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.TaskState;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Converts a service to JSON, with Swarm's defaults (swarmkit api/defaults/service.go). */
+final class ServiceView {
+  private static final long SECOND = 1_000_000_000L;
+
+  private ServiceView() {}
+
+  /** {@code problems}: the scheduler's, by service ID; the empty ID stands for all services. */
+  static Services.Service of(
+      ServiceRecord service,
+      boolean insertDefaults,
+      ClusterState state,
+      Map<String, String> problems) {
+    return view(service, insertDefaults, null, state, problems);
+  }
+
+  /** {@code tasks}: all of the service's. */
+  static Services.Service withStatus(
+      ServiceRecord service,
+      List<TaskRecord> tasks,
+      ClusterState state,
+      Map<String, String> problems) {
+    return view(service, false, status(service, tasks), state, problems);
+  }
+
+  private static Services.Service view(
+      ServiceRecord service,
+      boolean insertDefaults,
+      Services.@Nullable ServiceStatus status,
+      ClusterState state,
+      Map<String, String> problems) {
+    Services.ServiceSpec spec = completed(service.spec());
+    Services.ServiceSpec previous = service.rollbackSpec();
+    return new Services.Service(
+        service.id(),
+        new Services.Version(service.version()),
+        service.createdAt(),
+        service.updatedAt(),
+        insertDefaults ? withDefaults(spec) : spec,
+        previous == null ? null : completed(previous),
+        new Services.ServiceEndpoint(
+            spec.endpointSpec(),
+            service.ports().isEmpty() ? null : service.ports(),
+            service.ownVirtualIps().isEmpty() ? null : service.ownVirtualIps(),
+            ipv6VirtualIps(service, state)),
+        service.updateStatus(),
+        status,
+        service.jobStatus(),
+        problems.getOrDefault(service.id(), problems.get("")));
+  }
+
+  /** The virtual IPs on networks with IPv6, or null. Docker's clients expect one per network. */
+  private static @Nullable List<Services.VirtualIp> ipv6VirtualIps(
+      ServiceRecord service, ClusterState state) {
+    List<Services.VirtualIp> all = new ArrayList<>();
+    for (Services.VirtualIp vip : service.ownVirtualIps()) {
+      NetworkRecord network = state.networks().get(vip.networkId());
+      String address = vip.addr().substring(0, vip.addr().indexOf('/'));
+      String ipv6 = network == null ? null : network.ipv6WithPrefix(address);
+      if (ipv6 != null) {
+        all.add(new Services.VirtualIp(vip.networkId(), ipv6));
+      }
+    }
+    return all.isEmpty() ? null : all;
+  }
+
+  /** Fills in the fields that Docker's responses always have. */
+  private static Services.ServiceSpec completed(Services.ServiceSpec spec) {
+    Services.EndpointSpec endpoint = spec.endpointSpec();
+    return new Services.ServiceSpec(
+        spec.name(),
+        spec.labels() == null ? Map.of() : spec.labels(),
+        ProcessImage.toImage(spec.taskTemplate()),
+        spec.mode() == null
+            ? new Services.ServiceMode(new Services.Replicated(1L), null)
+            : spec.mode(),
+        completed(spec.updateConfig()),
+        completed(spec.rollbackConfig()),
+        spec.networks(),
+        endpoint == null || endpoint.mode() == null
+            ? new Services.EndpointSpec("vip", endpoint == null ? null : endpoint.ports())
+            : endpoint);
+  }
+
+  private static Services.@Nullable UpdateConfig completed(Services.@Nullable UpdateConfig config) {
+    return config == null
+        ? null
+        : new Services.UpdateConfig(
+            Objects.requireNonNullElse(config.parallelism(), 1L),
+            config.delay(),
+            orElse(config.failureAction(), "pause"),
+            config.monitor(),
+            Objects.requireNonNullElse(config.maxFailureRatio(), 0.0),
+            orElse(config.order(), "stop-first"));
+  }
+
+  private static Services.ServiceStatus status(ServiceRecord service, List<TaskRecord> all) {
+    List<TaskRecord> tasks =
+        all.stream()
+            .filter(task -> Objects.equals(task.jobIteration(), service.jobIteration()))
+            .toList();
+    long running = tasks.stream().filter(TaskRecord::running).count();
+    long toRun =
+        tasks.stream()
+            .filter(task -> task.desiredState().compareTo(TaskState.RUNNING) <= 0)
+            .filter(task -> !completed(task))
+            .count();
+    long desired =
+        switch (ServiceSpecs.mode(service.spec())) {
+          case "replicated" -> ServiceSpecs.replicas(service.spec());
+          case "replicated-job" -> ServiceSpecs.maxConcurrent(service.spec());
+          default -> toRun;
+        };
+    return new Services.ServiceStatus(
+        running, desired, tasks.stream().filter(ServiceView::completed).count());
+  }
+
+  private static boolean completed(TaskRecord task) {
+    return task.jobIteration() != null && task.status().state() == TaskState.COMPLETE;
+  }
+
+  /** Fills in Swarm's defaults for what a {@link #completed} spec leaves out. */
+  private static Services.ServiceSpec withDefaults(Services.ServiceSpec spec) {
+    Services.TaskSpec task = spec.taskTemplate();
+    Services.ContainerSpec container = task.containerSpec();
+    Services.RestartPolicy restart = task.restartPolicy();
+    return new Services.ServiceSpec(
+        spec.name(),
+        spec.labels(),
+        task.with(
+                container.withStopGracePeriod(
+                    Objects.requireNonNullElse(container.stopGracePeriod(), 10 * SECOND)),
+                task.runtime())
+            .withRestartPolicy(
+                restart == null
+                    ? new Services.RestartPolicy("any", 5 * SECOND, 0L, null)
+                    : new Services.RestartPolicy(
+                        restart.condition(),
+                        Objects.requireNonNullElse(restart.delay(), 5 * SECOND),
+                        restart.maxAttempts(),
+                        restart.window())),
+        spec.mode(),
+        ServiceSpecs.job(spec) ? null : withDefaults(spec.updateConfig()),
+        ServiceSpecs.job(spec) ? null : withDefaults(spec.rollbackConfig()),
+        spec.networks(),
+        spec.endpointSpec());
+  }
+
+  /** The default for a value that Docker's clients left out or sent empty. */
+  static String orElse(@Nullable String word, String otherwise) {
+    return word == null || word.isEmpty() ? otherwise : word;
+  }
+
+  private static Services.UpdateConfig withDefaults(Services.@Nullable UpdateConfig config) {
+    if (config == null) {
+      return new Services.UpdateConfig(1L, null, "pause", 5 * SECOND, 0.0, "stop-first");
+    }
+    Long monitor = config.monitor();
+    return new Services.UpdateConfig(
+        config.parallelism(),
+        config.delay(),
+        config.failureAction(),
+        monitor == null || monitor == 0 ? 5 * SECOND : monitor,
+        config.maxFailureRatio(),
+        config.order());
+  }
+}

@@ -1,0 +1,136 @@
+package io.meshd.daemon.rest.swarm;
+
+import io.meshd.api.Nodes;
+import io.meshd.api.Paths;
+import io.meshd.daemon.cluster.command.Proposer;
+import io.meshd.daemon.cluster.control.ClusterAccess;
+import io.meshd.daemon.cluster.control.Managers;
+import io.meshd.daemon.cluster.control.SwarmControl;
+import io.meshd.daemon.http.Exchange;
+import io.meshd.daemon.http.Routes;
+import io.meshd.daemon.rest.request.Filters;
+import io.meshd.daemon.rest.request.Lookup;
+import io.meshd.daemon.rest.request.RequestFields;
+import io.meshd.daemon.rest.request.SpecVersions;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.Outcome;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+
+/** {@code /nodes}. */
+public final class NodeRoutes {
+  private static final Set<String> FILTERS =
+      Set.of("id", "name", "role", "membership", "node.label", "label");
+
+  private final ClusterAccess cluster;
+  private final SpecVersions versions;
+
+  public NodeRoutes(ClusterAccess cluster, SpecVersions versions) {
+    this.cluster = cluster;
+    this.versions = versions;
+  }
+
+  public void addTo(Routes routes) {
+    cluster.add(routes, "GET", Paths.NODES, this::list);
+    cluster.add(routes, "GET", Paths.NODES + "/{id}", this::inspect);
+    cluster.add(routes, "POST", Paths.NODES + "/{id}/update", this::update);
+    cluster.add(routes, "DELETE", Paths.NODES + "/{id}", this::remove);
+  }
+
+  private void list(Exchange exchange, Proposer proposer) {
+    Filters filters = Filters.of(exchange, FILTERS);
+    Set<String> roles = filters.words("role", Set.of("worker", "manager"));
+    // Every node of the state is a member.
+    Set<String> memberships = filters.words("membership", Set.of("accepted", "pending"));
+    boolean members = memberships.isEmpty() || memberships.contains("accepted");
+    SwarmControl control = cluster.control();
+    Managers managers = control.managers();
+    String leader = control.leaderAddress();
+    List<Nodes.Node> nodes =
+        versions.read(proposer.state()).nodes().values().stream()
+            .filter(node -> members && (roles.isEmpty() || roles.contains(node.spec().role())))
+            .filter(node -> matches(node, filters))
+            .sorted(Comparator.comparing(NodeRecord::createdAt).thenComparing(NodeRecord::id))
+            .map(node -> NodeView.of(node, managers, leader))
+            .toList();
+    exchange.respond(200, nodes);
+  }
+
+  private static boolean matches(NodeRecord node, Filters filters) {
+    return filters.any("id", node.id()::startsWith)
+        && filters.any("name", node.hostname()::startsWith)
+        && filters.swarmLabels("node.label", node.spec().labels())
+        && filters.swarmLabels("label", node.description().engine().labels());
+  }
+
+  private void inspect(Exchange exchange, Proposer proposer) {
+    NodeRecord node = Lookup.node(versions.read(proposer.state()), exchange.param("id"));
+    exchange.respond(
+        200, NodeView.of(node, cluster.control().managers(), cluster.control().leaderAddress()));
+  }
+
+  private void update(Exchange exchange, Proposer proposer) {
+    long version = ClusterAccess.version(exchange, "node");
+    Nodes.NodeSpec spec = inLowerCase(RequestFields.readAndLog(exchange, Nodes.NodeSpec.class));
+    NodeRecord node = Lookup.node(proposer.state(), exchange.param("id"));
+    Managers managers = cluster.control().managers();
+    if (node.manager()
+        && "worker".equals(spec.role())
+        && managers != null
+        && managers.isMember(node.id())
+        && hasOtherManager(proposer.state(), node)
+        && !managers.canLose(node.id())) {
+      // swarmkit manager/controlapi/node.go
+      throw ClusterAccess.error(
+          new Outcome.Refused(
+              Outcome.Reason.FAILED_PRECONDITION,
+              "can't remove member from the raft: this would result in a loss of quorum"),
+          true);
+    }
+    versions.propose(
+        proposer,
+        node.id(),
+        version,
+        state -> Lookup.node(state, node.id()).version(),
+        newest -> new Command.UpdateNodeSpec(cluster.now(), node.id(), newest, spec));
+    exchange.respond(200, null);
+  }
+
+  /** Whether there is another manager; it may not have joined the log yet. */
+  private static boolean hasOtherManager(ClusterState state, NodeRecord node) {
+    return state.nodes().values().stream()
+        .anyMatch(other -> other.manager() && !other.id().equals(node.id()));
+  }
+
+  /** Swarm accepts role and availability in any case (moby daemon/cluster/convert/node.go). */
+  private static Nodes.NodeSpec inLowerCase(Nodes.NodeSpec spec) {
+    return new Nodes.NodeSpec(
+        spec.name(),
+        spec.labels(),
+        spec.role().toLowerCase(Locale.ROOT),
+        spec.availability().toLowerCase(Locale.ROOT));
+  }
+
+  private void remove(Exchange exchange, Proposer proposer) {
+    NodeRecord node = Lookup.node(proposer.state(), exchange.param("id"));
+    Managers managers = cluster.control().managers();
+    if (!node.manager() && managers != null && managers.isMember(node.id())) {
+      // The node is demoted, but not yet removed from the log.
+      throw ClusterAccess.error(
+          new Outcome.Refused(
+              Outcome.Reason.FAILED_PRECONDITION,
+              "node "
+                  + node.id()
+                  + " is a cluster manager and is a member of the raft cluster."
+                  + " It must be demoted to worker before removal"),
+          true);
+    }
+    ClusterAccess.propose(
+        proposer, new Command.RemoveNode(cluster.now(), node.id(), exchange.flag("force")));
+    exchange.respond(200, null);
+  }
+}
