@@ -9,6 +9,7 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyP
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.tngtech.archunit.core.domain.JavaClass;
@@ -27,168 +28,19 @@ import io.meshd.ipam.Mac;
 import java.io.File;
 import java.net.Socket;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks the dependencies between the daemon's packages, which docs/ARCHITECTURE.md lists. */
+/** Checks the dependencies between the daemon's packages, which docs/ARCHITECTURE.md describes. */
 class PackageArrowsTest {
   private static final String ROOT = "io.meshd.daemon";
-
-  /** Each package with those that it may use. The root package may use all, and none may use it. */
-  private static final Map<String, Set<String>> ARROWS =
-      Map.ofEntries(
-          Map.entry(
-              "rest",
-              Set.of(
-                  "command",
-                  "control",
-                  "control.certs",
-                  "docker.engine",
-                  "http",
-                  "observe.access",
-                  "reconcile",
-                  "state",
-                  "tasks",
-                  "tasks.process")),
-          Map.entry(
-              "observe.doctor",
-              Set.of(
-                  "command",
-                  "config",
-                  "control",
-                  "control.certs",
-                  "docker.engine",
-                  "floating",
-                  "forwarding",
-                  "host.firewall",
-                  "host.linux",
-                  "http",
-                  "ingress",
-                  "observe.access",
-                  "state")),
-          Map.entry("observe.access", Set.of("forwarding", "ingress", "state")),
-          Map.entry(
-              "observe.metrics",
-              Set.of("command", "http", "ingress", "raft", "reconcile", "state")),
-          Map.entry(
-              "observe.overview",
-              Set.of("control", "floating", "http", "ingress", "observe.access", "state")),
-          Map.entry("observe.page", Set.of("host.disk", "http")),
-          Map.entry(
-              "observe.trace",
-              Set.of(
-                  "command",
-                  "control",
-                  "dns",
-                  "floating",
-                  "forwarding",
-                  "host.firewall",
-                  "host.linux",
-                  "http",
-                  "ingress",
-                  "state")),
-          Map.entry(
-              "observe.traffic",
-              Set.of(
-                  "command",
-                  "control",
-                  "forwarding",
-                  "host.linux",
-                  "http",
-                  "ingress",
-                  "observe.trace",
-                  "state")),
-          Map.entry(
-              "docker.containers",
-              Set.of("docker.engine", "docker.plugin", "host.disk", "host.linux", "http", "tasks")),
-          Map.entry(
-              "docker.plugin",
-              Set.of(
-                  "dns",
-                  "docker.engine",
-                  "host.disk",
-                  "host.linux",
-                  "http",
-                  "reconcile",
-                  "state",
-                  "state.view")),
-          Map.entry("docker.engine", Set.of("http")),
-          Map.entry(
-              "membership",
-              Set.of(
-                  "backup",
-                  "command",
-                  "config",
-                  "host.disk",
-                  "control",
-                  "control.certs",
-                  "control.join",
-                  "control.watch",
-                  "http",
-                  "observe.metrics",
-                  "orchestrate",
-                  "raft",
-                  "raft.transport",
-                  "reconcile",
-                  "security",
-                  "state")),
-          Map.entry("config", Set.of("host.linux", "host.systemd", "http", "peers")),
-          Map.entry(
-              "control.join",
-              Set.of("command", "control", "control.certs", "http", "security", "state")),
-          Map.entry("control.certs", Set.of("command", "control", "http", "security", "state")),
-          Map.entry(
-              "control.watch",
-              Set.of("command", "control", "host.disk", "http", "state", "state.view")),
-          Map.entry("control", Set.of("command", "http", "security", "state", "state.view")),
-          Map.entry("orchestrate", Set.of("command", "state", "state.view")),
-          Map.entry("backup", Set.of("host.disk", "security", "state")),
-          Map.entry("command", Set.of("http", "raft", "state")),
-          Map.entry(
-              "reconcile",
-              Set.of(
-                  "forwarding",
-                  "host",
-                  "host.disk",
-                  "host.firewall",
-                  "host.linux",
-                  "peers",
-                  "state",
-                  "state.view",
-                  "tasks")),
-          Map.entry(
-              "forwarding",
-              Set.of(
-                  "host",
-                  "host.disk",
-                  "host.firewall",
-                  "host.linux",
-                  "ingress",
-                  "peers",
-                  "state",
-                  "state.view")),
-          Map.entry("floating", Set.of("host.firewall", "host.linux", "ingress", "peers", "state")),
-          Map.entry("peers", Set.of("security", "state", "state.view")),
-          Map.entry("state.view", Set.of("state")),
-          Map.entry("state", Set.of("raft")),
-          Map.entry("raft.transport", Set.of("raft", "security")),
-          Map.entry("raft", Set.of("host.disk")),
-          Map.entry("tasks.process", Set.of("host.disk", "host.firewall", "host.linux", "tasks")),
-          Map.entry("tasks", Set.of("host.disk", "host.linux")),
-          Map.entry("ingress", Set.of("host.epoll", "host.linux")),
-          Map.entry("dns", Set.of("host.firewall", "host.linux", "state", "state.view")),
-          Map.entry("security", Set.of("host.disk")),
-          Map.entry("http", Set.of("host.epoll")),
-          Map.entry("host", Set.of("host.firewall", "host.linux")),
-          Map.entry("host.firewall", Set.of("host.disk", "host.linux")),
-          Map.entry("host.linux", Set.of("host.disk")),
-          Map.entry("host.disk", Set.of()),
-          Map.entry("host.epoll", Set.of()),
-          Map.entry("host.systemd", Set.of()));
 
   private static final JavaClasses CLASSES =
       new ClassFileImporter()
@@ -196,37 +48,139 @@ class PackageArrowsTest {
           .importPackages("io.meshd");
 
   @Test
+  void trafficNeedsNoManagerTaskOrApi() {
+    neverUses("network", "cluster", "raft", "tasks", "http");
+  }
+
+  @Test
+  void tasksNeedNoManager() {
+    neverUses("tasks", "cluster", "raft");
+  }
+
+  @Test
+  void clusterKnowsNeitherTrafficNorTasks() {
+    neverUses("cluster", "network", "tasks");
+  }
+
+  private static void neverUses(String part, String... others) {
+    noClasses()
+        .that()
+        .resideInAPackage(ROOT + "." + part + "..")
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage(
+            Stream.of(others).map(other -> ROOT + "." + other + "..").toArray(String[]::new))
+        .check(CLASSES);
+  }
+
+  /**
+   * Each package with those that it may use; {@code host..} includes the packages below it. {@code
+   * Meshd} and {@code node} may use all, and none may use them.
+   */
+  private static final String ARROWS =
+      """
+      cluster.backup:     host.. security state
+      cluster.certs:      cluster.command cluster.control http security state
+      cluster.command:    http raft state
+      cluster.control:    cluster.command http security state state.view
+      cluster.join:       cluster.certs cluster.command cluster.control http security state
+      cluster.orchestrate: cluster.command state state.view
+      cluster.watch:      cluster.command cluster.control host.. http state state.view
+      host:               host.firewall host.link host.linux
+      host.disk:
+      host.epoll:
+      host.firewall:      host.disk host.link host.linux host.socket
+      host.link:          host.disk host.linux
+      host.linux:
+      host.log:           host.systemd
+      host.socket:        host.disk host.link host.linux
+      host.systemd:
+      http:               host..
+      network.dns:        host.. state state.view
+      network.floating:   host.. network.ingress network.peers state
+      network.forwarding: host.. network.ingress network.peers state state.view
+      network.ingress:    host..
+      network.peers:      security state state.view
+      node.config:        host.. http network.peers
+      node.role:          cluster.backup cluster.certs cluster.command cluster.control cluster.join
+                          cluster.orchestrate cluster.watch host.. http node.config observe.metrics
+                          raft raft.transport security state tasks.reconcile
+      observe.access:     network.forwarding network.ingress state
+      observe.dashboard:  host.. http
+      observe.doctor:     cluster.certs cluster.command cluster.control host.. http network.floating
+                          network.forwarding network.ingress observe.access state tasks.engine
+      observe.metrics:    cluster.command http network.ingress raft state tasks.reconcile
+      observe.overview:   cluster.control http network.floating network.ingress observe.access state
+      observe.trace:      cluster.command cluster.control host.. http network.dns network.floating
+                          network.forwarding network.ingress state
+      observe.traffic:    cluster.command cluster.control host.. http network.forwarding
+                          network.ingress observe.trace state
+      raft:               host..
+      raft.transport:     raft security
+      rest:               cluster.command cluster.control http rest.container rest.logs rest.network
+                          rest.request rest.service rest.swarm rest.system state tasks.engine
+                          tasks.plugin tasks.process tasks.reconcile tasks.runtime
+      rest.container:     cluster.command cluster.control http rest.logs rest.network rest.request
+                          rest.service state tasks.engine tasks.process tasks.runtime
+      rest.logs:          cluster.command cluster.control http rest.request state tasks.runtime
+      rest.network:       cluster.command cluster.control http rest.request state tasks.engine
+                          tasks.plugin tasks.reconcile
+      rest.request:       cluster.command cluster.control http state
+      rest.service:       cluster.command cluster.control http observe.access rest.network
+                          rest.request state
+      rest.swarm:         cluster.certs cluster.command cluster.control http rest.request state
+      rest.system:        cluster.control http rest.container rest.network rest.request rest.service
+                          rest.swarm state tasks.engine tasks.process
+      security:           host..
+      state:              raft
+      state.view:         state
+      tasks.container:    host.. http tasks.engine tasks.plugin tasks.runtime
+      tasks.engine:       http
+      tasks.plugin:       host.. http network.dns state state.view tasks.engine tasks.reconcile
+      tasks.process:      host.. tasks.runtime
+      tasks.reconcile:    host.. network.forwarding network.peers state state.view tasks.runtime
+      tasks.runtime:      host..
+      """;
+
+  private static Map<String, List<String>> arrows() {
+    Map<String, List<String>> arrows = new TreeMap<>();
+    for (String row : ARROWS.split("\n(?=\\S)", -1)) {
+      List<String> words = List.of(row.strip().split("[:\\s]+", 0));
+      arrows.put(words.getFirst(), words.stream().map(word -> ROOT + "." + word).toList());
+    }
+    return arrows;
+  }
+
+  @Test
   void packagesUseOnlyAllowedPackages() {
-    ARROWS.forEach(
-        (name, known) -> {
-          String[] forbidden =
-              ARROWS.keySet().stream()
-                  .filter(other -> !other.equals(name) && !known.contains(other))
-                  .map(other -> ROOT + "." + other)
-                  .toArray(String[]::new);
-          noClasses()
-              .that()
-              .resideInAPackage(ROOT + "." + name)
-              .should()
-              .dependOnClassesThat()
-              .resideInAnyPackage(forbidden)
-              .orShould()
-              .dependOnClassesThat()
-              .resideInAPackage(ROOT)
-              .allowEmptyShould(true)
-              .check(CLASSES);
-        });
+    arrows()
+        .forEach(
+            (name, allowed) ->
+                noClasses()
+                    .that()
+                    .resideInAPackage(ROOT + "." + name)
+                    .should()
+                    .dependOnClassesThat(
+                        resideInAPackage(ROOT + "..")
+                            .and(not(resideInAnyPackage(allowed.toArray(String[]::new)))))
+                    .check(CLASSES));
   }
 
   @Test
   void tableListsEveryPackage() {
     Set<String> found =
         CLASSES.stream()
+            .filter(type -> !type.getSimpleName().equals("package-info"))
             .map(JavaClass::getPackageName)
-            .filter(name -> name.startsWith(ROOT + "."))
+            .filter(name -> name.startsWith(ROOT + ".") && !name.equals(ROOT + ".node"))
             .map(name -> name.substring(ROOT.length() + 1))
             .collect(Collectors.toCollection(TreeSet::new));
-    assertEquals(new TreeSet<>(ARROWS.keySet()), found);
+    assertEquals(arrows().keySet(), found);
+  }
+
+  @Test
+  void packagesHaveNoCycles() {
+    slices().matching(ROOT + ".(**)").should().beFreeOfCycles().check(CLASSES);
   }
 
   @Test
@@ -266,11 +220,11 @@ class PackageArrowsTest {
 
   /** Everybody may use single addresses and blocks of them; only pools assign addresses. */
   @Test
-  void onlyStateTasksAndLinuxAssignAddresses() {
+  void onlyStateProcessTasksAndBridgesAssignAddresses() {
     noClasses()
         .that()
         .resideOutsideOfPackages(
-            ROOT + ".state..", ROOT + ".tasks..", ROOT + ".host.linux..", "io.meshd.ipam..")
+            ROOT + ".state..", ROOT + ".tasks.process", ROOT + ".host.link", "io.meshd.ipam..")
         .should()
         .dependOnClassesThat(
             resideInAPackage("io.meshd.ipam..")
@@ -296,9 +250,9 @@ class PackageArrowsTest {
     noClasses()
         .that()
         .resideOutsideOfPackages(
-            ROOT,
-            ROOT + ".forwarding..",
-            ROOT + ".reconcile..",
+            ROOT + ".node",
+            ROOT + ".network.forwarding",
+            ROOT + ".tasks.reconcile",
             ROOT + ".observe..",
             "io.meshd.dataplane..")
         .should()
