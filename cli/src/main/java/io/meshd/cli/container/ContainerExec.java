@@ -15,7 +15,6 @@ import io.meshd.cli.http.FrameReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -133,12 +132,8 @@ public final class ContainerExec extends CliCommand {
     Thread thread =
         new Thread(
             () -> {
-              byte[] buffer = new byte[8192];
               try {
-                for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
-                  answer.wire().write(ByteBuffer.wrap(buffer, 0, count));
-                }
-                answer.wire().endOutput();
+                answer.send(in);
               } catch (IOException e) {
                 // The command ended first; its output says why.
               }

@@ -1,12 +1,12 @@
 package io.meshd.testcluster.bench;
 
 import io.meshd.api.http.HttpAnswer;
+import io.meshd.api.http.RequestHead;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
-import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
@@ -29,20 +29,16 @@ final class KeptConnection {
   /** Returns the body of the answer, whose status must be less than 300. */
   byte[] call(String method, String path, byte @Nullable [] body) throws IOException {
     byte[] content = body == null ? new byte[0] : body;
-    String head =
-        method
-            + " "
-            + path
-            + " HTTP/1.1\r\nHost: localhost\r\nUser-Agent: bench\r\nContent-Type: application/json\r\n"
-            + "Content-Length: "
-            + content.length
-            + "\r\n\r\n";
+    RequestHead head =
+        new RequestHead(method, path)
+            .header("Host", "localhost")
+            .header("User-Agent", "bench")
+            .header("Content-Type", "application/json")
+            .header("Content-Length", content.length);
     HttpAnswer answer;
     byte[] answered;
     try {
-      SocketChannel open = open();
-      write(open, head.getBytes(StandardCharsets.US_ASCII));
-      write(open, content);
+      head.send(Channels.newOutputStream(open()), StandardCharsets.US_ASCII, content);
       answer = HttpAnswer.read(in, false);
       answered = answer.body().readAllBytes();
     } catch (IOException e) {
@@ -65,13 +61,6 @@ final class KeptConnection {
       in = new BufferedInputStream(Channels.newInputStream(open));
     }
     return open;
-  }
-
-  private static void write(SocketChannel open, byte[] bytes) throws IOException {
-    ByteBuffer left = ByteBuffer.wrap(bytes);
-    while (left.hasRemaining()) {
-      open.write(left);
-    }
   }
 
   private void close() throws IOException {

@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
-import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -26,10 +26,20 @@ public final class UnixHttp {
     this.agent = agent;
   }
 
-  /** An answer whose body is read from the connection; the caller closes it. */
+  /**
+   * A response whose body is read from the connection; the caller closes it.
+   *
+   * @param wire after an upgrade, one thread may write to it while another reads the body
+   */
   public record Answer(
-      int status, Map<String, String> headers, InputStream body, UnixConnection wire)
+      int status, Map<String, String> headers, InputStream body, SocketChannel wire)
       implements AutoCloseable {
+    /** Sends the stream after an upgrade, and then the end of output; reading still works. */
+    public void send(InputStream input) throws IOException {
+      input.transferTo(Channels.newOutputStream(wire));
+      wire.shutdownOutput();
+    }
+
     @Override
     public void close() throws IOException {
       wire.close();
@@ -52,44 +62,29 @@ public final class UnixHttp {
       byte @Nullable [] body,
       boolean upgrade)
       throws IOException {
-    SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX);
-    UnixConnection wire = new UnixConnection(channel);
+    SocketChannel wire = SocketChannel.open(StandardProtocolFamily.UNIX);
     try {
-      channel.connect(UnixDomainSocketAddress.of(socket));
-      wire.write(ByteBuffer.wrap(head(method, path, headers, body, upgrade)));
-      if (body != null) {
-        wire.write(ByteBuffer.wrap(body));
+      wire.connect(UnixDomainSocketAddress.of(socket));
+      RequestHead head =
+          new RequestHead(method, path).header("Host", "localhost").header("User-Agent", agent);
+      headers.forEach(head::header);
+      head.header("Connection", upgrade ? "Upgrade" : "close");
+      if (upgrade) {
+        head.header("Upgrade", "tcp");
       }
-      InputStream in = new BufferedInputStream(wire.input());
+      if (body != null) {
+        head.header("Content-Type", "application/json");
+      }
+      if (body != null || method.equals("POST")) {
+        head.header("Content-Length", body == null ? 0 : body.length);
+      }
+      head.send(Channels.newOutputStream(wire), StandardCharsets.UTF_8, body);
+      InputStream in = new BufferedInputStream(Channels.newInputStream(wire));
       HttpAnswer answer = HttpAnswer.read(in, upgrade);
       return new Answer(answer.status(), answer.headers(), answer.body(), wire);
     } catch (IOException | RuntimeException e) {
       wire.close();
       throw e;
     }
-  }
-
-  private byte[] head(
-      String method,
-      String path,
-      Map<String, String> headers,
-      byte @Nullable [] body,
-      boolean upgrade) {
-    StringBuilder head = new StringBuilder();
-    head.append(method).append(' ').append(path).append(" HTTP/1.1\r\n");
-    head.append("Host: localhost\r\nUser-Agent: ").append(agent).append("\r\n");
-    headers.forEach((name, value) -> head.append(name + ": " + value + "\r\n"));
-    if (upgrade) {
-      head.append("Connection: Upgrade\r\nUpgrade: tcp\r\n");
-    } else {
-      head.append("Connection: close\r\n");
-    }
-    if (body != null) {
-      head.append("Content-Type: application/json\r\n");
-    }
-    if (body != null || method.equals("POST")) {
-      head.append("Content-Length: ").append(body == null ? 0 : body.length).append("\r\n");
-    }
-    return head.append("\r\n").toString().getBytes(StandardCharsets.UTF_8);
   }
 }

@@ -1,6 +1,7 @@
 package io.meshd.daemon.cluster.control;
 
 import io.meshd.api.http.HttpAnswer;
+import io.meshd.api.http.RequestHead;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.TlsContexts;
 import java.io.BufferedInputStream;
@@ -183,8 +184,8 @@ public final class ClusterClient implements AutoCloseable {
     try {
       SSLSocket tls = dialer.open(tcp, address, TlsDialer.HTTP);
       tls.setSoTimeout((int) silence.toMillis());
-      String request = "GET " + target + " HTTP/1.1\r\nHost: " + address + "\r\n\r\n";
-      tls.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+      RequestHead head = new RequestHead("GET", target).header("Host", address);
+      head.send(tls.getOutputStream(), StandardCharsets.US_ASCII, null);
       return new Stream(HttpAnswer.read(new BufferedInputStream(tls.getInputStream()), false), tcp);
     } catch (IOException | RuntimeException e) {
       tcp.close();

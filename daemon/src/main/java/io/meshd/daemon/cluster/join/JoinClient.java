@@ -3,6 +3,7 @@ package io.meshd.daemon.cluster.join;
 import io.meshd.api.Json;
 import io.meshd.api.Nodes;
 import io.meshd.api.http.HttpAnswer;
+import io.meshd.api.http.RequestHead;
 import io.meshd.daemon.cluster.control.AgentMessages;
 import io.meshd.daemon.cluster.control.Backoff;
 import io.meshd.daemon.cluster.control.BusyNodeException;
@@ -16,9 +17,7 @@ import io.meshd.daemon.security.NodeRole;
 import io.meshd.daemon.security.Pem;
 import io.meshd.daemon.security.TlsContexts;
 import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
@@ -139,21 +138,12 @@ public final class JoinClient {
   private static AgentMessages.JoinAnswer ask(
       SSLSocket socket, String remote, byte[] call, Duration limit) throws IOException {
     socket.setSoTimeout((int) limit.toMillis());
-    String head =
-        """
-          POST %s HTTP/1.1
-          Host: %s
-          Content-Type: application/json
-          Content-Length: %d
-          Connection: close
-
-          """
-            .formatted(AgentMessages.JOIN, remote, call.length)
-            .replace("\n", "\r\n");
-    OutputStream out = new BufferedOutputStream(socket.getOutputStream());
-    out.write(head.getBytes(StandardCharsets.US_ASCII));
-    out.write(call);
-    out.flush();
+    new RequestHead("POST", AgentMessages.JOIN)
+        .header("Host", remote)
+        .header("Content-Type", "application/json")
+        .header("Content-Length", call.length)
+        .header("Connection", "close")
+        .send(socket.getOutputStream(), StandardCharsets.US_ASCII, call);
     HttpAnswer answer = HttpAnswer.read(new BufferedInputStream(socket.getInputStream()), false);
     if (answer.status() != 200) {
       throw new ApiException(answer.status(), ErrorText.of(answer.status(), answer.body()));

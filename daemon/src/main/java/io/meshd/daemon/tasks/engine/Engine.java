@@ -2,11 +2,11 @@ package io.meshd.daemon.tasks.engine;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Json;
+import io.meshd.api.http.RequestHead;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import java.io.BufferedInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -298,21 +298,16 @@ public final class Engine {
       byte @Nullable [] json,
       Map<String, String> headers)
       throws IOException {
-    StringBuilder head = new StringBuilder();
-    head.append(method).append(' ').append(target).append(" HTTP/1.0\r\nHost: docker\r\n");
-    headers.forEach((name, value) -> head.append(name).append(": ").append(value).append("\r\n"));
+    RequestHead head = new RequestHead(method, target, "HTTP/1.0").header("Host", "docker");
+    headers.forEach(head::header);
     if (json != null) {
       if (!headers.containsKey("Content-Type")) {
-        head.append("Content-Type: application/json\r\n");
+        head.header("Content-Type", "application/json");
       }
-      head.append("Content-Length: ").append(json.length).append("\r\n");
+      head.header("Content-Length", json.length);
     }
-    connection.out().write(head.append("\r\n").toString().getBytes(StandardCharsets.ISO_8859_1));
-    if (json != null) {
-      connection.out().write(json);
-    }
-    InputStream in = new BufferedInputStream(connection.in());
-    return EngineAnswer.read(in);
+    head.send(connection.out(), StandardCharsets.ISO_8859_1, json);
+    return EngineAnswer.read(new BufferedInputStream(connection.in()));
   }
 
   /**

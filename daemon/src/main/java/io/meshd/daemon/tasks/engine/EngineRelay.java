@@ -1,5 +1,6 @@
 package io.meshd.daemon.tasks.engine;
 
+import io.meshd.api.http.RequestHead;
 import io.meshd.daemon.http.Exchange;
 import java.io.IOException;
 import java.io.InputStream;
@@ -48,9 +49,7 @@ final class EngineRelay {
    * @param body all of the request's body, or nothing if it was not read yet
    */
   void run(String target, byte[] body) throws IOException, InterruptedException {
-    OutputStream toEngine = engine.out();
-    toEngine.write(head(target, body).getBytes(StandardCharsets.ISO_8859_1));
-    toEngine.write(body);
+    head(target, body).send(engine.out(), StandardCharsets.ISO_8859_1, body);
     Exchange.RawConnection client = exchange.takeOver();
     exchange.onDisconnect(engine::close);
     Thread out = Thread.ofVirtual().name("to-engine", 0).start(() -> toEngine(client.in()));
@@ -92,23 +91,21 @@ final class EngineRelay {
     }
   }
 
-  private String head(String target, byte[] body) {
-    StringBuilder head = new StringBuilder();
-    head.append(exchange.method()).append(' ').append(target).append(" HTTP/1.1\r\n");
+  private RequestHead head(String target, byte[] body) {
+    RequestHead head = new RequestHead(exchange.method(), target);
     boolean upgrade = false;
     for (Map.Entry<String, String> header : exchange.headers()) {
       String name = header.getKey().toLowerCase(Locale.ROOT);
       upgrade |= name.equals("upgrade");
       if (!CONNECTION_HEADERS.contains(name)
           && (exchange.bodyUnread() || !BODY_HEADERS.contains(name))) {
-        head.append(header.getKey()).append(": ").append(header.getValue()).append("\r\n");
+        head.header(header.getKey(), header.getValue());
       }
     }
     if (!exchange.bodyUnread()) {
       // The body is sent in one piece.
-      head.append("Content-Length: ").append(body.length).append("\r\n");
+      head.header("Content-Length", body.length);
     }
-    head.append("Connection: ").append(upgrade ? "Upgrade" : "close").append("\r\n\r\n");
-    return head.toString();
+    return head.header("Connection", upgrade ? "Upgrade" : "close");
   }
 }
