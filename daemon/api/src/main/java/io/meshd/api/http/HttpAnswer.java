@@ -16,7 +16,20 @@ import java.util.Map;
  * @param body read from the connection
  */
 public record HttpAnswer(int status, Map<String, String> headers, InputStream body) {
-  private static final int MAX_HEADER_LINE = 64 * 1024;
+  /** Length limit for all headers together, and for any other line. */
+  private static final int MAX_HEAD = 64 * 1024;
+
+  /** The response does not begin with a status line. */
+  public static final class NotHttpException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    public final String firstLine;
+
+    NotHttpException(String firstLine) {
+      super("malformed HTTP response");
+      this.firstLine = firstLine;
+    }
+  }
 
   /**
    * Reads the status and the headers.
@@ -28,11 +41,16 @@ public record HttpAnswer(int status, Map<String, String> headers, InputStream bo
     String statusLine = readLine(in);
     String[] words = statusLine.split(" ", 3);
     if (words.length < 2 || !words[0].startsWith("HTTP/1.") || !words[1].matches("\\d{3}")) {
-      throw new IOException("malformed HTTP response");
+      throw new NotHttpException(statusLine);
     }
     int status = Integer.parseInt(words[1]);
     Map<String, String> headers = new HashMap<>();
+    int size = 0;
     for (String line = readLine(in); !line.isEmpty(); line = readLine(in)) {
+      size += line.length();
+      if (size > MAX_HEAD) {
+        throw new IOException("malformed HTTP response: headers too long");
+      }
       int colon = line.indexOf(':');
       if (colon > 0) {
         headers.put(
@@ -81,7 +99,7 @@ public record HttpAnswer(int status, Map<String, String> headers, InputStream bo
       if (c != '\r') {
         line.write(c);
       }
-      if (line.size() > MAX_HEADER_LINE) {
+      if (line.size() > MAX_HEAD) {
         throw new IOException("malformed HTTP response: line too long");
       }
     }

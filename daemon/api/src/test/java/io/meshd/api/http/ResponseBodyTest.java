@@ -29,6 +29,12 @@ final class ResponseBodyTest {
   }
 
   @Test
+  void oversizedHeadersAreError() {
+    String response = "HTTP/1.1 200 OK\r\n" + "Name: value\r\n".repeat(10_000) + "\r\n";
+    assertThrows(IOException.class, () -> HttpAnswer.read(in(response), false));
+  }
+
+  @Test
   void truncatedBodyIsError() {
     assertThrows(IOException.class, () -> new BodyInput(in("abc"), 4).readAllBytes());
   }

@@ -3,14 +3,13 @@ package io.meshd.daemon.tasks.engine;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.meshd.api.Json;
+import io.meshd.api.http.HttpAnswer;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
-import java.io.ByteArrayOutputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.Locale;
 import java.util.Map;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,8 +20,6 @@ import org.jspecify.annotations.Nullable;
  */
 public record EngineAnswer(int status, Map<String, String> headers, InputStream body)
     implements AutoCloseable {
-  private static final int MAX_HEAD = 64 << 10;
-
   /** Limit for documents; streams are never read whole. */
   private static final int MAX_DOCUMENT = 64 << 20;
 
@@ -32,39 +29,15 @@ public record EngineAnswer(int status, Map<String, String> headers, InputStream 
    * @throws IOException in words when the answer is not HTTP
    */
   static EngineAnswer read(InputStream in) throws IOException {
-    String[] lines = head(in).split("\r\n", -1);
-    String[] start = lines[0].split(" ", 3);
-    if (!start[0].startsWith("HTTP/1.") || start.length < 2 || !start[1].matches("[1-5][0-9]{2}")) {
-      throw new IOException("the Docker Engine's response is not HTTP: " + lines[0]);
+    try {
+      HttpAnswer head = HttpAnswer.read(in, false);
+      // Not head.body(): a response to HEAD has a Content-Length and no body.
+      return new EngineAnswer(head.status(), head.headers(), in);
+    } catch (HttpAnswer.NotHttpException e) {
+      throw new IOException("the Docker Engine's response is not HTTP: " + e.firstLine);
+    } catch (EOFException _) {
+      throw new IOException("the Docker Engine closed the connection without a response");
     }
-    Map<String, String> headers = new TreeMap<>();
-    for (int i = 1; i < lines.length; i++) {
-      int colon = lines[i].indexOf(':');
-      if (colon > 0) {
-        headers.put(
-            lines[i].substring(0, colon).toLowerCase(Locale.ROOT),
-            lines[i].substring(colon + 1).strip());
-      }
-    }
-    return new EngineAnswer(Integer.parseInt(start[1]), headers, in);
-  }
-
-  private static String head(InputStream in) throws IOException {
-    ByteArrayOutputStream head = new ByteArrayOutputStream();
-    int newlines = 0;
-    while (newlines < 2) {
-      int next = in.read();
-      if (next < 0 || head.size() == MAX_HEAD) {
-        throw new IOException("the Docker Engine closed the connection without a response");
-      }
-      head.write(next);
-      if (next == '\n') {
-        newlines++;
-      } else if (next != '\r') {
-        newlines = 0;
-      }
-    }
-    return head.toString(java.nio.charset.StandardCharsets.ISO_8859_1).stripTrailing();
   }
 
   public boolean ok() {
