@@ -117,20 +117,7 @@ record AddressWait(NodeIdentity identity, String reason, String advice) {
 
   /** The identity with a data path on loopback, which opens without the missing address. */
   static NodeIdentity onLoopback(NodeIdentity identity) {
-    return new NodeIdentity(
-        identity.nodeId(),
-        identity.clusterId(),
-        identity.role(),
-        identity.key(),
-        identity.certificate(),
-        identity.root(),
-        identity.managers(),
-        identity.advertiseAddress(),
-        identity.controlAddress(),
-        "127.0.0.1",
-        identity.dataPathPort(),
-        /* translated= */ false,
-        identity.listenAddress());
+    return identity.withDataPath("127.0.0.1", identity.dataPathPort()).withTranslated(false);
   }
 
   /** What {@code docker info} shows during the wait. */

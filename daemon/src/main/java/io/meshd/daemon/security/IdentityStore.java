@@ -224,20 +224,18 @@ public final class IdentityStore {
     Document document =
         Json.MAPPER.readValue(Files.readAllBytes(folder.resolve(file)), Document.class);
     lockable = document.role.equals(NodeRole.MANAGER.word());
-    return new NodeIdentity(
-        document.nodeId,
-        document.clusterId,
-        lockable ? NodeRole.MANAGER : NodeRole.WORKER,
-        ownKey,
-        Pem.certificate(read("node.pem")),
-        Pem.certificate(read("ca.crt")),
-        document.managers,
-        document.advertiseAddress,
-        document.controlAddress,
-        document.vtep,
-        document.dataPathPort,
-        Boolean.TRUE.equals(document.translated),
-        document.listenAddress);
+    return NodeIdentity.of(
+            document.nodeId,
+            document.clusterId,
+            lockable ? NodeRole.MANAGER : NodeRole.WORKER,
+            ownKey,
+            Pem.certificate(read("node.pem")),
+            Pem.certificate(read("ca.crt")),
+            document.managers)
+        .withControl(document.advertiseAddress, document.controlAddress)
+        .withDataPath(document.vtep, document.dataPathPort)
+        .withTranslated(Boolean.TRUE.equals(document.translated))
+        .withListenAddress(document.listenAddress);
   }
 
   /** Takes the node out of its cluster. Until {@link #delete}, the leave is unfinished. */

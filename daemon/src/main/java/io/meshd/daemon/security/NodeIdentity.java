@@ -3,6 +3,7 @@ package io.meshd.daemon.security;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +35,19 @@ public record NodeIdentity(
     boolean translated,
     @Nullable String listenAddress) {
 
+  /** An identity without addresses; {@link #withControl} and {@link #withDataPath} add them. */
+  public static NodeIdentity of(
+      String nodeId,
+      String clusterId,
+      NodeRole role,
+      @Nullable PrivateKey key,
+      X509Certificate certificate,
+      X509Certificate root,
+      List<String> managers) {
+    return new NodeIdentity(
+        nodeId, clusterId, role, key, certificate, root, managers, "", "", "", 0, false, null);
+  }
+
   public boolean manager() {
     return role == NodeRole.MANAGER;
   }
@@ -45,46 +59,81 @@ public record NodeIdentity(
 
   /** Returns the identity for a new role, with the certificate of that role. */
   public NodeIdentity withRole(NodeRole given, PrivateKey ownKey, X509Certificate issued) {
-    return copy(given, ownKey, issued, managers, translated, listenAddress);
+    return edit(
+        next -> {
+          next.role = given;
+          next.key = ownKey;
+          next.certificate = issued;
+        });
   }
 
   /** Returns the identity for another role, with the present certificate. */
   public NodeIdentity withRole(NodeRole other) {
-    return copy(other, key, certificate, managers, translated, listenAddress);
+    return edit(next -> next.role = other);
   }
 
   public NodeIdentity withManagers(List<String> known) {
-    return copy(role, key, certificate, List.copyOf(known), translated, listenAddress);
+    return edit(next -> next.managers = List.copyOf(known));
+  }
+
+  public NodeIdentity withControl(String advertised, String hostAndPort) {
+    return edit(
+        next -> {
+          next.advertiseAddress = advertised;
+          next.controlAddress = hostAndPort;
+        });
+  }
+
+  public NodeIdentity withDataPath(String address, int port) {
+    return edit(
+        next -> {
+          next.vtep = address;
+          next.dataPathPort = port;
+        });
   }
 
   public NodeIdentity withTranslated(boolean byNat) {
-    return copy(role, key, certificate, managers, byNat, listenAddress);
+    return edit(next -> next.translated = byNat);
   }
 
   public NodeIdentity withListenAddress(@Nullable String chosen) {
-    return copy(role, key, certificate, managers, translated, chosen);
+    return edit(next -> next.listenAddress = chosen);
   }
 
-  private NodeIdentity copy(
-      NodeRole otherRole,
-      @Nullable PrivateKey otherKey,
-      X509Certificate otherCertificate,
-      List<String> otherManagers,
-      boolean otherTranslated,
-      @Nullable String otherListenAddress) {
-    return new NodeIdentity(
-        nodeId,
-        clusterId,
-        otherRole,
-        otherKey,
-        otherCertificate,
-        root,
-        otherManagers,
-        advertiseAddress,
-        controlAddress,
-        vtep,
-        dataPathPort,
-        otherTranslated,
-        otherListenAddress);
+  private NodeIdentity edit(Consumer<Edit> change) {
+    Edit edit = new Edit();
+    change.accept(edit);
+    return edit.build();
+  }
+
+  /** The fields of the next record that may change, by name. */
+  private final class Edit {
+    NodeRole role = NodeIdentity.this.role;
+    @Nullable PrivateKey key = NodeIdentity.this.key;
+    X509Certificate certificate = NodeIdentity.this.certificate;
+    List<String> managers = NodeIdentity.this.managers;
+    String advertiseAddress = NodeIdentity.this.advertiseAddress;
+    String controlAddress = NodeIdentity.this.controlAddress;
+    String vtep = NodeIdentity.this.vtep;
+    int dataPathPort = NodeIdentity.this.dataPathPort;
+    boolean translated = NodeIdentity.this.translated;
+    @Nullable String listenAddress = NodeIdentity.this.listenAddress;
+
+    NodeIdentity build() {
+      return new NodeIdentity(
+          nodeId,
+          clusterId,
+          role,
+          key,
+          certificate,
+          root,
+          managers,
+          advertiseAddress,
+          controlAddress,
+          vtep,
+          dataPathPort,
+          translated,
+          listenAddress);
+    }
   }
 }

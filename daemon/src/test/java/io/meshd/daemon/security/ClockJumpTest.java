@@ -41,20 +41,8 @@ class ClockJumpTest {
 
   private NodeCredentials credentials(X509Certificate first) {
     return new NodeCredentials(
-        new NodeIdentity(
-            "n1",
-            "cluster",
-            NodeRole.MANAGER,
-            keys.getPrivate(),
-            first,
-            ca.root(),
-            List.of(),
-            "",
-            "",
-            "",
-            0,
-            false,
-            null));
+        NodeIdentity.of(
+            "n1", "cluster", NodeRole.MANAGER, keys.getPrivate(), first, ca.root(), List.of()));
   }
 
   private void assertHeals(NodeCredentials credentials, CertificateRenewal.Issuer issuer) {

@@ -32,20 +32,16 @@ final class SecurityTest {
   private final KeyPair keys = NodeKeys.generate();
 
   private NodeIdentity identity(NodeRole role) throws IOException {
-    return new NodeIdentity(
-        NODE,
-        "cluster1",
-        role,
-        keys.getPrivate(),
-        ca.sign(NodeKeys.request(keys), NODE, role, "cluster1", Duration.ofDays(90)),
-        ca.root(),
-        List.of("10.99.0.1:2377"),
-        "10.99.0.2",
-        "10.99.0.2:2377",
-        "10.99.0.2",
-        4789,
-        false,
-        null);
+    return NodeIdentity.of(
+            NODE,
+            "cluster1",
+            role,
+            keys.getPrivate(),
+            ca.sign(NodeKeys.request(keys), NODE, role, "cluster1", Duration.ofDays(90)),
+            ca.root(),
+            List.of("10.99.0.1:2377"))
+        .withControl("10.99.0.2", "10.99.0.2:2377")
+        .withDataPath("10.99.0.2", 4789);
   }
 
   @Test

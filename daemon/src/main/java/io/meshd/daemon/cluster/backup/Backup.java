@@ -186,25 +186,21 @@ public record Backup(Head head, ClusterState state) {
     ClusterRecord cluster = Objects.requireNonNull(state.cluster());
     ClusterCa ca = ca(cluster);
     KeyPair keys = NodeKeys.generate();
-    return new NodeIdentity(
-        head.nodeId,
-        head.clusterId,
-        NodeRole.MANAGER,
-        keys.getPrivate(),
-        ca.issue(
-            keys.getPublic(),
+    return NodeIdentity.of(
             head.nodeId,
-            NodeRole.MANAGER,
             head.clusterId,
-            cluster.certificateLife()),
-        Pem.certificate(authority(cluster).root()),
-        head.managers,
-        head.advertiseAddress,
-        head.controlAddress,
-        head.vtep,
-        head.dataPathPort,
-        false,
-        null);
+            NodeRole.MANAGER,
+            keys.getPrivate(),
+            ca.issue(
+                keys.getPublic(),
+                head.nodeId,
+                NodeRole.MANAGER,
+                head.clusterId,
+                cluster.certificateLife()),
+            Pem.certificate(authority(cluster).root()),
+            head.managers)
+        .withControl(head.advertiseAddress, head.controlAddress)
+        .withDataPath(head.vtep, head.dataPathPort);
   }
 
   /** The commands that fill an empty log with the state, in order. */

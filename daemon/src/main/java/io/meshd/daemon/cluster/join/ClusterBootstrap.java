@@ -57,25 +57,21 @@ public record ClusterBootstrap(
     KeyPair keys = NodeKeys.generate();
     String control = new ControlAddress(plan.advertiseAddress, plan.controlPort).toString();
     NodeIdentity identity =
-        new NodeIdentity(
-            nodeId,
-            clusterId,
-            NodeRole.MANAGER,
-            keys.getPrivate(),
-            ca.issue(
-                keys.getPublic(),
+        NodeIdentity.of(
                 nodeId,
-                NodeRole.MANAGER,
                 clusterId,
-                Duration.ofNanos(ClusterRecord.DEFAULT_CERT_EXPIRY)),
-            ca.root(),
-            List.of(control),
-            plan.advertiseAddress,
-            control,
-            plan.dataPathAddress,
-            plan.dataPathPort,
-            false,
-            null);
+                NodeRole.MANAGER,
+                keys.getPrivate(),
+                ca.issue(
+                    keys.getPublic(),
+                    nodeId,
+                    NodeRole.MANAGER,
+                    clusterId,
+                    Duration.ofNanos(ClusterRecord.DEFAULT_CERT_EXPIRY)),
+                ca.root(),
+                List.of(control))
+            .withControl(plan.advertiseAddress, control)
+            .withDataPath(plan.dataPathAddress, plan.dataPathPort);
     return new ClusterBootstrap(
         identity,
         new Command.InitCluster(

@@ -173,19 +173,15 @@ public final class JoinClient {
 
   private static NodeIdentity identity(AgentMessages.JoinAnswer answer, KeyPair keys)
       throws IOException {
-    return new NodeIdentity(
-        answer.nodeId(),
-        answer.clusterId(),
-        answer.role().equals(NodeRole.MANAGER.word()) ? NodeRole.MANAGER : NodeRole.WORKER,
-        keys.getPrivate(),
-        Pem.certificate(answer.certificate()),
-        Pem.certificate(answer.root()),
-        answer.managers(),
-        answer.advertiseAddress(),
-        answer.controlAddress(),
-        answer.vtep(),
-        answer.dataPathPort(),
-        false,
-        null);
+    return NodeIdentity.of(
+            answer.nodeId(),
+            answer.clusterId(),
+            answer.role().equals(NodeRole.MANAGER.word()) ? NodeRole.MANAGER : NodeRole.WORKER,
+            keys.getPrivate(),
+            Pem.certificate(answer.certificate()),
+            Pem.certificate(answer.root()),
+            answer.managers())
+        .withControl(answer.advertiseAddress(), answer.controlAddress())
+        .withDataPath(answer.vtep(), answer.dataPathPort());
   }
 }

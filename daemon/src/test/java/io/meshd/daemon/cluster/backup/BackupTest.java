@@ -42,21 +42,21 @@ class BackupTest {
   private Backup backup(String clusterId) {
     KeyPair keys = NodeKeys.generate();
     NodeIdentity manager =
-        new NodeIdentity(
-            "n1",
-            clusterId,
-            NodeRole.MANAGER,
-            keys.getPrivate(),
-            ca.issue(
-                keys.getPublic(), "n1", NodeRole.MANAGER, clusterId, java.time.Duration.ofDays(1)),
-            ca.root(),
-            List.of("192.0.2.1:2377"),
-            "192.0.2.1",
-            "192.0.2.1:2377",
-            "192.0.2.7",
-            4790,
-            false,
-            null);
+        NodeIdentity.of(
+                "n1",
+                clusterId,
+                NodeRole.MANAGER,
+                keys.getPrivate(),
+                ca.issue(
+                    keys.getPublic(),
+                    "n1",
+                    NodeRole.MANAGER,
+                    clusterId,
+                    java.time.Duration.ofDays(1)),
+                ca.root(),
+                List.of("192.0.2.1:2377"))
+            .withControl("192.0.2.1", "192.0.2.1:2377")
+            .withDataPath("192.0.2.7", 4790);
     return Backup.of(manager, cluster.state(), "2026-01-01T00:00:00Z");
   }
 

@@ -62,19 +62,15 @@ class AuthorityFollowerTest {
   private static NodeCredentials issuedBy(ClusterCa ca) {
     KeyPair keys = NodeKeys.generate();
     return new NodeCredentials(
-        new NodeIdentity(
-            "n1",
-            "cluster",
-            NodeRole.MANAGER,
-            keys.getPrivate(),
-            ca.issue(keys.getPublic(), "n1", NodeRole.MANAGER, "cluster", Duration.ofDays(1)),
-            ca.root(),
-            List.of(),
-            "127.0.0.1",
-            "127.0.0.1:2377",
-            "127.0.0.1",
-            4789,
-            false,
-            null));
+        NodeIdentity.of(
+                "n1",
+                "cluster",
+                NodeRole.MANAGER,
+                keys.getPrivate(),
+                ca.issue(keys.getPublic(), "n1", NodeRole.MANAGER, "cluster", Duration.ofDays(1)),
+                ca.root(),
+                List.of())
+            .withControl("127.0.0.1", "127.0.0.1:2377")
+            .withDataPath("127.0.0.1", 4789));
   }
 }

@@ -190,20 +190,14 @@ final class ControlPortRefusalsTest {
     KeyPair keys = NodeKeys.generate();
     X509Certificate certificate =
         ca.issue(keys.getPublic(), nodeId, role, manager.identity.clusterId(), life);
-    return new NodeIdentity(
+    return NodeIdentity.of(
         nodeId,
         manager.identity.clusterId(),
         role,
         keys.getPrivate(),
         certificate,
         manager.identity.root(),
-        List.of(),
-        "",
-        "",
-        "",
-        0,
-        false,
-        null);
+        List.of());
   }
 
   private HttpResponse<InputStream> call(ClusterClient client, String method, String target)

@@ -164,20 +164,14 @@ final class NodeCertificatesTest extends ManagerAndNodes {
     try (TestManager other = TestManager.create(folder.resolve("other"))) {
       NodeIdentity foreign = other.join("w1");
       NodeIdentity mixed =
-          new NodeIdentity(
+          NodeIdentity.of(
               foreign.nodeId(),
               foreign.clusterId(),
               foreign.role(),
               foreign.key(),
               foreign.certificate(),
               manager.ca().root(),
-              List.of(),
-              "",
-              "",
-              "",
-              0,
-              false,
-              null);
+              List.of());
       ClusterClient client = client(mixed);
       assertThrows(IOException.class, () -> call(client, "GET", AgentMessages.WATCH));
     }

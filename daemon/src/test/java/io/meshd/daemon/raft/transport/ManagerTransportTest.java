@@ -77,20 +77,16 @@ final class ManagerTransportTest {
       KeyPair keys = NodeKeys.generate();
       credentials =
           new NodeCredentials(
-              new NodeIdentity(
-                  name,
-                  "cluster",
-                  role,
-                  keys.getPrivate(),
-                  issuer.issue(keys.getPublic(), name, role, "cluster", Duration.ofDays(1)),
-                  issuer.root(),
-                  List.of(),
-                  "127.0.0.1",
-                  "127.0.0.1:0",
-                  "127.0.0.1",
-                  4789,
-                  false,
-                  null));
+              NodeIdentity.of(
+                      name,
+                      "cluster",
+                      role,
+                      keys.getPrivate(),
+                      issuer.issue(keys.getPublic(), name, role, "cluster", Duration.ofDays(1)),
+                      issuer.root(),
+                      List.of())
+                  .withControl("127.0.0.1", "127.0.0.1:0")
+                  .withDataPath("127.0.0.1", 4789));
       transport =
           new ManagerTransport(name, credentials, addresses::get, managers::contains, limits);
       Map<String, Consumer<Channel>> doors =
