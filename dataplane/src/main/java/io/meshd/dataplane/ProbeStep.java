@@ -36,6 +36,42 @@ public record ProbeStep(
     @Nullable String meaning,
     @Nullable PolicyVerdict policy) {
 
+  /** Sets the components by name. The defaults describe a probe that reached no network. */
+  public static final class Builder {
+    public String network = "";
+    public int vni;
+    public boolean encrypted;
+    public @Nullable MacAddress neighbor;
+    public @Nullable Balanced balanced;
+    public Ipv4Address source = new Ipv4Address(0);
+    public Ipv4Address destination = new Ipv4Address(0);
+    public List<String> ports = List.of();
+    public List<IpAddress> vteps = List.of();
+    public byte[] datagram = new byte[0];
+    public @Nullable String answer;
+    public @Nullable String dropped;
+    public @Nullable String meaning;
+    public @Nullable PolicyVerdict policy;
+
+    public ProbeStep build() {
+      return new ProbeStep(
+          network,
+          vni,
+          encrypted,
+          neighbor,
+          balanced,
+          source,
+          destination,
+          ports,
+          vteps,
+          datagram,
+          answer,
+          dropped,
+          meaning,
+          policy);
+    }
+  }
+
   /**
    * The choice of a backend for a virtual IP.
    *

@@ -76,8 +76,9 @@ final class FrameDryRun {
   ProbeStep fromPort(String port, int slot, Probe probe) throws IOException {
     ForwardingSpec.Network network = networkOf(port);
     if (network == null || slot == ForwardingTables.NO_SLOT) {
-      return dropped(
-          network == null ? DropReason.UNASSIGNED_PORT : DropReason.PORT_NOT_ATTACHED, probe);
+      DropReason reason =
+          network == null ? DropReason.UNASSIGNED_PORT : DropReason.PORT_NOT_ATTACHED;
+      return newStep(reason, probe).build();
     }
     try (Arena arena = Arena.ofConfined();
         Run run = new Run(arena)) {
@@ -109,7 +110,7 @@ final class FrameDryRun {
       }
       MemorySegment.copy(datagram, 0, m, ValueLayout.JAVA_BYTE, 0, datagram.length);
       if (datagram.length < VxlanHeader.LENGTH || !VxlanHeader.hasVni(m, 0)) {
-        return dropped(DropReason.VXLAN_MALFORMED, null);
+        return newStep(DropReason.VXLAN_MALFORMED, null).build();
       }
       int vni = VxlanHeader.vni(m, 0);
       boolean sealed = SealedHeader.isSealed(m, 0);
@@ -136,7 +137,7 @@ final class FrameDryRun {
       ForwardingSpec.Network network =
           spec.networks().stream().filter(one -> one.vni() == vni).findFirst().orElse(null);
       if (network == null || (refusal != null && refusal != DropReason.POLICY_DENIED)) {
-        return dropped(refusal == null ? DropReason.UNKNOWN_VNI : refusal, null);
+        return newStep(refusal == null ? DropReason.UNKNOWN_VNI : refusal, null).build();
       }
       run.at = header;
       return run.step(network, null, null, null, refusal);
@@ -219,23 +220,17 @@ final class FrameDryRun {
         backends);
   }
 
-  private static ProbeStep dropped(DropReason reason, @Nullable Probe probe) {
-    Ipv4Address noAddress = new Ipv4Address(0);
-    return new ProbeStep(
-        "",
-        0,
-        false,
-        null,
-        null,
-        probe == null ? noAddress : probe.source(),
-        probe == null ? noAddress : probe.destination(),
-        List.of(),
-        List.of(),
-        new byte[0],
-        null,
-        reason.label(),
-        reason.meaning(),
-        null);
+  private static ProbeStep.Builder newStep(@Nullable DropReason reason, @Nullable Probe probe) {
+    ProbeStep.Builder step = new ProbeStep.Builder();
+    if (reason != null) {
+      step.dropped = reason.label();
+      step.meaning = reason.meaning();
+    }
+    if (probe != null) {
+      step.source = probe.source();
+      step.destination = probe.destination();
+    }
+    return step;
   }
 
   @FunctionalInterface
@@ -336,22 +331,24 @@ final class FrameDryRun {
         @Nullable MacAddress neighbor,
         ProbeStep.@Nullable Balanced balanced,
         @Nullable DropReason reason) {
-      Probe asking = neighbor == null ? probe : null; // no packet was made yet
-      return new ProbeStep(
-          network.name(),
-          network.vni(),
-          network.encrypted(),
-          neighbor,
-          balanced,
-          asking != null ? asking.source() : source(),
-          asking != null ? asking.destination() : destination(),
-          reason == null ? List.copyOf(ports) : List.of(),
-          reason == null ? List.copyOf(vteps) : List.of(),
-          datagram,
-          answer(),
-          reason == null ? null : reason.label(),
-          reason == null ? null : reason.meaning(),
-          virtualSwitch.policyVerdict());
+      ProbeStep.Builder step = newStep(reason, probe);
+      step.network = network.name();
+      step.vni = network.vni();
+      step.encrypted = network.encrypted();
+      step.neighbor = neighbor;
+      step.balanced = balanced;
+      if (probe == null || neighbor != null) { // otherwise no packet was made yet
+        step.source = source();
+        step.destination = destination();
+      }
+      if (reason == null) {
+        step.ports = List.copyOf(ports);
+        step.vteps = List.copyOf(vteps);
+      }
+      step.datagram = datagram;
+      step.answer = answer();
+      step.policy = virtualSwitch.policyVerdict();
+      return step.build();
     }
 
     @Override
