@@ -9,22 +9,25 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Reads the JSON records that a daemon leaves to the next one on its node. 0.3 (commit b5c38dbe)
- * wrote these files from {@link Filled} records, so every field has a value. They never change.
+ * and 0.4 (23cf0aa6) wrote these files from {@link Filled} records, so every field has a value. A
+ * release has only the files that differ from those before it. They never change.
  */
 class GoldenNodeFilesTest {
-  private static final Path FILES = Path.of("src/test/resources/released/records-0.3");
+  private static final Path FILES = Path.of("src/test/resources/released");
 
   @ParameterizedTest
   @CsvSource({
-    "allow-lists.json, host.firewall.AllowListFilter$Lists",
-    "bridge-addresses.json, tasks.process.BridgeAddresses$Next",
-    "bridges.json, host.link.NodeBridges$Subnets",
-    "docker-networks.json, tasks.plugin.Bindings$Stored",
-    "docker-plugin.json, tasks.plugin.ManagedPlugin$Stored",
-    "endpoint.json, tasks.reconcile.EndpointTaps$Placed",
-    "handover-1.json, network.ingress.Handover",
-    "identity.json, security.IdentityStore$Document",
-    "task.json, tasks.runtime.StoredTask",
+    "records-0.3/allow-lists.json, host.firewall.AllowListFilter$Lists",
+    "records-0.3/bridge-addresses.json, tasks.process.BridgeAddresses$Next",
+    "records-0.3/bridges.json, host.link.NodeBridges$Subnets",
+    "records-0.3/docker-networks.json, tasks.plugin.Bindings$Stored",
+    "records-0.3/docker-plugin.json, tasks.plugin.ManagedPlugin$Stored",
+    "records-0.3/endpoint.json, tasks.reconcile.EndpointTaps$Placed",
+    "records-0.3/handover-1.json, network.ingress.Handover",
+    "records-0.3/identity.json, security.IdentityStore$Document",
+    "records-0.3/task.json, tasks.runtime.StoredTask",
+    "records-0.4/task.json, tasks.runtime.StoredTask",
+    "records-0.4/view-notes.json, network.forwarding.StoredView$Notes",
   })
   void readsEveryField(String file, String type) throws Exception {
     byte[] released = Files.readAllBytes(FILES.resolve(file));

@@ -1,0 +1,35 @@
+package io.meshd.daemon.network.forwarding;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.meshd.dataplane.ForwardingSpec;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Reads the view that 0.4 left as the only node of a throwaway swarm, with two services on the
+ * network {@code net}. {@code test-cluster/lib/record-data} made the file, which never changes.
+ */
+class GoldenViewTest {
+  private static final Path FILE = Path.of("src/test/resources/released/records-0.4/view");
+
+  @Test
+  void releasedViewGivesForwardingTables() throws IOException {
+    StoredView view = StoredView.decode(Files.readAllBytes(FILE));
+    String nodeId = view.part().nodes().keySet().iterator().next();
+    ForwardingSpec.Network net =
+        view.tables(nodeId).networks().stream()
+            .filter(network -> network.name().equals("net"))
+            .findFirst()
+            .orElseThrow();
+
+    assertEquals(2, net.ports().size());
+    assertEquals(
+        List.of("early", "late"),
+        net.services().stream().map(ForwardingSpec.VirtualService::name).sorted().toList());
+    net.services().forEach(service -> assertEquals(1, service.backends().size(), service.name()));
+  }
+}
