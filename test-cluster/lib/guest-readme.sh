@@ -2,7 +2,7 @@
 # Sourced by test-cluster/guests: types the README's commands as they stand there. The guest is its n1; n2 and n3 are
 # nodes in namespaces. There is no registry, so each Engine gets the images nginx and redis beforehand.
 
-PREVIOUS_RELEASE=b5c38dbe
+PREVIOUS_RELEASE=23cf0aa6
 
 readme_scenario() {
   step prepare_readme

@@ -10,6 +10,7 @@ import io.meshd.testcluster.harness.ReleasedMeshctl;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -25,13 +26,21 @@ final class ReleasedCluster implements AutoCloseable {
   private final List<String> nodes;
   private final List<String> managers;
 
-  /** Makes the nodes n1 to nN, managers first. */
-  ReleasedCluster(String commit, int managerCount, int workerCount, boolean docker)
+  /**
+   * Makes the nodes n1 to nN, managers first. Those in {@code flowCache} get {@code flow-cache:
+   * kernel}.
+   */
+  ReleasedCluster(
+      String commit, int managerCount, int workerCount, boolean docker, String... flowCache)
       throws Exception {
     nodes = IntStream.rangeClosed(1, managerCount + workerCount).mapToObj(i -> "n" + i).toList();
     managers = nodes.subList(0, managerCount);
-    String options = "--bare --nodes " + nodes.size() + (docker ? " --docker" : "");
-    cluster = Cluster.up("UpgradeTest-" + commit, options.split(" ", -1));
+    List<String> options = new ArrayList<>(List.of("--bare", "--nodes", "" + nodes.size()));
+    options.addAll(List.of("--flow-cache", String.join(" ", flowCache)));
+    if (docker) {
+      options.add("--docker");
+    }
+    cluster = Cluster.up("UpgradeTest-" + commit, options.toArray(String[]::new));
     try {
       meshctl = new ReleasedMeshctl(build(commit), cluster.state());
       concurrently(nodes, node -> cluster.script("lib/released", commit, node).orFail());

@@ -33,13 +33,14 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(value = 60, unit = TimeUnit.MINUTES)
 class UpgradeTest {
-  /** 0.1 and 0.2. Without the long form, ReleasedDataTest opens their files. */
+  /** 0.1 to 0.3. Without the long form, ReleasedDataTest opens their files. */
   private static final String FIRST_RELEASE = "4670397";
 
   private static final String SECOND_RELEASE = "cbce2524";
+  private static final String THIRD_RELEASE = "b5c38dbe";
 
-  /** 0.3, which test-cluster/verify builds ahead of this test. */
-  private static final String PREVIOUS_RELEASE = "b5c38dbe";
+  /** 0.4, which test-cluster/verify builds ahead of this test. */
+  private static final String PREVIOUS_RELEASE = "23cf0aa6";
 
   private static final boolean LONG = Boolean.getBoolean("meshd.long");
   private static final Duration MIXED_VERSIONS_TIME = Duration.ofSeconds(LONG ? 60 : 0);
@@ -90,11 +91,27 @@ class UpgradeTest {
     }
   }
 
+  @Test
+  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  void opensDataOfThirdReleaseAndKeepsItsRules() throws Exception {
+    try (ReleasedCluster nodes = new ReleasedCluster(THIRD_RELEASE, 1, 1, true)) {
+      UpgradeWorkload workload = new UpgradeWorkload(nodes);
+      addPayloadsAndFinishedTasks(nodes, workload, "data-");
+      UpgradeRules rules = new UpgradeRules(nodes, workload);
+      workload.record();
+      nodes.upgrade("n1", "n2");
+      workload.assertUnchanged();
+      rules.assertEnforced();
+      assertOldTasksKeepPayloads(nodes, "all-new");
+      workload.assertReleasedMeshctlWorks();
+    }
+  }
+
   /** The task's node is upgraded last. Its switch takes a client's stand-in, but not a node's. */
   @Test
   @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
-  void outsiderReachesTaskOnPreviousReleaseWithStandIn() throws Exception {
-    try (ReleasedCluster nodes = new ReleasedCluster(PREVIOUS_RELEASE, 1, 1, false)) {
+  void outsiderReachesTaskOnThirdReleaseWithStandIn() throws Exception {
+    try (ReleasedCluster nodes = new ReleasedCluster(THIRD_RELEASE, 1, 1, false)) {
       Cluster cluster = nodes.cluster();
       nodes.upgrade("n1");
       new ServiceCommands(cluster)
@@ -129,10 +146,14 @@ class UpgradeTest {
     }
   }
 
-  /** Three managers, then the worker n4, are upgraded while clients send requests. */
+  /**
+   * Three managers, then the worker n4, are upgraded while clients send requests. n3 and n4 have
+   * {@code flow-cache: kernel}.
+   */
   @Test
   void rollingUpgradeFromPreviousReleaseReplacesNoTask() throws Exception {
-    try (ReleasedCluster nodes = new ReleasedCluster(PREVIOUS_RELEASE, 3, LONG ? 2 : 1, LONG)) {
+    try (ReleasedCluster nodes =
+        new ReleasedCluster(PREVIOUS_RELEASE, 3, LONG ? 2 : 1, LONG, "n3", "n4")) {
       UpgradeWorkload workload = new UpgradeWorkload(nodes);
       addPayloadsAndFinishedTasks(nodes, workload, "data-");
       UpgradeRules rules = new UpgradeRules(nodes, workload);
