@@ -160,6 +160,11 @@ public final class Bpf {
     return opcode | (long) registers << 8 | (long) offset << 16 | (long) immediate << 32;
   }
 
+  /** The end of a filter that lets all of the packet in r6 pass, by returning its length. */
+  static long[] passAll() {
+    return new long[] {instruction(0x61, 0x60, 0, 0), instruction(0x95, 0, 0, 0)};
+  }
+
   /** Loads a program of the type that sockets and TAPs run, from the instructions of its parts. */
   public static int socketFilter(String name, long[]... parts) throws IOException {
     long[] instructions = Arrays.stream(parts).flatMapToLong(Arrays::stream).toArray();

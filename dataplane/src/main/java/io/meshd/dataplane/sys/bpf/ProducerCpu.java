@@ -3,6 +3,7 @@ package io.meshd.dataplane.sys.bpf;
 import static io.meshd.dataplane.sys.bpf.Bpf.instruction;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
+import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -16,6 +17,7 @@ import java.lang.foreign.MemorySegment;
  *
  * <p>A persistent TAP keeps the program when the daemon ends; nobody reads its result then.
  */
+@SuppressWarnings("restricted") // maps memory of the kernel
 public final class ProducerCpu implements AutoCloseable {
   public static final int UNKNOWN = -1;
 
@@ -28,13 +30,11 @@ public final class ProducerCpu implements AutoCloseable {
   private final int tapProgram;
   private final MemorySegment shared;
 
-  private ProducerCpu(int map) throws IOException {
+  private ProducerCpu(int map, int tapProgram, MemorySegment shared) {
     this.map = map;
-    shared = Bpf.share(map, VALUE_BYTES);
+    this.tapProgram = tapProgram;
+    this.shared = shared;
     shared.set(JAVA_INT, 0, UNKNOWN);
-    long[] saveFrame = {instruction(0xbf, 0x16, 0, 0)}; // r6 = r1
-    long[] returnLength = {instruction(0x61, 0x60, 0, 0), instruction(0x95, 0, 0, 0)};
-    tapProgram = Bpf.socketFilter("meshd_cpu", saveFrame, recordCpu(map), returnLength);
   }
 
   /**
@@ -42,9 +42,20 @@ public final class ProducerCpu implements AutoCloseable {
    */
   public static ProducerCpu open() throws IOException {
     int map = Bpf.sharedValue("meshd_cpu", VALUE_BYTES);
+    int program = -1;
     try {
-      return new ProducerCpu(map);
+      long[] saveFrame = {instruction(0xbf, 0x16, 0, 0)}; // r6 = r1
+      program = Bpf.socketFilter("meshd_cpu", saveFrame, recordCpu(map), Bpf.passAll());
+      long address = Libc.mmap(VALUE_BYTES, Libc.PROT_READ | Libc.PROT_WRITE, Libc.MAP_SHARED, map);
+      if (address < 0) {
+        throw Errno.failure(address, "cannot mmap a BPF map");
+      }
+      return new ProducerCpu(
+          map, program, MemorySegment.ofAddress(address).reinterpret(VALUE_BYTES));
     } catch (IOException e) {
+      if (program >= 0) {
+        Libc.close(program);
+      }
       Libc.close(map);
       throw e;
     }
@@ -100,9 +111,10 @@ public final class ProducerCpu implements AutoCloseable {
     return shared.get(JAVA_INT, 0);
   }
 
-  /** Closes the descriptors; TAPs and sockets keep their programs. */
+  /** Frees the shared memory and the descriptors; TAPs and sockets keep their programs. */
   @Override
   public void close() {
+    Libc.munmap(shared.address(), VALUE_BYTES);
     Libc.close(tapProgram);
     Libc.close(map);
   }

@@ -49,8 +49,7 @@ public final class VxlanSocketFilter {
       instruction(0xb7, 0, 0, 0),
       instruction(0x95, 0, 0, 0)
     };
-    long[] returnLength = {instruction(0x61, 0x60, 0, 0), instruction(0x95, 0, 0, 0)};
-    int program = Bpf.socketFilter("meshd_vxlan", check, onAdmit, returnLength);
+    int program = Bpf.socketFilter("meshd_vxlan", check, onAdmit, Bpf.passAll());
     try {
       Errno.check(
           Libc.setsockopt(socket, SOL_SOCKET, SO_ATTACH_BPF, program),
