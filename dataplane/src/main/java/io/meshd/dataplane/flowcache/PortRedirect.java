@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Leads the switch's datagrams to its sockets while the kernel has {@link VxlanPort}. Callers hold
- * the data plane's lock.
+ * Redirects the switch's datagrams to its sockets while the kernel has {@link VxlanPort}. Callers
+ * hold the data plane's lock.
  */
 public final class PortRedirect {
   private static final Logger LOG = LoggerFactory.getLogger(PortRedirect.class);
@@ -29,22 +29,22 @@ public final class PortRedirect {
   }
 
   /**
-   * Leads datagrams for the switch to a socket with another port than VXLAN's, which the kernel can
-   * then have.
+   * Redirects datagrams for the switch to a socket on another port, so that the kernel can bind the
+   * VXLAN port.
    *
    * @throws IOException if that is not possible here, with a message for users
    */
-  public void leadTo(int socketPort) throws IOException {
+  public void start(int socketPort) throws IOException {
     vxlanPort = new VxlanPort(host, local.toString(), port, socketPort);
     socketPort(socketPort);
   }
 
   /** Has the kernel take VXLAN's port if it is free; to be called until then. */
   public void takePort() {
-    VxlanPort led = vxlanPort;
-    if (led != null) {
+    VxlanPort current = vxlanPort;
+    if (current != null) {
       try {
-        led.take();
+        current.take();
       } catch (IOException e) {
         LOG.debug("flow-cache: {}; will retry", e.getMessage());
       }
@@ -58,14 +58,14 @@ public final class PortRedirect {
     }
   }
 
-  /** Ends {@link #leadTo}. */
-  public void leadBack() {
+  /** Removes the redirect. */
+  public void stop() {
     socketPort(0);
     close();
   }
 
-  /** While {@link #leadTo} holds: shares its datagrams with the sockets on these loopback ports. */
-  public void leadAlsoTo(List<Integer> loopbackPorts) {
+  /** Spreads the redirected datagrams over the sockets on these loopback ports too. */
+  public void spreadOver(List<Integer> loopbackPorts) {
     Programs loaded = loader.programs();
     if (loaded != null) {
       loaded.shared.otherSockets(loopbackPorts);

@@ -62,7 +62,7 @@ final class ProgramLoader implements AutoCloseable {
   }
 
   /** Whether a new port gets a veth. Says once why not, if that is against the setting. */
-  boolean mayMake(boolean firstPort) {
+  boolean canCreateVeth(boolean firstPort) {
     if (!wanted || (refusedSince != null && System.nanoTime() - refusedSince < REFUSED_NANOS)) {
       return false;
     }

@@ -51,8 +51,8 @@ public final class VethPorts {
   }
 
   /** Whether a new port gets a veth. */
-  public boolean mayMake() {
-    return loader.mayMake(ports.isEmpty());
+  public boolean canCreateVeth() {
+    return loader.canCreateVeth(ports.isEmpty());
   }
 
   /** Whether the TAP is on the host's side, beside a veth. */
@@ -88,7 +88,7 @@ public final class VethPorts {
         return null;
       }
       case NOTHING -> {
-        if (!mayMake()) {
+        if (!canCreateVeth()) {
           return null;
         }
         pair.make(asked, devices);

@@ -64,7 +64,7 @@ final class PortExchange {
     shared = true; // also after a failure, which may leave some sockets open
     try {
       List<Integer> ports = Netns.callIo(flowCache.namespace(), () -> underlay.share(this::unread));
-      flowCache.redirect().leadAlsoTo(underlay.isBeside() ? ports : List.of());
+      flowCache.redirect().spreadOver(underlay.isBeside() ? ports : List.of());
     } catch (IOException e) {
       LOG.warn("one data loop receives all VXLAN: {}", e.getMessage());
     }
@@ -76,7 +76,7 @@ final class PortExchange {
       return;
     }
     shared = false;
-    flowCache.redirect().leadAlsoTo(List.of());
+    flowCache.redirect().spreadOver(List.of());
     try {
       var _ =
           Netns.callIo(
@@ -133,7 +133,7 @@ final class PortExchange {
 
   private void giveToKernel() {
     try {
-      flowCache.redirect().leadTo(openNext());
+      flowCache.redirect().start(openNext());
     } catch (IOException e) {
       refused = SECONDS_REFUSED;
       underlay.closeNext();
@@ -159,7 +159,7 @@ final class PortExchange {
       return;
     }
     unshare();
-    flowCache.redirect().leadBack();
+    flowCache.redirect().stop();
     exchange();
   }
 }

@@ -112,7 +112,7 @@ final class PortTaps implements AutoCloseable {
   /** Whether a new node port would get another kind of device. */
   private boolean isOutdated(TapDevice device) {
     boolean veth = VethPorts.isBesideVeth(device.name());
-    return (veth ? flowCache.lease().isZero() : flowCache.ports().mayMake())
+    return (veth ? flowCache.lease().isZero() : flowCache.ports().canCreateVeth())
         || (steering >= 0 && !device.isMultiQueue());
   }
 
