@@ -1,5 +1,6 @@
 package io.meshd.cli.container;
 
+import io.meshd.api.HostAndPort;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -44,9 +45,8 @@ final class ContainerPortsColumn {
       if (ip.isEmpty()) {
         return target + "/" + protocol;
       }
-      String host = ip.indexOf(':') < 0 ? ip : "[" + ip + "]";
       String onHost = hasOtherNumber() ? String.valueOf(published) : target;
-      return host + ":" + onHost + "->" + target + "/" + protocol;
+      return HostAndPort.bracketed(ip) + ":" + onHost + "->" + target + "/" + protocol;
     }
   }
 

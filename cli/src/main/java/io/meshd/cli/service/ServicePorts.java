@@ -1,5 +1,6 @@
 package io.meshd.cli.service;
 
+import io.meshd.api.HostAndPort;
 import io.meshd.api.Services.PortConfig;
 import io.meshd.cli.grammar.PublishSpec;
 import io.meshd.cli.grammar.UsageFailure;
@@ -86,7 +87,7 @@ final class ServicePorts {
   static List<String> addresses(PortConfig port) {
     return port.floatingIps() == null || port.floatingIps().isEmpty()
         ? List.of(Objects.requireNonNullElse(port.hostIp(), "*"))
-        : port.floatingIps().stream().map(ip -> ip.contains(":") ? "[" + ip + "]" : ip).toList();
+        : port.floatingIps().stream().map(HostAndPort::bracketed).toList();
   }
 
   static String protocol(PortConfig port) {

@@ -1,5 +1,6 @@
 package io.meshd.cli.trace;
 
+import io.meshd.api.HostAndPort;
 import io.meshd.cli.grammar.UsageFailure;
 
 /**
@@ -16,27 +17,23 @@ record TraceTarget(String host, int port, String protocol) {
    * @param text {@code DST}, {@code DST:PORT} or {@code DST:PORT/udp}; IPv6: {@code [DST]:PORT}
    */
   static TraceTarget parse(String text) {
-    int colon = text.lastIndexOf(':');
-    boolean ipv6 = text.indexOf(':') < colon && text.matches("[0-9a-fA-F:.]+");
-    if (colon < 0 || ipv6 || text.endsWith("]")) {
-      return new TraceTarget(bare(text), 0, "tcp");
+    boolean ipv6 = text.matches("[0-9a-fA-F:.]+") && text.indexOf(':') < text.lastIndexOf(':');
+    HostAndPort parts = ipv6 ? new HostAndPort(text, null) : HostAndPort.split(text);
+    String end = parts.port();
+    if (end == null) {
+      return new TraceTarget(parts.host(), 0, "tcp");
     }
-    String end = text.substring(colon + 1);
     int slash = end.indexOf('/');
     String number = slash < 0 ? end : end.substring(0, slash);
     String protocol = slash < 0 ? "tcp" : end.substring(slash + 1);
     int port = number.matches("[0-9]{1,5}") ? Integer.parseInt(number) : 0;
-    if (colon == 0
+    if (text.equals(":" + end)
         || port < 1
         || port > LAST_PORT
         || !(protocol.equals("tcp") || protocol.equals("udp"))) {
       throw UsageFailure.plain(
           "invalid destination \"%s\": expected NAME, NAME:PORT or NAME:PORT/udp".formatted(text));
     }
-    return new TraceTarget(bare(text.substring(0, colon)), port, protocol);
-  }
-
-  private static String bare(String host) {
-    return host.replaceFirst("^\\[(.*)]$", "$1");
+    return new TraceTarget(parts.host(), port, protocol);
   }
 }

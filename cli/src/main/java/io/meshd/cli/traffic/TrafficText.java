@@ -1,5 +1,6 @@
 package io.meshd.cli.traffic;
 
+import io.meshd.api.HostAndPort;
 import io.meshd.api.Traffic.End;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -23,10 +24,7 @@ final class TrafficText {
   /** Returns {@code 10.0.1.6:80}, {@code [fd00::6]:80}, {@code *:80} or {@code 10.0.1.6}. */
   static String address(End end) {
     String address = end.address().isEmpty() ? "*" : end.address();
-    if (end.port() == 0) {
-      return address;
-    }
-    return (address.contains(":") ? "[" + address + "]" : address) + ":" + end.port();
+    return end.port() == 0 ? address : HostAndPort.join(address, end.port());
   }
 
   /** Removes the task's ID of 25 characters from a name, unless the whole name is wanted. */

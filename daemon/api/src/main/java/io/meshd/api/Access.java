@@ -93,7 +93,7 @@ public final class Access {
       @JsonProperty("Target") int target) {
     /** As in {@code service ls}: {@code *:8080->80/tcp}. */
     public String describe() {
-      String host = address == null ? "*" : address.contains(":") ? "[" + address + "]" : address;
+      String host = address == null ? "*" : HostAndPort.bracketed(address);
       return "%s:%s->%d/%s".formatted(host, published == 0 ? "" : published, target, protocol);
     }
   }

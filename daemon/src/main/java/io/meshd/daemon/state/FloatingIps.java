@@ -1,5 +1,6 @@
 package io.meshd.daemon.state;
 
+import io.meshd.api.HostAndPort;
 import io.meshd.api.Services.PortConfig;
 import io.meshd.api.Services.ServiceSpec;
 import io.meshd.api.settings.FloatingConstraints;
@@ -39,8 +40,9 @@ public final class FloatingIps {
 
   /** Names a port on one of its addresses: 192.0.2.50:443/tcp, or [2001:db8::50]:443/tcp. */
   public static String portName(String address, PortConfig port) {
-    String host = address.contains(":") ? "[" + address + "]" : address;
-    return host + ":" + ServiceSpecs.publishedPort(port) + "/" + ServiceSpecs.protocol(port);
+    return HostAndPort.join(address, ServiceSpecs.publishedPort(port))
+        + "/"
+        + ServiceSpecs.protocol(port);
   }
 
   /** Whether both ports are published on a common address. */

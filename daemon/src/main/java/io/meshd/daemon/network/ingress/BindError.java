@@ -1,5 +1,6 @@
 package io.meshd.daemon.network.ingress;
 
+import io.meshd.api.HostAndPort;
 import io.meshd.daemon.host.socket.PortHolder;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -118,7 +119,7 @@ public record BindError(
   static String portLabel(IngressPort port) {
     String number = port.publishedPort() + "/" + port.protocol().label();
     String ip = port.hostIp();
-    return ip == null ? number : (ip.contains(":") ? "[" + ip + "]" : ip) + ":" + number;
+    return ip == null ? number : HostAndPort.bracketed(ip) + ":" + number;
   }
 
   private static boolean isLocalAddress(String ip) {

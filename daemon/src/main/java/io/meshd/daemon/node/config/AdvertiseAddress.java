@@ -1,5 +1,6 @@
 package io.meshd.daemon.node.config;
 
+import io.meshd.api.HostAndPort;
 import io.meshd.daemon.host.link.HostAddress;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.ipam.Ipv6;
@@ -59,30 +60,12 @@ public record AdvertiseAddress(String ip, int port) {
     if (text == null || text.isBlank()) {
       return new AdvertiseAddress(onlyAddress(), otherwise);
     }
-    HostPort asked = HostPort.of(text);
+    HostAndPort asked = HostAndPort.parse(text);
     int port = asked.port() == null ? otherwise : port(flag, asked.port());
     String host = asked.host();
     return new AdvertiseAddress(
         isIpv4(host) || host.indexOf(':') >= 0 ? address(flag, host) : ofInterface(flag, host),
         port);
-  }
-
-  /**
-   * A host with or without a port; an IPv6 address with a port is written in brackets.
-   *
-   * @param host without brackets
-   */
-  private record HostPort(String host, @Nullable String port) {
-    static HostPort of(String text) {
-      int colon = text.lastIndexOf(':');
-      int end = text.lastIndexOf(']');
-      if (text.startsWith("[") && end > 0) {
-        return new HostPort(text.substring(1, end), colon > end ? text.substring(colon + 1) : null);
-      }
-      return colon >= 0 && text.indexOf(':') == colon
-          ? new HostPort(text.substring(0, colon), text.substring(colon + 1))
-          : new HostPort(text, null);
-    }
   }
 
   /**
@@ -92,7 +75,7 @@ public record AdvertiseAddress(String ip, int port) {
    * @throws ApiException 400 in words
    */
   public static InetSocketAddress listening(String flag, String text) {
-    HostPort asked = HostPort.of(text);
+    HostAndPort asked = HostAndPort.parse(text);
     int port = asked.port() == null ? CONTROL_PORT : port(flag, asked.port());
     if (asked.host().equals("0.0.0.0") || asked.host().equals("::")) {
       return new InetSocketAddress(InetAddress.ofLiteral(asked.host()), port);
@@ -109,9 +92,10 @@ public record AdvertiseAddress(String ip, int port) {
 
   /** A manager's address as it goes into a URI: host:port, with the default port added. */
   public static String ofManager(String remote) {
-    HostPort asked = HostPort.of(remote);
-    String host = asked.host().indexOf(':') < 0 ? asked.host() : "[" + asked.host() + "]";
-    return host + ":" + (asked.port() == null ? CONTROL_PORT : asked.port());
+    HostAndPort asked = HostAndPort.parse(remote);
+    return HostAndPort.bracketed(asked.host())
+        + ":"
+        + (asked.port() == null ? CONTROL_PORT : asked.port());
   }
 
   /**
@@ -124,7 +108,7 @@ public record AdvertiseAddress(String ip, int port) {
   public static AdvertiseAddress towards(List<String> remotes) {
     for (String remote : remotes) {
       try {
-        for (InetAddress address : InetAddress.getAllByName(HostPort.of(remote).host())) {
+        for (InetAddress address : InetAddress.getAllByName(HostAndPort.parse(remote).host())) {
           String own = towards(address);
           if (own != null) {
             return new AdvertiseAddress(own, CONTROL_PORT);

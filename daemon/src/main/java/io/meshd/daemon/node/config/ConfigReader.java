@@ -1,5 +1,6 @@
 package io.meshd.daemon.node.config;
 
+import io.meshd.api.HostAndPort;
 import io.meshd.api.HostPermissions;
 import io.meshd.api.Version;
 import io.meshd.daemon.network.peers.Peers;
@@ -255,17 +256,12 @@ public final class ConfigReader {
 
   private static InetSocketAddress address(@Nullable Value value) throws StartupException {
     String text = value == null ? "0.0.0.0:2377" : value.text();
-    int colon = text.lastIndexOf(':');
+    HostAndPort parts = HostAndPort.split(text);
     try {
-      int port = Integer.parseInt(text.substring(colon + 1));
-      String host = text.substring(0, Math.max(colon, 0));
-      if (host.startsWith("[") && host.endsWith("]")) {
-        host = host.substring(1, host.length() - 1);
-      } else if (host.indexOf(':') >= 0) {
-        throw new IllegalArgumentException("an IPv6 address without its brackets");
-      }
-      if (port >= 1 && port <= 65535) {
-        return new InetSocketAddress(InetAddress.ofLiteral(host), port);
+      int port = parts.portNumber();
+      boolean lacksBrackets = parts.host().contains(":") && !text.startsWith("[");
+      if (port >= 1 && port <= 65535 && !lacksBrackets) {
+        return new InetSocketAddress(InetAddress.ofLiteral(parts.host()), port);
       }
     } catch (IllegalArgumentException e) {
       // thrown below, in the same words for every mistake

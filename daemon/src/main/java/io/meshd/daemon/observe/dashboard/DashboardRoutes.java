@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.dashboard;
 
+import io.meshd.api.HostAndPort;
 import io.meshd.api.Mesh;
 import io.meshd.api.Paths;
 import io.meshd.daemon.http.ApiException;
@@ -108,9 +109,7 @@ public final class DashboardRoutes {
           exchange.respond(
               200,
               new Mesh.Page(
-                  "http://%s:%d/"
-                      .formatted(
-                          host.indexOf(':') < 0 ? host : "[" + host + "]", address.getPort()),
+                  "http://" + HostAndPort.join(host, address.getPort()) + "/",
                   token == null ? null : token.text()));
         });
   }

@@ -1,6 +1,7 @@
 package io.meshd.daemon.observe.overview;
 
 import com.fasterxml.jackson.core.type.TypeReference;
+import io.meshd.api.HostAndPort;
 import io.meshd.api.Json;
 import io.meshd.api.Nodes;
 import io.meshd.api.Overviews.Event;
@@ -125,11 +126,11 @@ public final class OverviewRoutes {
     Nodes.Engine engine = manager.description().engine();
     Map<String, String> labels = engine == null ? null : engine.labels();
     String page = labels == null ? null : labels.get(NodeRecord.PAGE);
-    int colon = page == null ? -1 : page.lastIndexOf(':');
-    if (page == null || colon < 0) {
+    String port = page == null ? null : HostAndPort.split(page).port();
+    if (port == null) {
       return "%s (%s)".formatted(manager.hostname(), manager.vtep());
     }
-    String host = manager.vtep().indexOf(':') < 0 ? manager.vtep() : "[" + manager.vtep() + "]";
-    return "%s (http://%s%s/)".formatted(manager.hostname(), host, page.substring(colon));
+    String host = HostAndPort.bracketed(manager.vtep());
+    return "%s (http://%s:%s/)".formatted(manager.hostname(), host, port);
   }
 }

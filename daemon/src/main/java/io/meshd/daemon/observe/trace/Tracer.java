@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.trace;
 
+import io.meshd.api.HostAndPort;
 import io.meshd.api.Services;
 import io.meshd.api.Traces;
 import io.meshd.api.Traces.Candidate;
@@ -57,9 +58,10 @@ final class Tracer {
 
   Trace trace(String from) throws InterruptedException {
     TraceLookup.Source source = lookup.source(from);
-    String host = to.indexOf(':') < 0 ? to : "[" + to + "]";
     String target =
-        port == 0 ? to : host + ":" + port + "/" + (protocol == TraceRun.UDP ? "udp" : "tcp");
+        port == 0
+            ? to
+            : HostAndPort.join(to, port) + "/" + (protocol == TraceRun.UDP ? "udp" : "tcp");
     try {
       switch (source) {
         case TraceLookup.Workload place -> traceFromWorkload(place);

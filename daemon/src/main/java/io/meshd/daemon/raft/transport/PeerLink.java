@@ -1,5 +1,6 @@
 package io.meshd.daemon.raft.transport;
 
+import io.meshd.api.HostAndPort;
 import io.meshd.daemon.raft.transport.Frames.Frame;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
@@ -15,6 +16,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -166,13 +168,10 @@ final class PeerLink {
   }
 
   private @Nullable InetSocketAddress address() {
-    String address = addresses.apply(node);
-    int colon = address == null ? -1 : address.lastIndexOf(':');
-    if (address == null || colon < 0) {
-      return null;
-    }
-    String host = address.substring(0, colon).replaceAll("[\\[\\]]", "");
-    return new InetSocketAddress(host, Integer.parseInt(address.substring(colon + 1)));
+    HostAndPort address = HostAndPort.split(Objects.requireNonNullElse(addresses.apply(node), ""));
+    return address.port() == null
+        ? null
+        : new InetSocketAddress(address.host(), address.portNumber());
   }
 
   private @Nullable String refusal(Channel opened) {
