@@ -17,6 +17,7 @@
     <test.flags>-XX:+UseSerialGC</test.flags>
   </properties>
   <dependencies>
+    <dependency><groupId>io.meshd</groupId><artifactId>meshd-ipam</artifactId></dependency>
     <dependency><groupId>io.netty</groupId><artifactId>netty-transport-classes-epoll</artifactId></dependency>
     <dependency><groupId>io.netty</groupId><artifactId>netty-transport-native-epoll</artifactId><classifier>linux-x86_64</classifier></dependency>
     <dependency><groupId>io.netty</groupId><artifactId>netty-transport-native-epoll</artifactId><classifier>linux-aarch_64</classifier></dependency>

@@ -40,8 +40,9 @@ final class UnderlayCheck {
   private static IpAddress parse(String text) {
     try {
       return IpAddress.parse(text);
-    } catch (IllegalArgumentException e) {
-      throw new ApiException(400, String.valueOf(e.getMessage()));
+    } catch (IllegalArgumentException _) {
+      throw new ApiException(
+          400, "not an IPv%d address: %s".formatted(text.contains(":") ? 6 : 4, text));
     }
   }
 
