@@ -78,7 +78,6 @@ final class Hooks {
     }
     return NetlinkSocket.call(
         host,
-        NetlinkSocket.ROUTE,
         "cannot read tc filters",
         socket -> {
           Map<Hook, String> found = new LinkedHashMap<>();

@@ -1,27 +1,22 @@
 package io.meshd.dataplane.flowcache;
 
-import static io.meshd.dataplane.sys.netlink.NetlinkAttributes.attribute;
-import static io.meshd.dataplane.sys.netlink.NetlinkAttributes.nested;
-
 import io.meshd.dataplane.TapAttachment;
 import io.meshd.dataplane.sys.Errno;
-import io.meshd.dataplane.sys.Libc;
 import io.meshd.dataplane.sys.Netns;
-import io.meshd.dataplane.sys.netlink.Links;
-import io.meshd.dataplane.sys.netlink.NetlinkAttributes;
+import io.meshd.dataplane.sys.netlink.Link;
+import io.meshd.dataplane.sys.netlink.LinkMessages;
 import io.meshd.dataplane.sys.netlink.NetlinkSocket;
 import io.meshd.dataplane.sys.socket.DeviceSocket;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,23 +43,6 @@ record VethPair(String port, Path host) {
    * daemon.
    */
   private static final int NEIGHBOUR_QUESTIONS = 40;
-
-  private static final int NEW_LINK = 16;
-  private static final int DELETE_LINK = 17;
-  private static final int GET_LINK = 18;
-  private static final int SET_LINK = 19;
-  private static final int LINK_HEADER = 16;
-  private static final int LINK_FLAGS = 8;
-  private static final int IS_UP = 1;
-
-  private static final int NAME = 3;
-  private static final int MTU = 4;
-  private static final int PEER_INDEX = 5;
-  private static final int INFO = 18;
-  private static final int KIND = 1;
-  private static final int DATA = 2;
-  private static final int VETH_PEER = 1;
-  private static final int NETNS_DESCRIPTOR = 28;
 
   /** Takes every frame; the endpoint's own MTU is what limits it. */
   private static final int LARGEST_MTU = 65_521;
@@ -106,52 +84,30 @@ record VethPair(String port, Path host) {
   static Found find(TapAttachment asked, int hostIndex) throws IOException {
     return NetlinkSocket.call(
         asked.netns(),
-        NetlinkSocket.ROUTE,
         "cannot read device " + asked.device(),
         socket -> {
-          ByteBuffer link;
           try {
-            link = socket.get(GET_LINK, header(0), attribute(NAME, asked.device()));
+            Link link = new LinkMessages(socket).get(asked.device());
+            boolean ours = link.kind().equals("veth") && link.peer() == hostIndex;
+            return ours ? Found.THIS_VETH : Found.OTHER_DEVICE;
           } catch (NetlinkSocket.Refusal e) {
             if (e.errno() == Errno.ENODEV) {
               return Found.NOTHING;
             }
             throw e;
           }
-          NetlinkAttributes all = NetlinkAttributes.after(LINK_HEADER, link);
-          boolean ours =
-              all.in(INFO).text(KIND).equals("veth") && all.number(PEER_INDEX, 0) == hostIndex;
-          return ours ? Found.THIS_VETH : Found.OTHER_DEVICE;
         });
   }
 
   /** Makes the veth, in place of one of the same port that led elsewhere. */
   void make(TapAttachment asked, DeviceSocket devices) throws IOException {
     delete();
-    int netns = Libc.open(asked.netns().toString(), Libc.O_RDONLY | Libc.O_CLOEXEC);
-    Errno.check(netns, "cannot open network namespace " + asked.netns());
-    try {
-      byte[] inside =
-          nested(
-              VETH_PEER,
-              header(0),
-              attribute(NAME, asked.device()),
-              attribute(NETNS_DESCRIPTOR, netns));
-      request(
-          "cannot create device " + asked.device() + " in " + asked.netns(),
-          socket -> {
-            socket.change(
-                NEW_LINK,
-                NetlinkSocket.CREATE | NetlinkSocket.EXCLUSIVE,
-                header(0),
-                attribute(NAME, vethName()),
-                attribute(MTU, LARGEST_MTU),
-                nested(INFO, attribute(KIND, "veth"), nested(DATA, inside)));
-            return true;
-          });
-    } finally {
-      Libc.close(netns);
-    }
+    NetlinkSocket.run(
+        host,
+        "cannot create device " + asked.device() + " in " + asked.netns(),
+        socket ->
+            new LinkMessages(socket)
+                .addVeth(vethName(), LARGEST_MTU, asked.device(), asked.netns()));
     // Segments that come one by one are joined in the endpoint's namespace, which needs both.
     devices.segmentation(vethName(), false);
     var _ =
@@ -193,37 +149,31 @@ record VethPair(String port, Path host) {
   }
 
   static void up(Path host, String... devices) throws IOException {
-    var _ =
-        NetlinkSocket.call(
-            host,
-            NetlinkSocket.ROUTE,
-            "cannot bring up " + String.join(" and ", devices),
-            socket -> {
-              for (String device : devices) {
-                withoutIpv6(device);
-                socket.change(
-                    SET_LINK,
-                    0,
-                    header(IS_UP),
-                    attribute(NAME, device),
-                    attribute(MTU, LARGEST_MTU));
-              }
-              return true;
-            });
+    NetlinkSocket.run(
+        host,
+        "cannot bring up " + String.join(" and ", devices),
+        socket -> {
+          LinkMessages links = new LinkMessages(socket);
+          for (String device : devices) {
+            withoutIpv6(device);
+            links.mtu(device, LARGEST_MTU);
+            links.up(device);
+          }
+        });
   }
 
   /** How one of the host's ends differs from what {@link #up} set; null if it does not. */
   static @Nullable String fault(NetlinkSocket socket, String device) throws IOException {
-    ByteBuffer link;
+    Link link;
     try {
-      link = socket.get(GET_LINK, header(0), attribute(NAME, device));
+      link = new LinkMessages(socket).get(device);
     } catch (NetlinkSocket.Refusal e) {
       return "cannot read " + device + ": " + e.getMessage();
     }
-    if ((link.getInt(LINK_FLAGS) & IS_UP) == 0) {
+    if (!link.up()) {
       return device + " is down";
     }
-    int mtu = NetlinkAttributes.after(LINK_HEADER, link).number(MTU, 0);
+    int mtu = link.mtu();
     return mtu == LARGEST_MTU ? null : "%s has MTU %d, not %d".formatted(device, mtu, LARGEST_MTU);
   }
 
@@ -242,7 +192,7 @@ record VethPair(String port, Path host) {
 
   /** Deletes all of them that exist; the endpoint's device goes with the veth's host end. */
   void delete() throws IOException {
-    Links.delete(host, vethName(), tapName());
+    Link.delete(host, vethName(), tapName());
   }
 
   /**
@@ -253,30 +203,18 @@ record VethPair(String port, Path host) {
   static boolean removeOrphans(Path host) throws IOException {
     return NetlinkSocket.call(
         host,
-        NetlinkSocket.ROUTE,
         "cannot list network devices",
         socket -> {
-          Set<String> names = new HashSet<>();
-          socket.list(
-              GET_LINK,
-              link -> names.add(NetlinkAttributes.after(LINK_HEADER, link).text(NAME)),
-              header(0));
+          LinkMessages links = new LinkMessages(socket);
+          Set<String> names = links.list().stream().map(Link::name).collect(Collectors.toSet());
           for (String name : names) {
             if (isTap(name)
                 && !name.equals(ProbePort.DEVICE)
                 && !names.contains(VETH + name.substring(TAP.length()))) {
-              socket.change(DELETE_LINK, 0, header(0), attribute(NAME, name));
+              links.delete(name);
             }
           }
           return names.stream().anyMatch(name -> name.startsWith(VETH));
         });
-  }
-
-  private void request(String what, NetlinkSocket.Requests<Boolean> requests) throws IOException {
-    var _ = NetlinkSocket.call(host, NetlinkSocket.ROUTE, what, requests);
-  }
-
-  private static byte[] header(int flags) {
-    return NetlinkAttributes.ints(0, 0, flags, flags);
   }
 }

@@ -1,12 +1,8 @@
 package io.meshd.dataplane.flowcache;
 
-import static io.meshd.dataplane.sys.netlink.NetlinkAttributes.attribute;
-import static io.meshd.dataplane.sys.netlink.NetlinkAttributes.byteAttribute;
-import static io.meshd.dataplane.sys.netlink.NetlinkAttributes.nested;
-
 import io.meshd.dataplane.sys.Libc;
 import io.meshd.dataplane.sys.Netns;
-import io.meshd.dataplane.sys.netlink.NetlinkAttributes;
+import io.meshd.dataplane.sys.netlink.LinkMessages;
 import io.meshd.dataplane.sys.netlink.NetlinkSocket;
 import io.meshd.dataplane.sys.netlink.NftTable;
 import java.io.IOException;
@@ -28,21 +24,6 @@ final class VxlanPort implements AutoCloseable {
   private static final String DEVICE = "vxlan";
   private static final int UDP = 17;
 
-  private static final int NEW_LINK = 16;
-  private static final int DELETE_LINK = 17;
-  private static final int SET_LINK = 19;
-  private static final int DOWN = 0;
-  private static final int IS_UP = 1;
-  private static final int NAME = 3;
-  private static final int NETNS_DESCRIPTOR = 28;
-  private static final int INFO = 18;
-  private static final int KIND = 1;
-  private static final int DATA = 2;
-  private static final int PORT = 15;
-
-  /** The device is for every VNI. */
-  private static final int EXTERNAL = 25;
-
   /** The device's network namespace. */
   private final int namespace;
 
@@ -63,7 +44,10 @@ final class VxlanPort implements AutoCloseable {
   VxlanPort(Path host, String local, int port, int socket) throws IOException {
     namespace = makeNamespace();
     try {
-      makeDevice(host, port, namespace);
+      NetlinkSocket.run(
+          host,
+          "cannot create a VXLAN device",
+          netlink -> new LinkMessages(netlink).addVxlan(DEVICE, port, namespace));
       rule =
           new NftTable(TABLE)
               .chain("input", "filter", NftTable.INPUT, NftTable.AFTER_FIREWALLS)
@@ -85,24 +69,6 @@ final class VxlanPort implements AutoCloseable {
     }
   }
 
-  private static void makeDevice(Path host, int port, int namespace) throws IOException {
-    request(
-        "cannot create a VXLAN device",
-        host,
-        NEW_LINK,
-        NetlinkSocket.CREATE | NetlinkSocket.EXCLUSIVE,
-        header(DOWN),
-        attribute(NAME, DEVICE),
-        attribute(NETNS_DESCRIPTOR, namespace),
-        nested(
-            INFO,
-            attribute(KIND, "vxlan"),
-            nested(
-                DATA,
-                attribute(PORT, new byte[] {(byte) (port >> Byte.SIZE), (byte) port}),
-                byteAttribute(EXTERNAL, 1))));
-  }
-
   /**
    * Gives the port to the device, unless it has it.
    *
@@ -112,7 +78,9 @@ final class VxlanPort implements AutoCloseable {
   void take() throws IOException {
     if (!taken) {
       // The device opens its sockets in the namespace where it was made.
-      change("cannot bind the kernel's VXLAN device to the VXLAN port", SET_LINK, IS_UP);
+      change(
+          "cannot bind the kernel's VXLAN device to the VXLAN port",
+          socket -> new LinkMessages(socket).up(DEVICE));
       taken = true;
     }
   }
@@ -120,31 +88,15 @@ final class VxlanPort implements AutoCloseable {
   /** Takes the port from the device, so that a socket can have it. */
   void release() throws IOException {
     if (taken) {
-      change("cannot release the VXLAN port from the kernel's VXLAN device", SET_LINK, DOWN);
+      change(
+          "cannot release the VXLAN port from the kernel's VXLAN device",
+          socket -> new LinkMessages(socket).down(DEVICE));
       taken = false;
     }
   }
 
-  private void change(String what, int type, int state) throws IOException {
-    Path inside = Path.of("/proc/self/fd/" + namespace);
-    request(what, inside, type, 0, header(state), attribute(NAME, DEVICE));
-  }
-
-  private static void request(String what, Path where, int type, int flags, byte[]... parts)
-      throws IOException {
-    var _ =
-        NetlinkSocket.call(
-            where,
-            NetlinkSocket.ROUTE,
-            what,
-            socket -> {
-              socket.change(type, flags, parts);
-              return type;
-            });
-  }
-
-  private static byte[] header(int state) {
-    return NetlinkAttributes.ints(0, 0, state, IS_UP);
+  private void change(String what, NetlinkSocket.Changes changes) throws IOException {
+    NetlinkSocket.run(Path.of("/proc/self/fd/" + namespace), what, changes);
   }
 
   /** Removes rule and device. */
@@ -152,7 +104,7 @@ final class VxlanPort implements AutoCloseable {
   public void close() {
     Libc.close(rule);
     try {
-      change("cannot remove a VXLAN device", DELETE_LINK, DOWN);
+      change("cannot remove a VXLAN device", socket -> new LinkMessages(socket).delete(DEVICE));
     } catch (IOException e) {
       // The kernel removes the device with its namespace, which is closed.
     }

@@ -5,7 +5,7 @@ import io.meshd.dataplane.flowcache.FlowCache;
 import io.meshd.dataplane.flowcache.VethPorts;
 import io.meshd.dataplane.switching.ForwardingTables;
 import io.meshd.dataplane.sys.Libc;
-import io.meshd.dataplane.sys.netlink.Links;
+import io.meshd.dataplane.sys.netlink.Link;
 import io.meshd.dataplane.tap.TapDevice;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -104,7 +104,7 @@ final class PortTaps implements AutoCloseable {
             || !old.serves(port)
             || !flowCache.ports().isWhole(port.port()))) {
       detachTap(port.port());
-      Links.delete(port.netns(), port.device());
+      Link.delete(port.netns(), port.device());
     }
     return attach(port, true, steering >= 0);
   }

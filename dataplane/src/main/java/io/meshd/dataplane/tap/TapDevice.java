@@ -6,7 +6,7 @@ import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
 import io.meshd.dataplane.sys.Netns;
-import io.meshd.dataplane.sys.netlink.Links;
+import io.meshd.dataplane.sys.netlink.TrafficControl;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -80,7 +80,7 @@ public final class TapDevice implements AutoCloseable {
           Libc.ioctl(first.fd, TUNSETSTEERINGEBPF, arena.allocateFrom(JAVA_INT, steering)),
           "cannot steer frames to the queues of " + name);
       // Otherwise the kernel makes 256 qdiscs, which take megabytes.
-      Links.removeQdisc(netns, name);
+      new TrafficControl(netns).removeQdisc(name);
       return first;
     } catch (IOException e) {
       first.close();

@@ -2,7 +2,7 @@ package io.meshd.daemon.host.firewall;
 
 import io.meshd.daemon.host.firewall.IptablesRule.Option;
 import io.meshd.daemon.host.link.HostSubnets;
-import io.meshd.daemon.host.link.Link;
+import io.meshd.dataplane.sys.netlink.Link;
 import io.meshd.ipam.Cidr;
 import io.meshd.ipam.Ipv4;
 import java.io.IOException;

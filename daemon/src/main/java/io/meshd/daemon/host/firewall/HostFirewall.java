@@ -2,13 +2,13 @@ package io.meshd.daemon.host.firewall;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.meshd.daemon.host.firewall.OwnedRules.Table;
-import io.meshd.daemon.host.link.Link;
 import io.meshd.daemon.host.link.NodeBridges;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.NetworkNamespaces;
 import io.meshd.daemon.host.linux.Sysctls;
 import io.meshd.daemon.host.socket.ListeningPort;
 import io.meshd.dataplane.sys.LegacyFilterTable;
+import io.meshd.dataplane.sys.netlink.Link;
 import io.meshd.dataplane.sys.netlink.NftTable;
 import io.meshd.dataplane.sys.thread.Supervisor;
 import java.io.IOException;

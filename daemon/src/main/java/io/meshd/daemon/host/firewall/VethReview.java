@@ -1,6 +1,6 @@
 package io.meshd.daemon.host.firewall;
 
-import io.meshd.daemon.host.link.Link;
+import io.meshd.dataplane.sys.netlink.Link;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

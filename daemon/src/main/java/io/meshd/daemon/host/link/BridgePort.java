@@ -1,5 +1,7 @@
 package io.meshd.daemon.host.link;
 
+import io.meshd.dataplane.sys.netlink.AddressOption;
+import io.meshd.dataplane.sys.netlink.IpRoute;
 import io.meshd.ipam.Ipv4;
 import io.meshd.ipam.Mac;
 import java.io.IOException;

@@ -1,5 +1,6 @@
 package io.meshd.daemon.host.link;
 
+import io.meshd.dataplane.sys.netlink.Link;
 import io.meshd.ipam.Cidr;
 import java.io.IOException;
 import java.util.List;

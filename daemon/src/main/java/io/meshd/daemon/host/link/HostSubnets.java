@@ -1,7 +1,10 @@
 package io.meshd.daemon.host.link;
 
 import io.meshd.dataplane.sys.Libc;
+import io.meshd.dataplane.sys.netlink.Link;
+import io.meshd.dataplane.sys.netlink.LinkMessages;
 import io.meshd.dataplane.sys.netlink.NetlinkSocket;
+import io.meshd.dataplane.sys.netlink.RouteMessages;
 import io.meshd.ipam.Cidr;
 import io.meshd.ipam.Cidr6;
 import java.io.IOException;
@@ -119,7 +122,6 @@ public final class HostSubnets {
       int family, @Nullable Path netns, Predicate<RouteMessages.Found> which) throws IOException {
     return NetlinkSocket.call(
         netns,
-        NetlinkSocket.ROUTE,
         "cannot read routes",
         socket -> {
           List<RouteMessages.Found> all = new RouteMessages(socket).list(family);

@@ -2,7 +2,14 @@ package io.meshd.daemon.host.link;
 
 import io.meshd.daemon.host.linux.LinuxException;
 import io.meshd.dataplane.sys.Errno;
+import io.meshd.dataplane.sys.netlink.AddressMessages;
+import io.meshd.dataplane.sys.netlink.AddressOption;
+import io.meshd.dataplane.sys.netlink.IpPrefix;
+import io.meshd.dataplane.sys.netlink.IpRoute;
+import io.meshd.dataplane.sys.netlink.IpRule;
+import io.meshd.dataplane.sys.netlink.LinkMessages;
 import io.meshd.dataplane.sys.netlink.NetlinkSocket;
+import io.meshd.dataplane.sys.netlink.RouteMessages;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -23,12 +30,7 @@ public final class IpChanges {
 
   private final List<Change> changes = new ArrayList<>();
 
-  private record Change(String words, Set<Integer> tolerated, Request request) {}
-
-  @FunctionalInterface
-  private interface Request {
-    void make(NetlinkSocket socket) throws IOException;
-  }
+  private record Change(String words, Set<Integer> tolerated, NetlinkSocket.Changes request) {}
 
   @FunctionalInterface
   private interface LinkRequest {
@@ -155,7 +157,7 @@ public final class IpChanges {
     return add("link " + words, tolerated, socket -> request.make(new LinkMessages(socket)));
   }
 
-  private IpChanges add(String words, Set<Integer> tolerated, Request request) {
+  private IpChanges add(String words, Set<Integer> tolerated, NetlinkSocket.Changes request) {
     changes.add(new Change(words, tolerated, request));
     return this;
   }
@@ -172,10 +174,7 @@ public final class IpChanges {
     }
     List<String> errors =
         NetlinkSocket.call(
-            netns,
-            NetlinkSocket.ROUTE,
-            "cannot change the network configuration",
-            socket -> errors(socket, netns));
+            netns, "cannot change the network configuration", socket -> errors(socket, netns));
     if (!errors.isEmpty()) {
       throw new LinuxException(errors);
     }
@@ -186,11 +185,7 @@ public final class IpChanges {
     String where = netns == null ? "" : " (in " + netns + ")";
     for (Change change : changes) {
       try {
-        change.request.make(socket);
-      } catch (NetlinkSocket.Refusal e) {
-        if (!change.tolerated.contains(e.errno())) {
-          errors.add("ip " + change.words + where + ": " + e.getMessage());
-        }
+        socket.ignoring(change.tolerated, change.request);
       } catch (IOException | IllegalArgumentException e) {
         errors.add("ip " + change.words + where + ": " + e.getMessage());
       }

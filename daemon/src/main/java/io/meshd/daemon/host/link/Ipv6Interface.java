@@ -1,6 +1,7 @@
 package io.meshd.daemon.host.link;
 
 import io.meshd.daemon.host.linux.Sysctls;
+import io.meshd.dataplane.sys.netlink.AddressOption;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -41,7 +41,6 @@ public record NeighbourTable(String family, long entries, long limit, long overf
   public static List<NeighbourTable> read() throws IOException {
     return NetlinkSocket.call(
         null,
-        NetlinkSocket.ROUTE,
         "cannot read the neighbour tables",
         socket -> {
           List<NeighbourTable> tables = new ArrayList<>();

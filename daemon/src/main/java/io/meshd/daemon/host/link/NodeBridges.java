@@ -8,7 +8,11 @@ import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.LinuxException;
 import io.meshd.daemon.host.linux.NetworkNamespaces;
 import io.meshd.daemon.host.linux.Sysctls;
+import io.meshd.dataplane.sys.netlink.AddressOption;
+import io.meshd.dataplane.sys.netlink.IpRoute;
+import io.meshd.dataplane.sys.netlink.Link;
 import io.meshd.dataplane.sys.netlink.NetlinkSocket;
+import io.meshd.dataplane.sys.netlink.RouteMessages;
 import io.meshd.ipam.Cidr;
 import io.meshd.ipam.Ipv4;
 import io.meshd.ipam.Mac;
@@ -114,7 +118,6 @@ public final class NodeBridges {
   private boolean reaches(String address, Link bridge, boolean own) throws IOException {
     return NetlinkSocket.call(
         hostNetns,
-        NetlinkSocket.ROUTE,
         "cannot read routes",
         socket -> new RouteMessages(socket).reaches(address, bridge.index(), own));
   }

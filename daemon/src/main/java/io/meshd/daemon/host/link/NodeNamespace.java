@@ -2,6 +2,8 @@ package io.meshd.daemon.host.link;
 
 import io.meshd.daemon.host.linux.NetworkNamespaces;
 import io.meshd.daemon.host.linux.Sysctls;
+import io.meshd.dataplane.sys.netlink.IpRoute;
+import io.meshd.dataplane.sys.netlink.IpRule;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;

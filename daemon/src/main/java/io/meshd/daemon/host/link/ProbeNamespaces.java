@@ -2,6 +2,7 @@ package io.meshd.daemon.host.link;
 
 import io.meshd.dataplane.sys.Libc;
 import io.meshd.dataplane.sys.Netns;
+import io.meshd.dataplane.sys.netlink.IpRoute;
 import io.meshd.ipam.Cidr;
 import io.meshd.ipam.Ipv4;
 import io.meshd.ipam.Mac;

@@ -1,6 +1,10 @@
 package io.meshd.daemon.host.link;
 
+import io.meshd.dataplane.sys.netlink.IpPrefix;
+import io.meshd.dataplane.sys.netlink.IpRoute;
+import io.meshd.dataplane.sys.netlink.IpRule;
 import io.meshd.dataplane.sys.netlink.NetlinkSocket;
+import io.meshd.dataplane.sys.netlink.RouteMessages;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.LinkedHashSet;
@@ -118,10 +122,7 @@ public record ReplyRoutes(String device, List<Route> routes, Set<Port> ports) {
   private static Set<IpRule> existing(Path netns, boolean ipv6) throws IOException {
     List<IpRule> all =
         NetlinkSocket.call(
-            netns,
-            NetlinkSocket.ROUTE,
-            "cannot read routing rules",
-            socket -> new RouteMessages(socket).rules(ipv6));
+            netns, "cannot read routing rules", socket -> new RouteMessages(socket).rules(ipv6));
     return all.stream()
         .filter(rule -> rule.priority() >= FROM_ADDRESS && rule.priority() <= WITHOUT_ADDRESS)
         .collect(Collectors.toCollection(LinkedHashSet::new));

@@ -1,9 +1,9 @@
 package io.meshd.daemon.host.socket;
 
 import io.meshd.daemon.host.link.NodeBridges;
-import io.meshd.daemon.host.link.RouteMessages;
 import io.meshd.daemon.host.linux.NetworkNamespaces;
 import io.meshd.dataplane.sys.netlink.NetlinkSocket;
+import io.meshd.dataplane.sys.netlink.RouteMessages;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -48,10 +48,7 @@ public record SharedPort(List<String> theirs, List<String> free) {
       throws IOException {
     List<Integer> uplinks =
         NetlinkSocket.call(
-            netns,
-            NetlinkSocket.ROUTE,
-            "cannot read routes",
-            socket -> new RouteMessages(socket).defaultDevices());
+            netns, "cannot read routes", socket -> new RouteMessages(socket).defaultDevices());
     // Without a default route over one device, any interface may be the one that clients use.
     boolean unknown = uplinks.isEmpty() || uplinks.contains(0);
     List<InetAddress> free = new ArrayList<>();

@@ -1,6 +1,6 @@
 package io.meshd.daemon.network.floating;
 
-import io.meshd.daemon.host.link.Link;
+import io.meshd.dataplane.sys.netlink.Link;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;

@@ -1,10 +1,7 @@
 package io.meshd.daemon.network.forwarding;
 
-import io.meshd.daemon.host.link.AddressOption;
 import io.meshd.daemon.host.link.IpChanges;
-import io.meshd.daemon.host.link.IpRoute;
 import io.meshd.daemon.host.link.Ipv6Interface;
-import io.meshd.daemon.host.link.Link;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Ipv4Subnet;
@@ -13,6 +10,9 @@ import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.ForwardingSpec;
 import io.meshd.dataplane.ForwardingSpec.NodePort;
 import io.meshd.dataplane.TapAttachment;
+import io.meshd.dataplane.sys.netlink.AddressOption;
+import io.meshd.dataplane.sys.netlink.IpRoute;
+import io.meshd.dataplane.sys.netlink.Link;
 import io.meshd.dataplane.vxlan.VxlanOverhead;
 import java.io.IOException;
 import java.nio.file.Path;

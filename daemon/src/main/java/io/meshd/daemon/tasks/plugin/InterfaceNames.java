@@ -1,11 +1,11 @@
 package io.meshd.daemon.tasks.plugin;
 
 import io.meshd.api.Services;
-import io.meshd.daemon.host.link.AddressOption;
 import io.meshd.daemon.host.link.IpChanges;
-import io.meshd.daemon.host.link.IpRoute;
-import io.meshd.daemon.host.link.Link;
 import io.meshd.daemon.tasks.reconcile.ContainerTaps;
+import io.meshd.dataplane.sys.netlink.AddressOption;
+import io.meshd.dataplane.sys.netlink.IpRoute;
+import io.meshd.dataplane.sys.netlink.Link;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,9 +1,7 @@
 package io.meshd.daemon.tasks.process;
 
-import io.meshd.daemon.host.link.AddressOption;
 import io.meshd.daemon.host.link.BridgePort;
 import io.meshd.daemon.host.link.IpChanges;
-import io.meshd.daemon.host.link.IpRoute;
 import io.meshd.daemon.host.link.Ipv6Interface;
 import io.meshd.daemon.host.link.NodeBridges;
 import io.meshd.daemon.host.link.NodeNamespace;
@@ -13,6 +11,8 @@ import io.meshd.daemon.host.linux.Sysctls;
 import io.meshd.daemon.host.linux.UserNamespace;
 import io.meshd.daemon.tasks.runtime.DesiredTask;
 import io.meshd.daemon.tasks.runtime.StoredTask;
+import io.meshd.dataplane.sys.netlink.AddressOption;
+import io.meshd.dataplane.sys.netlink.IpRoute;
 import io.meshd.dataplane.vxlan.VxlanOverhead;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,13 +1,13 @@
 package io.meshd.daemon.tasks.reconcile;
 
 import io.meshd.daemon.host.link.IpChanges;
-import io.meshd.daemon.host.link.Link;
 import io.meshd.daemon.host.linux.NetworkNamespaces;
 import io.meshd.daemon.network.forwarding.OverlayNetwork;
 import io.meshd.daemon.network.forwarding.PortNames;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.TapAttachment;
+import io.meshd.dataplane.sys.netlink.Link;
 import io.meshd.dataplane.vxlan.VxlanOverhead;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,6 +1,5 @@
 package io.meshd.daemon.tasks.reconcile;
 
-import io.meshd.daemon.host.link.Link;
 import io.meshd.daemon.host.link.ReplyRoutes;
 import io.meshd.daemon.network.forwarding.ForwardingCompiler;
 import io.meshd.daemon.network.forwarding.PreservedPorts;
@@ -9,6 +8,7 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Ipv4Subnet;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.dataplane.Ipv4Address;
+import io.meshd.dataplane.sys.netlink.Link;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -12,7 +12,14 @@ import io.meshd.daemon.host.linux.NetworkNamespaces;
 import io.meshd.daemon.host.linux.ScratchNamespaces;
 import io.meshd.daemon.host.linux.Sysctls;
 import io.meshd.daemon.host.linux.ToolRun;
+import io.meshd.dataplane.sys.netlink.AddressOption;
+import io.meshd.dataplane.sys.netlink.IpPrefix;
+import io.meshd.dataplane.sys.netlink.IpRoute;
+import io.meshd.dataplane.sys.netlink.IpRule;
+import io.meshd.dataplane.sys.netlink.Link;
+import io.meshd.dataplane.sys.netlink.LinkMessages;
 import io.meshd.dataplane.sys.netlink.NetlinkSocket;
+import io.meshd.dataplane.sys.netlink.RouteMessages;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -151,11 +158,7 @@ class ChangeSetTest {
     changes.apply(netns);
     assertEquals(before, everything(netns));
     List<IpRule> found =
-        NetlinkSocket.call(
-            netns,
-            NetlinkSocket.ROUTE,
-            "cannot read",
-            socket -> new RouteMessages(socket).rules(false));
+        NetlinkSocket.call(netns, "cannot read", socket -> new RouteMessages(socket).rules(false));
     assertTrue(found.containsAll(rules), found.toString());
     IpChanges back = new IpChanges();
     rules.forEach(back::deleteRule);
@@ -171,10 +174,7 @@ class ChangeSetTest {
             IOException.class,
             () ->
                 NetlinkSocket.call(
-                    netns,
-                    NetlinkSocket.ROUTE,
-                    "cannot find it",
-                    socket -> new LinkMessages(socket).index("none")));
+                    netns, "cannot find it", socket -> new LinkMessages(socket).get("none")));
     assertEquals("cannot find it in " + netns + ": No such device", e.getMessage());
   }
 

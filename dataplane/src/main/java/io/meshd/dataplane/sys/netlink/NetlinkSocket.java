@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,9 +22,8 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 public final class NetlinkSocket implements AutoCloseable {
-  /** Netlink families. */
-  public static final int ROUTE = 0;
-
+  // Netlink families.
+  private static final int ROUTE = 0;
   public static final int SOCK_DIAG = 4;
   public static final int XFRM = 6;
   public static final int NETFILTER = 12;
@@ -67,6 +67,12 @@ public final class NetlinkSocket implements AutoCloseable {
   @FunctionalInterface
   public interface Requests<T> {
     T run(NetlinkSocket socket) throws IOException;
+  }
+
+  /** {@link Requests} without a result. */
+  @FunctionalInterface
+  public interface Changes {
+    void run(NetlinkSocket socket) throws IOException;
   }
 
   /** Receives each message of an answer, without header, in a buffer that is reused. */
@@ -115,6 +121,24 @@ public final class NetlinkSocket implements AutoCloseable {
     }
   }
 
+  /** {@link #call(Path, int, String, Requests)} for rtnetlink(7). */
+  public static <T> T call(@Nullable Path netns, String what, Requests<T> requests)
+      throws IOException {
+    return call(netns, ROUTE, what, requests);
+  }
+
+  /** {@link #call(Path, String, Requests)} without a result. */
+  public static void run(@Nullable Path netns, String what, Changes changes) throws IOException {
+    var _ =
+        call(
+            netns,
+            what,
+            socket -> {
+              changes.run(socket);
+              return true;
+            });
+  }
+
   private static <T> T call(int family, Requests<T> requests) throws IOException {
     int socket = Libc.socket(AF_NETLINK, SOCK_RAW | Libc.SOCK_CLOEXEC, family);
     if (socket == -Errno.EPROTONOSUPPORT) {
@@ -138,6 +162,17 @@ public final class NetlinkSocket implements AutoCloseable {
     send(type, ACK | flags, parts);
     receive();
     throwIfRefused(0);
+  }
+
+  /** Makes changes, and ignores a refusal with one of these error numbers. */
+  public void ignoring(Set<Integer> errnos, Changes changes) throws IOException {
+    try {
+      changes.run(this);
+    } catch (Refusal e) {
+      if (!errnos.contains(e.errno())) {
+        throw e;
+      }
+    }
   }
 
   /**

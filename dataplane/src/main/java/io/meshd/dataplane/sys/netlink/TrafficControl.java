@@ -7,6 +7,7 @@ import io.meshd.dataplane.sys.Errno;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Set;
 
 /**
  * Has BPF programs see each frame that a device receives, before the network stack does: a filter
@@ -26,6 +27,7 @@ public record TrafficControl(Path netns) {
   private static final int DELETE_FILTER = 45;
   private static final int GET_FILTER = 46;
 
+  private static final int ROOT = 0xffff_ffff;
   private static final int CLSACT = 0xffff_fff1;
   private static final int CLSACT_HANDLE = 0xffff_0000;
   private static final int INGRESS = 0xffff_fff2;
@@ -50,21 +52,13 @@ public record TrafficControl(Path netns) {
 
   /** Has a program see what the device receives, in place of an earlier one of ours. */
   public void attach(int device, int program, String name) throws IOException {
-    change(
+    NetlinkSocket.run(
+        netns,
         "cannot attach a BPF program",
         socket -> {
-          try {
-            int flags = NetlinkSocket.CREATE | NetlinkSocket.EXCLUSIVE;
-            socket.change(
-                NEW_QDISC,
-                flags,
-                header(device, CLSACT_HANDLE, CLSACT, 0),
-                attribute(KIND, "clsact"));
-          } catch (NetlinkSocket.Refusal e) {
-            if (e.errno() != Errno.EEXIST) {
-              throw e;
-            }
-          }
+          int flags = NetlinkSocket.CREATE | NetlinkSocket.EXCLUSIVE;
+          socket.ignoring(
+              Set.of(Errno.EEXIST), _ -> socket.change(NEW_QDISC, flags, clsact(device)));
           socket.change(
               NEW_FILTER,
               NetlinkSocket.CREATE,
@@ -75,7 +69,6 @@ public record TrafficControl(Path netns) {
                   attribute(BPF_DESCRIPTOR, program),
                   attribute(BPF_NAME, name),
                   attribute(BPF_FLAGS, DIRECT_ACTION)));
-          return true;
         });
   }
 
@@ -84,18 +77,20 @@ public record TrafficControl(Path netns) {
    * nothing if the device does not have it.
    */
   public void detach(int device, String name) throws IOException {
-    change(
+    NetlinkSocket.run(
+        netns,
         "cannot detach a BPF program",
         socket -> {
           if (!has(socket, device, name)) {
-            return false;
+            return;
           }
           socket.change(
               DELETE_FILTER, 0, header(device, HANDLE, INGRESS, WHICH), attribute(KIND, "bpf"));
           if (filters(socket, device, INGRESS) + filters(socket, device, EGRESS) == 0) {
-            deleteClsact(socket, device);
+            // EINVAL: an ingress qdisc, which has the same handle and is the administrator's.
+            socket.ignoring(
+                Set.of(Errno.EINVAL), _ -> socket.change(DELETE_QDISC, 0, clsact(device)));
           }
-          return true;
         });
   }
 
@@ -110,26 +105,28 @@ public record TrafficControl(Path netns) {
     }
   }
 
-  /** Leaves an ingress qdisc, which has the same handle and is the administrator's. */
-  private static void deleteClsact(NetlinkSocket socket, int device) throws IOException {
-    try {
-      socket.change(
-          DELETE_QDISC, 0, header(device, CLSACT_HANDLE, CLSACT, 0), attribute(KIND, "clsact"));
-    } catch (NetlinkSocket.Refusal e) {
-      if (e.errno() != Errno.EINVAL) {
-        throw e;
-      }
-    }
+  /** Has a device send without a qdisc. */
+  public void removeQdisc(String device) throws IOException {
+    NetlinkSocket.run(
+        netns,
+        "cannot set the qdisc of " + device,
+        socket ->
+            socket.change(
+                NEW_QDISC,
+                NetlinkSocket.CREATE | NetlinkSocket.REPLACE,
+                header(new LinkMessages(socket).index(device), 0, ROOT, 0),
+                attribute(KIND, "noqueue")));
+  }
+
+  private static byte[] clsact(int device) {
+    return NetlinkAttributes.join(
+        header(device, CLSACT_HANDLE, CLSACT, 0), attribute(KIND, "clsact"));
   }
 
   private static int filters(NetlinkSocket socket, int device, int parent) throws IOException {
     int[] count = {0};
     socket.list(GET_FILTER, _ -> count[0]++, header(device, 0, parent, 0));
     return count[0];
-  }
-
-  private void change(String what, NetlinkSocket.Requests<Boolean> requests) throws IOException {
-    var _ = NetlinkSocket.call(netns, NetlinkSocket.ROUTE, what, requests);
   }
 
   private static byte[] header(int device, int handle, int parent, int which) {

@@ -1,10 +1,8 @@
-package io.meshd.daemon.host.link;
+package io.meshd.dataplane.sys.netlink;
 
 import static io.meshd.dataplane.sys.netlink.NetlinkAttributes.attribute;
 
 import io.meshd.dataplane.sys.Libc;
-import io.meshd.dataplane.sys.netlink.NetlinkAttributes;
-import io.meshd.dataplane.sys.netlink.NetlinkSocket;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -40,6 +38,7 @@ public record RouteMessages(NetlinkSocket socket) {
   private static final int DEVICE = 4;
   private static final int GATEWAY = 5;
   private static final int SOURCE = 7;
+  private static final int VIA = 18;
 
   /** Protocol number of routes that were added by hand, as ip(8) marks them. */
   private static final byte BOOT = 3;
@@ -65,9 +64,17 @@ public record RouteMessages(NetlinkSocket socket) {
    * @param device its number, 0 for a route with none or several
    * @param onLink whether no router is on the way; known for IPv4 only
    */
-  record Found(IpPrefix destination, int device, boolean onLink) {}
+  public record Found(IpPrefix destination, int device, boolean onLink) {}
 
-  void replace(IpRoute route) throws IOException {
+  /**
+   * Where the kernel sends packets for an address.
+   *
+   * @param device its index
+   * @param viaRouter whether the next hop is a gateway
+   */
+  public record NextHop(int device, boolean viaRouter) {}
+
+  public void replace(IpRoute route) throws IOException {
     IpPrefix to = IpPrefix.parse(route.destination());
     byte scope = route.local() ? SCOPE_HOST : route.gateway() == null ? SCOPE_LINK : 0;
     byte type = route.local() ? LOCAL : UNICAST;
@@ -93,12 +100,12 @@ public record RouteMessages(NetlinkSocket socket) {
    *
    * @param family AF_INET or AF_INET6
    */
-  List<Found> list(int family) throws IOException {
+  public List<Found> list(int family) throws IOException {
     List<Found> routes = new ArrayList<>();
     socket.list(
         GET,
         message -> {
-          // A kernel without IPv6 answers with the IPv4 routes.
+          // A kernel without IPv6 responds with the IPv4 routes.
           if (message.get(0) == family) {
             NetlinkAttributes all = NetlinkAttributes.after(SIZE, message);
             IpPrefix to = IpPrefix.read(family, all.bytes(DESTINATION), message.get(1) & 0xff);
@@ -125,27 +132,40 @@ public record RouteMessages(NetlinkSocket socket) {
    * @param address dotted IPv4
    * @param own whether the host must have the address
    */
-  boolean reaches(String address, int device, boolean own) throws IOException {
-    IpPrefix to = IpPrefix.parse(address);
+  public boolean reaches(String address, int device, boolean own) throws IOException {
     try {
-      ByteBuffer route =
-          socket.get(
-              GET,
-              new byte[] {to.family(), (byte) to.length(), 0, 0, 0, 0, 0, 0},
-              NetlinkAttributes.ints(MATCHING_ROUTE),
-              attribute(DESTINATION, to.bytes()),
-              attribute(DEVICE, device));
+      ByteBuffer route = get(address, MATCHING_ROUTE, attribute(DEVICE, device));
       return route.get(7) == (own ? LOCAL : UNICAST);
     } catch (NetlinkSocket.Refusal _) {
       return false;
     }
   }
 
-  void add(IpRule rule) throws IOException {
+  /** Looks an address up, as {@code ip route get} does; null if there is no route. */
+  public @Nullable NextHop nextHop(String address) {
+    try {
+      NetlinkAttributes all = NetlinkAttributes.after(SIZE, get(address, 0));
+      return new NextHop(all.number(DEVICE, 0), all.find(GATEWAY) != null || all.find(VIA) != null);
+    } catch (IOException _) {
+      return null;
+    }
+  }
+
+  private ByteBuffer get(String address, int flags, byte[]... attributes) throws IOException {
+    IpPrefix to = IpPrefix.parse(address);
+    return socket.get(
+        GET,
+        new byte[] {to.family(), (byte) to.length(), 0, 0, 0, 0, 0, 0},
+        NetlinkAttributes.ints(flags),
+        attribute(DESTINATION, to.bytes()),
+        NetlinkAttributes.join(attributes));
+  }
+
+  public void add(IpRule rule) throws IOException {
     change(NEW_RULE, NetlinkSocket.CREATE | NetlinkSocket.EXCLUSIVE, rule);
   }
 
-  void delete(IpRule rule) throws IOException {
+  public void delete(IpRule rule) throws IOException {
     change(DELETE_RULE, 0, rule);
   }
 
@@ -169,7 +189,7 @@ public record RouteMessages(NetlinkSocket socket) {
   }
 
   /** The rules that lead to a table. */
-  List<IpRule> rules(boolean ipv6) throws IOException {
+  public List<IpRule> rules(boolean ipv6) throws IOException {
     int family = ipv6 ? Libc.AF_INET6 : Libc.AF_INET;
     List<IpRule> rules = new ArrayList<>();
     socket.list(

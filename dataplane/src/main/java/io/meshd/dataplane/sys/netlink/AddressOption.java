@@ -1,4 +1,4 @@
-package io.meshd.daemon.host.link;
+package io.meshd.dataplane.sys.netlink;
 
 /** An option of an address on an interface. */
 public enum AddressOption {
@@ -6,10 +6,11 @@ public enum AddressOption {
   BROADCAST("broadcast +"),
   /** Adds no route to the address's prefix. */
   NO_PREFIX_ROUTE("noprefixroute"),
-  /** Makes an IPv6 address usable at once, without a search for duplicates. */
+  /** Makes an IPv6 address usable immediately, without a search for duplicates. */
   NO_DUPLICATE_DETECTION("nodad");
 
-  final String word;
+  /** As ip-address(8) writes it. */
+  public final String word;
 
   AddressOption(String word) {
     this.word = word;

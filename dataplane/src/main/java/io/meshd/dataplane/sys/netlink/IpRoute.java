@@ -1,4 +1,4 @@
-package io.meshd.daemon.host.link;
+package io.meshd.dataplane.sys.netlink;
 
 import org.jspecify.annotations.Nullable;
 
@@ -36,11 +36,11 @@ public record IpRoute(
     return new IpRoute(destination, device, gateway, address, table, local);
   }
 
-  IpRoute in(int otherTable) {
+  public IpRoute in(int otherTable) {
     return new IpRoute(destination, device, gateway, source, otherTable, local);
   }
 
-  IpRoute toHere() {
+  public IpRoute toHere() {
     return new IpRoute(destination, device, gateway, source, table, true);
   }
 

@@ -1,4 +1,4 @@
-package io.meshd.daemon.host.link;
+package io.meshd.dataplane.sys.netlink;
 
 import io.meshd.dataplane.sys.Libc;
 import io.meshd.ipam.Ipv4;
@@ -11,12 +11,12 @@ import java.nio.ByteBuffer;
  *
  * @param address 10.1.2.3 or fd00:9::1, in canonical form
  */
-record IpPrefix(String address, int length) {
+public record IpPrefix(String address, int length) {
   private static final int BITS = 32;
   private static final int BITS_IPV6 = 128;
 
   /** Parses a prefix; 10.1.2.3 without a length is 10.1.2.3/32. */
-  static IpPrefix parse(String text) {
+  public static IpPrefix parse(String text) {
     int slash = text.indexOf('/');
     String address = slash < 0 ? text : text.substring(0, slash);
     boolean ipv6 = address.indexOf(':') >= 0;
@@ -26,7 +26,7 @@ record IpPrefix(String address, int length) {
   }
 
   /**
-   * Reads a prefix from the kernel's answer.
+   * Reads a prefix from the kernel's response.
    *
    * @param address empty for 0.0.0.0 or ::, which the kernel leaves out
    */
@@ -37,6 +37,11 @@ record IpPrefix(String address, int length) {
     }
     int bits = address.length == 0 ? 0 : ByteBuffer.wrap(address).getInt();
     return new IpPrefix(Ipv4.format(bits), length);
+  }
+
+  /** Whether it is a /32 or /128. */
+  public boolean isSingle() {
+    return length == (ipv6() ? BITS_IPV6 : BITS);
   }
 
   boolean ipv6() {
@@ -59,6 +64,6 @@ record IpPrefix(String address, int length) {
   /** Leaves out the length of a single address. */
   @Override
   public String toString() {
-    return length == (ipv6() ? BITS_IPV6 : BITS) ? address : address + "/" + length;
+    return isSingle() ? address : address + "/" + length;
   }
 }

@@ -1,4 +1,4 @@
-package io.meshd.daemon.host.link;
+package io.meshd.dataplane.sys.netlink;
 
 import static io.meshd.dataplane.sys.netlink.NetlinkAttributes.attribute;
 import static io.meshd.dataplane.sys.netlink.NetlinkAttributes.byteAttribute;
@@ -6,8 +6,6 @@ import static io.meshd.dataplane.sys.netlink.NetlinkAttributes.nested;
 
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
-import io.meshd.dataplane.sys.netlink.NetlinkAttributes;
-import io.meshd.dataplane.sys.netlink.NetlinkSocket;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -25,17 +23,16 @@ import java.util.List;
  *
  * @param socket in the devices' namespace
  */
-record LinkMessages(NetlinkSocket socket) {
+public record LinkMessages(NetlinkSocket socket) {
   private static final int NEW = 16;
   private static final int DELETE = 17;
   private static final int GET = 18;
   private static final int SET = 19;
 
   private static final int SIZE = 16;
+  private static final int TYPE = 2;
   private static final int INDEX = 4;
   private static final int FLAGS = 8;
-  private static final int IS_UP = 1;
-  private static final int HAS_CARRIER = 0x10000;
 
   private static final int ADDRESS = 1;
   private static final int NAME = 3;
@@ -52,12 +49,14 @@ record LinkMessages(NetlinkSocket socket) {
   private static final int GSO_MAX_SEGMENTS = 40;
 
   private static final int VETH_PEER = 1;
+  private static final int VXLAN_PORT = 15;
+  private static final int VXLAN_EXTERNAL = 25;
   private static final int BRIDGE_PORT_ISOLATED = 33;
   private static final int IPV6_ADDRESS_GENERATION = 8;
   private static final int NO_GENERATION = 1;
 
   /** All devices of the namespace. */
-  List<Link> list() throws IOException {
+  public List<Link> list() throws IOException {
     List<Link> links = new ArrayList<>();
     socket.list(GET, message -> links.add(read(message)), header(0, 0));
     return links;
@@ -73,24 +72,33 @@ record LinkMessages(NetlinkSocket socket) {
         info.text(INFO_KIND),
         HexFormat.ofDelimiter(":").formatHex(all.bytes(ADDRESS)),
         all.number(MTU, 0),
-        (message.getInt(FLAGS) & IS_UP) != 0,
-        (message.getInt(FLAGS) & HAS_CARRIER) != 0,
+        message.getShort(TYPE) & 0xffff,
+        message.getInt(FLAGS),
         all.number(MASTER, 0),
         all.number(PEER, 0),
         isolated.length == 1 && isolated[0] != 0);
   }
 
-  /** The number by which addresses and routes name a device. */
-  int index(String device) throws IOException {
-    return socket.get(GET, header(0, 0), attribute(NAME, device)).getInt(INDEX);
+  /** Throws a {@link NetlinkSocket.Refusal} with ENODEV if there is no such device. */
+  public Link get(String device) throws IOException {
+    return read(socket.get(GET, header(0, 0), attribute(NAME, device)));
   }
 
-  void addBridge(String name) throws IOException {
+  public Link get(int index) throws IOException {
+    return read(socket.get(GET, NetlinkAttributes.ints(0, index, 0, 0)));
+  }
+
+  /** The number by which addresses and routes name a device. */
+  int index(String device) throws IOException {
+    return get(device).index();
+  }
+
+  public void addBridge(String name) throws IOException {
     add(attribute(NAME, name), nested(INFO, attribute(INFO_KIND, "bridge")));
   }
 
   /** Adds a veth pair with one end in this namespace and the other in {@code peerNetns}. */
-  void addVeth(String name, int mtu, String peer, Path peerNetns) throws IOException {
+  public void addVeth(String name, int mtu, String peer, Path peerNetns) throws IOException {
     int netns = Libc.open(peerNetns.toString(), Libc.O_RDONLY | Libc.O_CLOEXEC);
     Errno.check(netns, "cannot open network namespace " + peerNetns);
     try {
@@ -106,51 +114,66 @@ record LinkMessages(NetlinkSocket socket) {
     }
   }
 
+  /**
+   * Adds a VXLAN device for every VNI. While it is up, it binds the UDP port in this namespace.
+   *
+   * @param netns descriptor of the namespace to put the device in
+   */
+  public void addVxlan(String name, int port, int netns) throws IOException {
+    byte[] bigEndianPort = {(byte) (port >> Byte.SIZE), (byte) port};
+    byte[] settings =
+        nested(INFO_DATA, attribute(VXLAN_PORT, bigEndianPort), byteAttribute(VXLAN_EXTERNAL, 1));
+    add(
+        attribute(NAME, name),
+        attribute(NETNS_DESCRIPTOR, netns),
+        nested(INFO, attribute(INFO_KIND, "vxlan"), settings));
+  }
+
   private void add(byte[]... attributes) throws IOException {
     int flags = NetlinkSocket.CREATE | NetlinkSocket.EXCLUSIVE;
     socket.change(NEW, flags, header(0, 0), NetlinkAttributes.join(attributes));
   }
 
-  void delete(String device) throws IOException {
+  public void delete(String device) throws IOException {
     socket.change(DELETE, 0, header(0, 0), attribute(NAME, device));
   }
 
-  void up(String device) throws IOException {
-    socket.change(SET, 0, header(IS_UP, IS_UP), attribute(NAME, device));
+  public void up(String device) throws IOException {
+    socket.change(SET, 0, header(Link.UP, Link.UP), attribute(NAME, device));
   }
 
-  void down(String device) throws IOException {
-    socket.change(SET, 0, header(0, IS_UP), attribute(NAME, device));
+  public void down(String device) throws IOException {
+    socket.change(SET, 0, header(0, Link.UP), attribute(NAME, device));
   }
 
-  void rename(String device, String name) throws IOException {
+  public void rename(String device, String name) throws IOException {
     socket.change(SET, 0, NetlinkAttributes.ints(0, index(device), 0, 0), attribute(NAME, name));
   }
 
-  void mac(String device, String mac) throws IOException {
+  public void mac(String device, String mac) throws IOException {
     set(device, attribute(ADDRESS, HexFormat.ofDelimiter(":").parseHex(mac)));
   }
 
-  void mtu(String device, int mtu) throws IOException {
+  public void mtu(String device, int mtu) throws IOException {
     set(device, attribute(MTU, mtu));
   }
 
-  void gsoMaxSegments(String device, int segments) throws IOException {
+  public void gsoMaxSegments(String device, int segments) throws IOException {
     set(device, attribute(GSO_MAX_SEGMENTS, segments));
   }
 
-  void master(String device, String bridge) throws IOException {
+  public void master(String device, String bridge) throws IOException {
     set(device, attribute(MASTER, index(bridge)));
   }
 
   /** Gives the device no IPv6 link-local address when it goes up. */
-  void withoutLinkLocal(String device) throws IOException {
+  public void withoutLinkLocal(String device) throws IOException {
     byte[] generation = byteAttribute(IPV6_ADDRESS_GENERATION, NO_GENERATION);
     set(device, nested(FAMILIES, nested(Libc.AF_INET6, generation)));
   }
 
   /** Sets whether the port is kept from the bridge's other isolated ports. */
-  void isolated(String port, boolean isolated) throws IOException {
+  public void isolated(String port, boolean isolated) throws IOException {
     byte[] setting = byteAttribute(BRIDGE_PORT_ISOLATED, isolated ? 1 : 0);
     byte[] info =
         nested(INFO, attribute(INFO_PORT_KIND, "bridge"), nested(INFO_PORT_DATA, setting));

@@ -1,4 +1,4 @@
-package io.meshd.daemon.host.link;
+package io.meshd.dataplane.sys.netlink;
 
 /**
  * A rule that chooses the routing table for packets (ip-rule(8)).
@@ -9,7 +9,7 @@ package io.meshd.daemon.host.link;
  * @param port the source port, 0 for all
  * @param skipsDefault ignores the table's default route; the next rule applies then
  */
-record IpRule(
+public record IpRule(
     int priority,
     IpPrefix source,
     boolean inbound,
@@ -20,17 +20,17 @@ record IpRule(
   private static final int MAIN = 254;
 
   /** Sends packets that come in from outside to the table. */
-  static IpRule forInbound(int priority, String source, int table) {
+  public static IpRule forInbound(int priority, String source, int table) {
     return new IpRule(priority, IpPrefix.parse(source), true, 0, 0, table, false);
   }
 
   /** Sends a server's packets to the table; {@code port} 0 for all ports of the protocol. */
-  static IpRule forServer(int priority, IpPrefix source, int protocol, int port, int table) {
+  public static IpRule forServer(int priority, IpPrefix source, int protocol, int port, int table) {
     return new IpRule(priority, source, false, protocol, port, table, false);
   }
 
   /** Sends a server's packets to the main table, unless only its default route matches. */
-  static IpRule forSpecificRoutes(int priority, IpPrefix source, int protocol, int port) {
+  public static IpRule forSpecificRoutes(int priority, IpPrefix source, int protocol, int port) {
     return new IpRule(priority, source, false, protocol, port, MAIN, true);
   }
 
