@@ -19,7 +19,7 @@ import java.lang.ref.Reference;
  * allocate. Methods of the hot path take addresses, because slicing a segment would create an
  * object; callers keep the addresses in bounds.
  *
- * <p>This file is long because it is a flat list: a handle and a method for each call.
+ * <p>This file is long because it is a flat list: an address and a method for each call.
  */
 @SuppressWarnings("restricted") // FFM calls; other code goes through this class
 public final class Libc {
@@ -107,49 +107,50 @@ public final class Libc {
   private static final MethodHandle DOWNCALL =
       LINKER.downcallHandle(SIGNATURE, Linker.Option.captureCallState("errno"));
 
-  private static final MethodHandle OPEN = function("open");
-  private static final MethodHandle CLOSE = function("close");
-  private static final MethodHandle READ = function("read");
-  private static final MethodHandle WRITE = function("write");
-  private static final MethodHandle WRITEV = function("writev");
-  private static final MethodHandle IOCTL = function("ioctl");
-  private static final MethodHandle POLL = function("poll");
-  private static final MethodHandle EVENTFD = function("eventfd");
-  private static final MethodHandle SETNS = function("setns");
-  private static final MethodHandle UNSHARE = function("unshare");
-  private static final MethodHandle MOUNT = function("mount");
-  private static final MethodHandle UMOUNT2 = function("umount2");
-  private static final MethodHandle SOCKET = function("socket");
-  private static final MethodHandle BIND = function("bind");
-  private static final MethodHandle SETSOCKOPT = function("setsockopt");
-  private static final MethodHandle GETSOCKOPT = function("getsockopt");
-  private static final MethodHandle ACCEPT4 = function("accept4");
-  private static final MethodHandle CONNECT = function("connect");
-  private static final MethodHandle LISTEN = function("listen");
-  private static final MethodHandle GETSOCKNAME = function("getsockname");
-  private static final MethodHandle RECV = function("recv");
-  private static final MethodHandle SEND = function("send");
-  private static final MethodHandle SHUTDOWN = function("shutdown");
-  private static final MethodHandle SPLICE = function("splice");
-  private static final MethodHandle PIPE2 = function("pipe2");
-  private static final MethodHandle FCNTL = function("fcntl");
-  private static final MethodHandle DUP3 = function("dup3");
-  private static final MethodHandle EPOLL_CREATE1 = function("epoll_create1");
-  private static final MethodHandle EPOLL_CTL = function("epoll_ctl");
-  private static final MethodHandle EPOLL_WAIT = function("epoll_wait");
-  private static final MethodHandle SCHED_SETSCHEDULER = function("sched_setscheduler");
-  private static final MethodHandle CLOCK_GETTIME = function("clock_gettime");
-  private static final MethodHandle SCHED_SETAFFINITY = function("sched_setaffinity");
-  private static final MethodHandle SCHED_GETAFFINITY = function("sched_getaffinity");
-  private static final MethodHandle MMAP = function("mmap");
-  private static final MethodHandle MUNMAP = function("munmap");
-  private static final MethodHandle SYSCALL = function("syscall");
-  private static final MethodHandle KILL = function("kill");
-  private static final MethodHandle WAITPID = function("waitpid");
-  private static final MethodHandle SENDMMSG = function("sendmmsg");
-  private static final MethodHandle RECVMMSG = function("recvmmsg");
-  private static final MethodHandle STRERROR = function("strerror");
-  private static final MethodHandle SCHED_GETCPU = function("sched_getcpu");
+  private static final MemorySegment OPEN = function("open");
+  private static final MemorySegment CLOSE = function("close");
+  private static final MemorySegment READ = function("read");
+  private static final MemorySegment WRITE = function("write");
+  private static final MemorySegment WRITEV = function("writev");
+  private static final MemorySegment IOCTL = function("ioctl");
+  private static final MemorySegment POLL = function("poll");
+  private static final MemorySegment EVENTFD = function("eventfd");
+  private static final MemorySegment SETNS = function("setns");
+  private static final MemorySegment UNSHARE = function("unshare");
+  private static final MemorySegment MOUNT = function("mount");
+  private static final MemorySegment UMOUNT2 = function("umount2");
+  private static final MemorySegment SOCKET = function("socket");
+  private static final MemorySegment BIND = function("bind");
+  private static final MemorySegment SETSOCKOPT = function("setsockopt");
+  private static final MemorySegment GETSOCKOPT = function("getsockopt");
+  private static final MemorySegment ACCEPT4 = function("accept4");
+  private static final MemorySegment CONNECT = function("connect");
+  private static final MemorySegment LISTEN = function("listen");
+  private static final MemorySegment GETSOCKNAME = function("getsockname");
+  private static final MemorySegment RECV = function("recv");
+  private static final MemorySegment SEND = function("send");
+  private static final MemorySegment SHUTDOWN = function("shutdown");
+  private static final MemorySegment SPLICE = function("splice");
+  private static final MemorySegment PIPE2 = function("pipe2");
+  private static final MemorySegment FCNTL = function("fcntl");
+  private static final MemorySegment DUP3 = function("dup3");
+  private static final MemorySegment EPOLL_CREATE1 = function("epoll_create1");
+  private static final MemorySegment EPOLL_CTL = function("epoll_ctl");
+  private static final MemorySegment EPOLL_WAIT = function("epoll_wait");
+  private static final MemorySegment SCHED_SETSCHEDULER = function("sched_setscheduler");
+  private static final MemorySegment CLOCK_GETTIME = function("clock_gettime");
+  private static final MemorySegment SCHED_SETAFFINITY = function("sched_setaffinity");
+  private static final MemorySegment SCHED_GETAFFINITY = function("sched_getaffinity");
+  private static final MemorySegment MMAP = function("mmap");
+  private static final MemorySegment MUNMAP = function("munmap");
+  private static final MemorySegment SYSCALL = function("syscall");
+  private static final MemorySegment MEMFD_CREATE = function("memfd_create");
+  private static final MemorySegment KILL = function("kill");
+  private static final MemorySegment WAITPID = function("waitpid");
+  private static final MemorySegment SENDMMSG = function("sendmmsg");
+  private static final MemorySegment RECVMMSG = function("recvmmsg");
+  private static final MemorySegment STRERROR = function("strerror");
+  private static final MemorySegment SCHED_GETCPU = function("sched_getcpu");
 
   private Libc() {}
 
@@ -160,63 +161,38 @@ public final class Libc {
 
   public static int open(String path, int flags) {
     try (Arena arena = Arena.ofConfined()) {
-      return intResult(
-          (long)
-              OPEN.invokeExact(
-                  state(), arena.allocateFrom(path).address(), (long) flags, 0L, 0L, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
+      return intResult(call(OPEN, arena.allocateFrom(path).address(), flags, 0, 0, 0, 0));
     }
   }
 
   public static int close(int fd) {
-    try {
-      return intResult((long) CLOSE.invokeExact(state(), (long) fd, 0L, 0L, 0L, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return intResult(call(CLOSE, fd, 0, 0, 0, 0, 0));
   }
 
   /**
    * @param address start of {@code length} bytes that stay allocated during the call
    */
   public static long read(int fd, long address, long length) {
-    try {
-      return result((long) READ.invokeExact(state(), (long) fd, address, length, 0L, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return result(call(READ, fd, address, length, 0, 0, 0));
   }
 
   /**
    * @param address start of {@code length} bytes that stay allocated during the call
    */
   public static long write(int fd, long address, long length) {
-    try {
-      return result((long) WRITE.invokeExact(state(), (long) fd, address, length, 0L, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return result(call(WRITE, fd, address, length, 0, 0, 0));
   }
 
   /**
    * @param iovecs address of {@code count} entries as {@code Iovecs} lays them out
    */
   public static long writev(int fd, long iovecs, int count) {
-    try {
-      return result(
-          (long) WRITEV.invokeExact(state(), (long) fd, iovecs, (long) count, 0L, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return result(call(WRITEV, fd, iovecs, count, 0, 0, 0));
   }
 
   public static int ioctl(int fd, long request, MemorySegment argument) {
     try {
-      return intResult(
-          (long) IOCTL.invokeExact(state(), (long) fd, request, argument.address(), 0L, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
+      return intResult(call(IOCTL, fd, request, argument.address(), 0, 0, 0));
     } finally {
       Reference.reachabilityFence(argument);
     }
@@ -224,11 +200,7 @@ public final class Libc {
 
   /** Makes a request whose argument is a number, not a pointer to one. */
   public static int ioctl(int fd, long request, long argument) {
-    try {
-      return intResult((long) IOCTL.invokeExact(state(), (long) fd, request, argument, 0L, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return intResult(call(IOCTL, fd, request, argument, 0, 0, 0));
   }
 
   /**
@@ -237,90 +209,54 @@ public final class Libc {
    */
   public static int poll(MemorySegment descriptors, long count, int timeoutMillis) {
     try {
-      return intResult(
-          (long)
-              POLL.invokeExact(
-                  state(), descriptors.address(), count, (long) timeoutMillis, 0L, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
+      return intResult(call(POLL, descriptors.address(), count, timeoutMillis, 0, 0, 0));
     } finally {
       Reference.reachabilityFence(descriptors);
     }
   }
 
   public static int eventfd(int initial, int flags) {
-    try {
-      return intResult(
-          (long) EVENTFD.invokeExact(state(), (long) initial, (long) flags, 0L, 0L, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return intResult(call(EVENTFD, initial, flags, 0, 0, 0, 0));
   }
 
   /** Moves only the calling thread to the namespace. */
   public static int setns(int fd, int type) {
-    try {
-      return intResult((long) SETNS.invokeExact(state(), (long) fd, (long) type, 0L, 0L, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return intResult(call(SETNS, fd, type, 0, 0, 0, 0));
   }
 
   /** Moves only the calling thread, and the threads it creates later. */
   public static int unshare(int flags) {
-    try {
-      return intResult((long) UNSHARE.invokeExact(state(), (long) flags, 0L, 0L, 0L, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return intResult(call(UNSHARE, flags, 0, 0, 0, 0, 0));
   }
 
   /** Mounts without type and data, which a bind mount and a change of propagation do not have. */
   public static int mount(String source, String target, int flags) {
     try (Arena arena = Arena.ofConfined()) {
       return intResult(
-          (long)
-              MOUNT.invokeExact(
-                  state(),
-                  arena.allocateFrom(source).address(),
-                  arena.allocateFrom(target).address(),
-                  0L,
-                  (long) flags,
-                  0L,
-                  0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
+          call(
+              MOUNT,
+              arena.allocateFrom(source).address(),
+              arena.allocateFrom(target).address(),
+              0,
+              flags,
+              0,
+              0));
     }
   }
 
   public static int umount2(String target, int flags) {
     try (Arena arena = Arena.ofConfined()) {
-      return intResult(
-          (long)
-              UMOUNT2.invokeExact(
-                  state(), arena.allocateFrom(target).address(), (long) flags, 0L, 0L, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
+      return intResult(call(UMOUNT2, arena.allocateFrom(target).address(), flags, 0, 0, 0, 0));
     }
   }
 
   public static int socket(int domain, int type, int protocol) {
-    try {
-      return intResult(
-          (long)
-              SOCKET.invokeExact(state(), (long) domain, (long) type, (long) protocol, 0L, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return intResult(call(SOCKET, domain, type, protocol, 0, 0, 0));
   }
 
   public static int bind(int fd, MemorySegment address, int length) {
     try {
-      return intResult(
-          (long)
-              BIND.invokeExact(state(), (long) fd, address.address(), (long) length, 0L, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
+      return intResult(call(BIND, fd, address.address(), length, 0, 0, 0));
     } finally {
       Reference.reachabilityFence(address);
     }
@@ -330,23 +266,13 @@ public final class Libc {
    * @param address of {@code length} bytes as {@code SocketAddress} lays it out
    */
   public static int bind(int fd, long address, int length) {
-    try {
-      return intResult(
-          (long) BIND.invokeExact(state(), (long) fd, address, (long) length, 0L, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return intResult(call(BIND, fd, address, length, 0, 0, 0));
   }
 
   public static int setsockopt(int fd, int level, int name, int value) {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment option = arena.allocateFrom(JAVA_INT, value);
-      return intResult(
-          (long)
-              SETSOCKOPT.invokeExact(
-                  state(), (long) fd, (long) level, (long) name, option.address(), 4L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
+      return intResult(call(SETSOCKOPT, fd, level, name, option.address(), 4, 0));
     }
   }
 
@@ -354,14 +280,7 @@ public final class Libc {
    * @param value address of the option's value, of {@code length} bytes
    */
   public static int setsockopt(int fd, int level, int name, long value, int length) {
-    try {
-      return intResult(
-          (long)
-              SETSOCKOPT.invokeExact(
-                  state(), (long) fd, (long) level, (long) name, value, (long) length, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return intResult(call(SETSOCKOPT, fd, level, name, value, length, 0));
   }
 
   /**
@@ -369,14 +288,7 @@ public final class Libc {
    * @param length address of an int: the size of that memory, then of the value
    */
   public static int getsockopt(int fd, int level, int name, long value, long length) {
-    try {
-      return intResult(
-          (long)
-              GETSOCKOPT.invokeExact(
-                  state(), (long) fd, (long) level, (long) name, value, length, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return intResult(call(GETSOCKOPT, fd, level, name, value, length, 0));
   }
 
   /**
@@ -384,138 +296,73 @@ public final class Libc {
    * @param length address of an int: the size of that memory, then of the peer's address
    */
   public static int accept4(int fd, long address, long length, int flags) {
-    try {
-      return intResult(
-          (long) ACCEPT4.invokeExact(state(), (long) fd, address, length, (long) flags, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return intResult(call(ACCEPT4, fd, address, length, flags, 0, 0));
   }
 
   /**
    * @param address of {@code length} bytes as {@code SocketAddress} lays it out
    */
   public static int connect(int fd, long address, int length) {
-    try {
-      return intResult(
-          (long) CONNECT.invokeExact(state(), (long) fd, address, (long) length, 0L, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return intResult(call(CONNECT, fd, address, length, 0, 0, 0));
   }
 
   public static int listen(int fd, int backlog) {
-    try {
-      return intResult(
-          (long) LISTEN.invokeExact(state(), (long) fd, (long) backlog, 0L, 0L, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return intResult(call(LISTEN, fd, backlog, 0, 0, 0, 0));
   }
 
   /** Writes the socket's own address, as {@link #accept4} writes the peer's. */
   public static int getsockname(int fd, long address, long length) {
-    try {
-      return intResult(
-          (long) GETSOCKNAME.invokeExact(state(), (long) fd, address, length, 0L, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return intResult(call(GETSOCKNAME, fd, address, length, 0, 0, 0));
   }
 
   /**
    * @param address start of {@code length} bytes that stay allocated during the call
    */
   public static long recv(int fd, long address, long length, int flags) {
-    try {
-      return result(
-          (long) RECV.invokeExact(state(), (long) fd, address, length, (long) flags, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return result(call(RECV, fd, address, length, flags, 0, 0));
   }
 
   /**
    * @param address start of {@code length} bytes that stay allocated during the call
    */
   public static long send(int fd, long address, long length, int flags) {
-    try {
-      return result(
-          (long) SEND.invokeExact(state(), (long) fd, address, length, (long) flags, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return result(call(SEND, fd, address, length, flags, 0, 0));
   }
 
   public static int shutdown(int fd, int how) {
-    try {
-      return intResult((long) SHUTDOWN.invokeExact(state(), (long) fd, (long) how, 0L, 0L, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return intResult(call(SHUTDOWN, fd, how, 0, 0, 0, 0));
   }
 
   /** Moves bytes between a socket and a pipe, without file offsets. */
   public static long splice(int in, int out, long length, int flags) {
-    try {
-      return result(
-          (long) SPLICE.invokeExact(state(), (long) in, 0L, (long) out, 0L, length, (long) flags));
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return result(call(SPLICE, in, 0, out, 0, length, flags));
   }
 
   /**
    * @param ends address of two ints: the read end, the write end
    */
   public static int pipe2(long ends, int flags) {
-    try {
-      return intResult((long) PIPE2.invokeExact(state(), ends, (long) flags, 0L, 0L, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return intResult(call(PIPE2, ends, flags, 0, 0, 0, 0));
   }
 
   public static int fcntl(int fd, int command, int argument) {
-    try {
-      return intResult(
-          (long)
-              FCNTL.invokeExact(state(), (long) fd, (long) command, (long) argument, 0L, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return intResult(call(FCNTL, fd, command, argument, 0, 0, 0));
   }
 
   /** Makes a descriptor stand for the file of another one, with O_CLOEXEC. */
   public static int replace(int fd, int by) {
-    try {
-      return intResult(
-          (long) DUP3.invokeExact(state(), (long) by, (long) fd, (long) O_CLOEXEC, 0L, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return intResult(call(DUP3, by, fd, O_CLOEXEC, 0, 0, 0));
   }
 
   public static int epollCreate1(int flags) {
-    try {
-      return intResult((long) EPOLL_CREATE1.invokeExact(state(), (long) flags, 0L, 0L, 0L, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return intResult(call(EPOLL_CREATE1, flags, 0, 0, 0, 0, 0));
   }
 
   /**
    * @param event address of one event as {@link EpollEvents} lays it out
    */
   public static int epollCtl(int epoll, int operation, int fd, long event) {
-    try {
-      return intResult(
-          (long)
-              EPOLL_CTL.invokeExact(
-                  state(), (long) epoll, (long) operation, (long) fd, event, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return intResult(call(EPOLL_CTL, epoll, operation, fd, event, 0, 0));
   }
 
   /**
@@ -523,14 +370,7 @@ public final class Libc {
    * @param timeoutMillis -1 waits for ever
    */
   public static int epollWait(int epoll, long events, int count, int timeoutMillis) {
-    try {
-      return intResult(
-          (long)
-              EPOLL_WAIT.invokeExact(
-                  state(), (long) epoll, events, (long) count, (long) timeoutMillis, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return intResult(call(EPOLL_WAIT, epoll, events, count, timeoutMillis, 0, 0));
   }
 
   /**
@@ -539,12 +379,7 @@ public final class Libc {
    */
   public static int schedSetscheduler(int thread, int policy, MemorySegment parameters) {
     try {
-      return intResult(
-          (long)
-              SCHED_SETSCHEDULER.invokeExact(
-                  state(), (long) thread, (long) policy, parameters.address(), 0L, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
+      return intResult(call(SCHED_SETSCHEDULER, thread, policy, parameters.address(), 0, 0, 0));
     } finally {
       Reference.reachabilityFence(parameters);
     }
@@ -556,10 +391,7 @@ public final class Libc {
    */
   public static int clockGettime(int clock, MemorySegment time) {
     try {
-      return intResult(
-          (long) CLOCK_GETTIME.invokeExact(state(), (long) clock, time.address(), 0L, 0L, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
+      return intResult(call(CLOCK_GETTIME, clock, time.address(), 0, 0, 0, 0));
     } finally {
       Reference.reachabilityFence(time);
     }
@@ -571,12 +403,7 @@ public final class Libc {
    */
   public static int schedSetaffinity(int thread, MemorySegment mask) {
     try {
-      return intResult(
-          (long)
-              SCHED_SETAFFINITY.invokeExact(
-                  state(), (long) thread, mask.byteSize(), mask.address(), 0L, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
+      return intResult(call(SCHED_SETAFFINITY, thread, mask.byteSize(), mask.address(), 0, 0, 0));
     } finally {
       Reference.reachabilityFence(mask);
     }
@@ -585,12 +412,7 @@ public final class Libc {
   /** Reads the mask; bytes beyond the kernel's own mask stay unchanged. */
   public static int schedGetaffinity(int thread, MemorySegment mask) {
     try {
-      return intResult(
-          (long)
-              SCHED_GETAFFINITY.invokeExact(
-                  state(), (long) thread, mask.byteSize(), mask.address(), 0L, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
+      return intResult(call(SCHED_GETAFFINITY, thread, mask.byteSize(), mask.address(), 0, 0, 0));
     } finally {
       Reference.reachabilityFence(mask);
     }
@@ -598,31 +420,16 @@ public final class Libc {
 
   /** Returns the processor that the calling thread runs on. */
   public static int schedGetcpu() {
-    try {
-      return intResult((long) SCHED_GETCPU.invokeExact(state(), 0L, 0L, 0L, 0L, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return intResult(call(SCHED_GETCPU, 0, 0, 0, 0, 0, 0));
   }
 
   /** Maps a file from its beginning, to an address that the kernel chooses. */
   public static long mmap(long length, int protection, int flags, int fd) {
-    try {
-      return result(
-          (long)
-              MMAP.invokeExact(
-                  state(), 0L, length, (long) protection, (long) flags, (long) fd, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return result(call(MMAP, 0, length, protection, flags, fd, 0));
   }
 
   public static int munmap(long address, long length) {
-    try {
-      return intResult((long) MUNMAP.invokeExact(state(), address, length, 0L, 0L, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return intResult(call(MUNMAP, address, length, 0, 0, 0, 0));
   }
 
   /**
@@ -631,18 +438,8 @@ public final class Libc {
   public static int bpf(int command, MemorySegment attributes) {
     try {
       long returned =
-          (long)
-              SYSCALL.invokeExact(
-                  state(),
-                  SYS_BPF,
-                  (long) command,
-                  attributes.address(),
-                  attributes.byteSize(),
-                  0L,
-                  0L);
+          call(SYSCALL, SYS_BPF, command, attributes.address(), attributes.byteSize(), 0, 0);
       return (int) result(returned);
-    } catch (Throwable e) {
-      throw unexpected(e);
     } finally {
       Reference.reachabilityFence(attributes);
     }
@@ -659,46 +456,31 @@ public final class Libc {
   }
 
   private static int pidfd(long call, int first, int second) {
-    try {
-      return (int)
-          result(
-              (long) SYSCALL.invokeExact(state(), call, (long) first, (long) second, 0L, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
+    return (int) result(call(SYSCALL, call, first, second, 0, 0, 0));
+  }
+
+  /** Creates a file without a name, which /proc shows with this label. */
+  public static int memfdCreate(String label, int flags) {
+    try (Arena arena = Arena.ofConfined()) {
+      return intResult(call(MEMFD_CREATE, arena.allocateFrom(label).address(), flags, 0, 0, 0, 0));
     }
   }
 
   /** Signals a process, or a process group given as a negative number. */
   public static int kill(int process, int signal) {
-    try {
-      return intResult(
-          (long) KILL.invokeExact(state(), (long) process, (long) signal, 0L, 0L, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return intResult(call(KILL, process, signal, 0, 0, 0, 0));
   }
 
   /** Waits until a child ends, and ignores its status. */
   public static int waitpid(int process) {
-    try {
-      return intResult((long) WAITPID.invokeExact(state(), (long) process, 0L, 0L, 0L, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return intResult(call(WAITPID, process, 0, 0, 0, 0, 0));
   }
 
   /**
    * @param messages address of {@code count} headers as {@code MessageHeaders} lays them out
    */
   public static int sendmmsg(int fd, long messages, int count, int flags) {
-    try {
-      return intResult(
-          (long)
-              SENDMMSG.invokeExact(
-                  state(), (long) fd, messages, (long) count, (long) flags, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return intResult(call(SENDMMSG, fd, messages, count, flags, 0, 0));
   }
 
   /**
@@ -707,29 +489,22 @@ public final class Libc {
    * @param messages address of {@code count} headers as {@code MessageHeaders} lays them out
    */
   public static int recvmmsg(int fd, long messages, int count, int flags) {
-    try {
-      return intResult(
-          (long)
-              RECVMMSG.invokeExact(
-                  state(), (long) fd, messages, (long) count, (long) flags, 0L, 0L));
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return intResult(call(RECVMMSG, fd, messages, count, flags, 0, 0));
   }
 
   /** Returns the C library's text for an error number. */
   public static String strerror(int errno) {
-    try {
-      long text = (long) STRERROR.invokeExact(state(), (long) errno, 0L, 0L, 0L, 0L, 0L);
-      return MemorySegment.ofAddress(text).reinterpret(LONGEST_ERROR).getString(0);
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    long text = call(STRERROR, errno, 0, 0, 0, 0, 0);
+    return MemorySegment.ofAddress(text).reinterpret(LONGEST_ERROR).getString(0);
   }
 
-  /** Returns the memory that this thread's next call writes errno to. */
-  static MemorySegment state() {
-    return CALL_STATE.get();
+  /** Calls a {@link #function}, and keeps its errno for this thread. */
+  static long call(MemorySegment function, long a, long b, long c, long d, long e, long f) {
+    try {
+      return (long) DOWNCALL.invokeExact(function, CALL_STATE.get(), a, b, c, d, e, f);
+    } catch (Throwable thrown) {
+      throw unexpected(thrown);
+    }
   }
 
   /** Converts the result of a function that returns an int. */
@@ -743,15 +518,10 @@ public final class Libc {
   }
 
   private static int errno() {
-    return (int) ERRNO.get(state(), 0L);
+    return (int) ERRNO.get(CALL_STATE.get(), 0L);
   }
 
-  /** Links a function as {@link #SIGNATURE}; its calls take {@link #state} before the arguments. */
-  static MethodHandle function(String name) {
-    return DOWNCALL.bindTo(symbol(name));
-  }
-
-  private static MemorySegment symbol(String name) {
+  static MemorySegment function(String name) {
     return LINKER.defaultLookup().findOrThrow(name);
   }
 

@@ -5,7 +5,6 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.lang.invoke.MethodHandle;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
@@ -27,16 +26,17 @@ public final class Spawn {
    */
   private static final short SESSION_AND_SIGNALS = 0x8c;
 
-  private static final MethodHandle POSIX_SPAWN = Libc.function("posix_spawn");
-  private static final MethodHandle ACTIONS = Libc.function("posix_spawn_file_actions_init");
-  private static final MethodHandle OPEN = Libc.function("posix_spawn_file_actions_addopen");
-  private static final MethodHandle DUP2 = Libc.function("posix_spawn_file_actions_adddup2");
-  private static final MethodHandle CLOSE_FROM =
+  private static final MemorySegment POSIX_SPAWN = Libc.function("posix_spawn");
+  private static final MemorySegment ACTIONS = Libc.function("posix_spawn_file_actions_init");
+  private static final MemorySegment OPEN = Libc.function("posix_spawn_file_actions_addopen");
+  private static final MemorySegment DUP2 = Libc.function("posix_spawn_file_actions_adddup2");
+  private static final MemorySegment CLOSE_FROM =
       Libc.function("posix_spawn_file_actions_addclosefrom_np");
-  private static final MethodHandle ACTIONS_END = Libc.function("posix_spawn_file_actions_destroy");
-  private static final MethodHandle ATTRIBUTES = Libc.function("posix_spawnattr_init");
-  private static final MethodHandle FLAGS = Libc.function("posix_spawnattr_setflags");
-  private static final MethodHandle DEFAULT_SIGNALS =
+  private static final MemorySegment ACTIONS_END =
+      Libc.function("posix_spawn_file_actions_destroy");
+  private static final MemorySegment ATTRIBUTES = Libc.function("posix_spawnattr_init");
+  private static final MemorySegment FLAGS = Libc.function("posix_spawnattr_setflags");
+  private static final MemorySegment DEFAULT_SIGNALS =
       Libc.function("posix_spawnattr_setsigdefault");
 
   private Spawn() {}
@@ -86,8 +86,6 @@ public final class Spawn {
         var _ = call(ACTIONS_END, actions.address());
       }
       return error != 0 ? -error : process.get(JAVA_INT, 0);
-    } catch (Throwable e) {
-      throw Libc.unexpected(e);
     }
   }
 
@@ -100,8 +98,7 @@ public final class Spawn {
     return pointers;
   }
 
-  private static int actions(long actions, MemorySegment devNull, int[] descriptors)
-      throws Throwable {
+  private static int actions(long actions, MemorySegment devNull, int[] descriptors) {
     int error = call(OPEN, actions, 0, devNull.address(), Libc.O_RDWR, 0);
     for (int standard = 1; standard <= 2 && error == 0; standard++) {
       error = call(DUP2, actions, 0, standard);
@@ -113,9 +110,8 @@ public final class Spawn {
   }
 
   /** Calls a function of spawn.h, which returns the error number instead of setting errno. */
-  private static int call(MethodHandle function, long... arguments) throws Throwable {
+  private static int call(MemorySegment function, long... arguments) {
     long[] six = Arrays.copyOf(arguments, 6);
-    return (int)
-        (long) function.invokeExact(Libc.state(), six[0], six[1], six[2], six[3], six[4], six[5]);
+    return (int) Libc.call(function, six[0], six[1], six[2], six[3], six[4], six[5]);
   }
 }

@@ -75,8 +75,7 @@ class SpawnTest {
   }
 
   private static void handle(long handler) throws Throwable {
-    long before =
-        (long) Libc.function("signal").invokeExact(Libc.state(), SIGWINCH, handler, 0L, 0L, 0L, 0L);
+    long before = Libc.call(Libc.function("signal"), SIGWINCH, handler, 0L, 0L, 0L, 0L);
     assertTrue(before >= 0);
   }
 
@@ -85,9 +84,7 @@ class SpawnTest {
       MemorySegment signals = arena.allocate(128, 8);
       signals.set(ValueLayout.JAVA_LONG, 0, 1L << (SIGTERM - 1));
       long error =
-          (long)
-              Libc.function("pthread_sigmask")
-                  .invokeExact(Libc.state(), (long) how, signals.address(), 0L, 0L, 0L, 0L);
+          Libc.call(Libc.function("pthread_sigmask"), how, signals.address(), 0L, 0L, 0L, 0L);
       assertEquals(0, (int) error);
     }
   }
