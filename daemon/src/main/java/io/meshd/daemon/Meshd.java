@@ -1,6 +1,7 @@
 package io.meshd.daemon;
 
 import ch.qos.logback.classic.Level;
+import io.meshd.api.Signals;
 import io.meshd.daemon.host.linux.MissingPrivilege;
 import io.meshd.daemon.host.log.Logging;
 import io.meshd.daemon.host.systemd.Journal;
@@ -11,7 +12,6 @@ import io.meshd.daemon.node.Node;
 import io.meshd.daemon.node.NodeShutdown;
 import io.meshd.daemon.node.config.ConfigReader;
 import io.meshd.daemon.node.config.DataDirLock;
-import io.meshd.daemon.node.config.HangUp;
 import io.meshd.daemon.node.config.MeshdConfig;
 import io.meshd.daemon.node.config.StartupChecks;
 import io.meshd.daemon.node.config.StartupException;
@@ -110,11 +110,7 @@ public final class Meshd {
     Watchdog.start(manager, node::parts);
     CountDownLatch ended = new CountDownLatch(1);
     AtomicBoolean successorFollows = new AtomicBoolean();
-    HangUp.handle(
-        () -> {
-          successorFollows.set(true);
-          System.exit(0);
-        });
+    exitOnHangUp(successorFollows);
     Runtime.getRuntime()
         .addShutdownHook(
             Thread.ofPlatform()
@@ -131,6 +127,22 @@ public final class Meshd {
     LOG.info("ready in {} ms", (System.nanoTime() - begun) / 1_000_000);
     awaitAddresses(node, manager, "API listening on " + config.socket());
     ended.await();
+  }
+
+  private static void exitOnHangUp(AtomicBoolean successorFollows) {
+    try {
+      var _ =
+          Signals.handle(
+              "HUP",
+              () -> {
+                successorFollows.set(true);
+                System.exit(0);
+              });
+    } catch (ReflectiveOperationException e) {
+      LOG.warn(
+          "cannot install the SIGHUP handler, so SIGHUP will stop meshd like SIGTERM: {}",
+          String.valueOf(e.getCause()));
+    }
   }
 
   /**

@@ -1,16 +1,12 @@
 package io.meshd.cli.command;
 
+import io.meshd.api.Signals;
 import java.io.PrintStream;
-import java.lang.reflect.Proxy;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Handles a signal to this process until it is closed. The JDK's only interface to signals is
- * {@code sun.misc.Signal} of its module jdk.unsupported; it is called by reflection because the
- * compiler warns about each mention.
- */
+/** Handles a signal to this process until it is closed. */
 public final class SignalHandler implements AutoCloseable {
   /** SIGINT, from Ctrl-C. */
   private static final String INTERRUPT = "INT";
@@ -30,17 +26,9 @@ public final class SignalHandler implements AutoCloseable {
   public SignalHandler(String signal, Runnable action) {
     this.signal = signal;
     try {
-      install(
-          signal,
-          Proxy.newProxyInstance(
-              SignalHandler.class.getClassLoader(),
-              new Class<?>[] {Class.forName("sun.misc.SignalHandler")},
-              (proxy, method, arguments) -> {
-                if (method.getName().equals("handle")) {
-                  action.run();
-                }
-                return null;
-              }));
+      synchronized (ORIGINAL) { // so that no other command's handler passes for the first
+        ORIGINAL.putIfAbsent(signal, Signals.handle(signal, action));
+      }
     } catch (ReflectiveOperationException e) {
       // The signal does what it did before.
     }
@@ -67,22 +55,12 @@ public final class SignalHandler implements AutoCloseable {
         });
   }
 
-  /** Synchronized, so that no other command's handler passes for the first. */
-  private static synchronized void install(String signal, Object handler)
-      throws ReflectiveOperationException {
-    Class<?> type = Class.forName("sun.misc.Signal");
-    Object before =
-        type.getMethod("handle", type, Class.forName("sun.misc.SignalHandler"))
-            .invoke(null, type.getConstructor(String.class).newInstance(signal), handler);
-    ORIGINAL.putIfAbsent(signal, before);
-  }
-
   @Override
   public void close() {
     Object original = ORIGINAL.get(signal);
     try {
       if (original != null) {
-        install(signal, original);
+        var _ = Signals.install(signal, original);
       }
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException(e);

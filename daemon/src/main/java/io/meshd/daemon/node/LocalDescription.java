@@ -26,7 +26,7 @@ final class LocalDescription implements SelfDescription.Source {
   LocalDescription(MeshdConfig config, Engine engine) {
     this.config = config;
     this.engine = engine;
-    host = HostFacts.read(Version.TEXT).withHostname(config.hostname());
+    host = HostFacts.read(Version.TEXT, config.hostname());
     engineLabels = new EngineLabels(engine);
   }
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Nodes;
 import io.meshd.daemon.cluster.control.ClusterAccess;
+import io.meshd.daemon.host.linux.Sysctls;
 import io.meshd.daemon.http.ApiServer;
 import io.meshd.daemon.http.RawHttpClient;
 import io.meshd.daemon.rest.network.HostNetworks;
@@ -50,7 +51,8 @@ public abstract class ApiOnSocket {
   public final TestTasks tasks = new TestTasks();
   public final ClusterEvents events = new ClusterEvents(Clock.systemUTC());
   public Path socket = Path.of("unset");
-  public ApiServer server = new ApiServer(RestApi.serverSettings(HostFacts.read("0.1.0")));
+  public ApiServer server =
+      new ApiServer(RestApi.serverSettings(HostFacts.read("0.1.0", Sysctls.hostname())));
 
   static Authority authority() {
     ClusterCa ca = ClusterCa.create();
@@ -65,7 +67,7 @@ public abstract class ApiOnSocket {
 
   public void serve(TestSwarm swarm) throws IOException {
     server.close();
-    server = new ApiServer(RestApi.serverSettings(HostFacts.read("0.1.0")));
+    server = new ApiServer(RestApi.serverSettings(HostFacts.read("0.1.0", Sysctls.hostname())));
     new RestApi(
             new ClusterAccess(
                 swarm,
@@ -73,7 +75,7 @@ public abstract class ApiOnSocket {
                 Clock.systemUTC()),
             localNode(),
             this::fromNode,
-            HostFacts.read("0.1.0"),
+            HostFacts.read("0.1.0", Sysctls.hostname()),
             new Engine(folder.resolve("engine"), socket),
             events,
             Clock.systemUTC())

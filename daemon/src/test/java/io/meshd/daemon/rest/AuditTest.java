@@ -9,6 +9,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.meshd.api.Json;
 import io.meshd.daemon.cluster.control.ClusterAccess;
+import io.meshd.daemon.host.linux.Sysctls;
 import io.meshd.daemon.http.ApiServer;
 import io.meshd.daemon.http.RawHttpClient;
 import io.meshd.daemon.rest.system.ClusterEvents;
@@ -43,7 +44,8 @@ class AuditTest {
   @TempDir Path folder;
   private final TestCluster machine = TestCluster.of(3);
   private final TestSwarm swarm = TestSwarm.leader(machine);
-  private final ApiServer server = new ApiServer(RestApi.serverSettings(HostFacts.read("0.1.0")));
+  private final ApiServer server =
+      new ApiServer(RestApi.serverSettings(HostFacts.read("0.1.0", Sysctls.hostname())));
   private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
   private @Nullable RestApi api;
 
@@ -66,7 +68,7 @@ class AuditTest {
             (node, path, limit) -> {
               throw new IOException("no node here");
             },
-            HostFacts.read("0.1.0"),
+            HostFacts.read("0.1.0", Sysctls.hostname()),
             new Engine(folder.resolve("engine"), folder.resolve("s")),
             new ClusterEvents(Clock.systemUTC()),
             Clock.systemUTC());
@@ -209,7 +211,8 @@ class AuditTest {
   private String callAsGroupMember(String path) throws Exception {
     Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
     Path socket = folder.resolve("group");
-    try (ApiServer open = new ApiServer(RestApi.serverSettings(HostFacts.read("0.1.0")))) {
+    try (ApiServer open =
+        new ApiServer(RestApi.serverSettings(HostFacts.read("0.1.0", Sysctls.hostname())))) {
       Objects.requireNonNull(api).addTo(open.routes());
       open.openUnix(socket, "audio");
       return asNobody(socket, path);

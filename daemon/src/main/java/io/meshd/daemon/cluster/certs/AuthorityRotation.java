@@ -2,6 +2,7 @@ package io.meshd.daemon.cluster.certs;
 
 import io.meshd.api.Nodes;
 import io.meshd.daemon.cluster.command.Proposer;
+import io.meshd.daemon.cluster.command.WhileLeading;
 import io.meshd.daemon.cluster.control.Authorities;
 import io.meshd.daemon.cluster.control.SelfDescription;
 import io.meshd.daemon.http.ApiException;
@@ -19,7 +20,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,11 +45,11 @@ public final class AuthorityRotation implements StateListener {
   /** Pause between tries when another change to the cluster came first. */
   private static final Duration PAUSE = Duration.ofSeconds(1);
 
-  private final Supplier<@Nullable Proposer> proposer;
+  private final WhileLeading proposer;
   private final AtomicBoolean finishing = new AtomicBoolean();
 
   /** {@code proposer}: null while this node does not lead. */
-  public AuthorityRotation(Supplier<@Nullable Proposer> proposer) {
+  public AuthorityRotation(WhileLeading proposer) {
     this.proposer = proposer;
   }
 
@@ -84,7 +84,7 @@ public final class AuthorityRotation implements StateListener {
 
   @Override
   public void onState(ClusterState state) {
-    if (isComplete(state) && proposer.get() != null && finishing.compareAndSet(false, true)) {
+    if (isComplete(state) && proposer.find() != null && finishing.compareAndSet(false, true)) {
       Thread.ofVirtual().name("authority-rotation").start(Supervisor.restarting(this::finish));
     }
   }
@@ -117,7 +117,7 @@ public final class AuthorityRotation implements StateListener {
 
   /** Tries to finish; true when nothing is left to do on this node. */
   private boolean tryFinish() {
-    Proposer leading = proposer.get();
+    Proposer leading = proposer.find();
     ClusterState state = leading == null ? ClusterState.empty() : leading.state();
     ClusterRecord cluster = state.cluster();
     if (leading == null || cluster == null || !isComplete(state)) {

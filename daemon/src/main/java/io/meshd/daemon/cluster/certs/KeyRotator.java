@@ -1,6 +1,7 @@
 package io.meshd.daemon.cluster.certs;
 
 import io.meshd.daemon.cluster.command.Proposer;
+import io.meshd.daemon.cluster.command.WhileLeading;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
@@ -19,7 +20,6 @@ import java.time.InstantSource;
 import java.util.Base64;
 import java.util.List;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,7 +51,7 @@ public final class KeyRotator implements AutoCloseable {
   private static final int KEY_BYTES = 32;
   private static final SecureRandom RANDOM = new SecureRandom();
 
-  private final Supplier<@Nullable Proposer> proposer;
+  private final WhileLeading proposer;
   private final InstantSource clock;
   private final Thread thread;
   private volatile Function<String, NodeRings> nodes = id -> NodeRings.UNKNOWN;
@@ -77,7 +77,7 @@ public final class KeyRotator implements AutoCloseable {
   }
 
   /** {@code proposer}: null while this node does not lead. */
-  public KeyRotator(Supplier<@Nullable Proposer> proposer, InstantSource clock) {
+  public KeyRotator(WhileLeading proposer, InstantSource clock) {
     this.proposer = proposer;
     this.clock = clock;
     this.thread =
@@ -103,7 +103,7 @@ public final class KeyRotator implements AutoCloseable {
   private void run() {
     try {
       for (; ; ) {
-        Proposer leading = proposer.get();
+        Proposer leading = proposer.find();
         if (leading == null) {
           rotating = false;
         } else {
@@ -123,8 +123,7 @@ public final class KeyRotator implements AutoCloseable {
 
   /** Whether this node leads and keys are missing, due for a rotation or being rotated. */
   private boolean hasWork() {
-    Proposer leading = proposer.get();
-    ClusterRecord cluster = leading == null ? null : leading.state().cluster();
+    ClusterRecord cluster = proposer.state().cluster();
     return cluster != null
         && (cluster.gossipKeys().isEmpty()
             || cluster.dataKeys().isEmpty()

@@ -1,6 +1,7 @@
 package io.meshd.daemon.cluster.control;
 
 import io.meshd.daemon.cluster.command.Proposer;
+import io.meshd.daemon.cluster.command.WhileLeading;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NodeRecord;
@@ -18,8 +19,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,7 +50,7 @@ public final class NodeLiveness implements AutoCloseable {
   /** Bounds what a node can write into its status. */
   private static final int MAX_REASON = 500;
 
-  private final Supplier<@Nullable Proposer> proposer;
+  private final WhileLeading proposer;
   private final LivenessRule rule;
   private final long graceNanos;
   private final long tickMillis;
@@ -77,7 +76,7 @@ public final class NodeLiveness implements AutoCloseable {
    * @param proposer null while this node does not lead
    * @param grace silence after which traffic avoids a node that gossip suspects, 3 s
    */
-  public NodeLiveness(String self, Supplier<@Nullable Proposer> proposer, Duration grace) {
+  public NodeLiveness(String self, WhileLeading proposer, Duration grace) {
     this.proposer = proposer;
     this.rule = new LivenessRule(self, grace);
     this.graceNanos = grace.toNanos();
@@ -174,8 +173,7 @@ public final class NodeLiveness implements AutoCloseable {
   }
 
   private void wakeUnlessReady(String nodeId) {
-    Proposer leading = proposer.get();
-    NodeRecord node = leading == null ? null : leading.state().nodes().get(nodeId);
+    NodeRecord node = proposer.state().nodes().get(nodeId);
     if (node != null && node.status() != NodeState.READY) {
       wake();
     }
@@ -189,7 +187,7 @@ public final class NodeLiveness implements AutoCloseable {
   private void run() {
     try {
       while (nextTick()) {
-        Proposer leading = proposer.get();
+        Proposer leading = proposer.find();
         if (leading == null) {
           wasLeading = false;
           calm = true;

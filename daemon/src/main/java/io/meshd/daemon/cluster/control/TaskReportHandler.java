@@ -3,6 +3,7 @@ package io.meshd.daemon.cluster.control;
 import io.meshd.api.Json;
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.command.RaftProposer;
+import io.meshd.daemon.cluster.command.WhileLeading;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
@@ -16,7 +17,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,7 +40,7 @@ public final class TaskReportHandler {
   /** How long a report waits for others. Swarm's managers gather them for up to half a second. */
   private static final Duration GATHERING = Duration.ofMillis(40);
 
-  private final Supplier<@Nullable Proposer> proposer;
+  private final WhileLeading proposer;
   private final List<Pending> pending = new ArrayList<>();
   private final ChangePace pace = new ChangePace(System.nanoTime());
   private boolean sending;
@@ -48,7 +48,7 @@ public final class TaskReportHandler {
   private record Pending(Command.Report report, int bytes, CompletableFuture<Outcome> outcome) {}
 
   /** {@code proposer}: null while this manager has no leader. */
-  public TaskReportHandler(Supplier<@Nullable Proposer> proposer) {
+  public TaskReportHandler(WhileLeading proposer) {
     this.proposer = proposer;
   }
 
@@ -125,19 +125,6 @@ public final class TaskReportHandler {
     return task != null && task.nodeId().equals(nodeId) ? task : null;
   }
 
-  /**
-   * Writes what nodes report.
-   *
-   * @throws ApiException 503 when this manager has no leader
-   */
-  public Proposer writer() {
-    Proposer leading = proposer.get();
-    if (leading == null) {
-      throw new ApiException(503, RaftProposer.NO_LEADER);
-    }
-    return leading;
-  }
-
   private void sendPending() {
     while (true) {
       LockSupport.parkNanos(GATHERING.toNanos());
@@ -165,5 +152,14 @@ public final class TaskReportHandler {
     } catch (RuntimeException e) {
       return new Outcome.Refused(Outcome.Reason.UNAVAILABLE, String.valueOf(e.getMessage()));
     }
+  }
+
+  /**
+   * Writes what nodes report.
+   *
+   * @throws ApiException 503 when this manager has no leader
+   */
+  public Proposer writer() {
+    return proposer.require();
   }
 }

@@ -7,6 +7,7 @@ import io.meshd.daemon.cluster.command.Ids;
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.command.RaftProposer;
 import io.meshd.daemon.cluster.command.Requester;
+import io.meshd.daemon.cluster.command.WhileLeading;
 import io.meshd.daemon.cluster.control.AgentMessages;
 import io.meshd.daemon.cluster.control.Authorities;
 import io.meshd.daemon.cluster.control.ManagerAddresses;
@@ -23,8 +24,6 @@ import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.Map;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /** Admits nodes to the cluster: checks their join token and issues their certificate. */
 public final class JoinHandler {
@@ -34,9 +33,9 @@ public final class JoinHandler {
 
   private final RefusedJoins refused = new RefusedJoins(System::nanoTime);
   private final Ids ids;
-  private final Supplier<@Nullable Proposer> proposer;
+  private final WhileLeading proposer;
 
-  public JoinHandler(Ids ids, Supplier<@Nullable Proposer> proposer) {
+  public JoinHandler(Ids ids, WhileLeading proposer) {
     this.ids = ids;
     this.proposer = proposer;
   }
@@ -47,9 +46,9 @@ public final class JoinHandler {
    *     503 when this manager does not lead
    */
   public AgentMessages.JoinAnswer join(AgentMessages.JoinCall call, String seenAddress) {
-    Proposer leading = proposer.get();
-    ClusterRecord cluster = leading == null ? null : leading.state().cluster();
-    if (leading == null || cluster == null) {
+    Proposer leading = proposer.require();
+    ClusterRecord cluster = leading.state().cluster();
+    if (cluster == null) {
       throw new ApiException(503, RaftProposer.NO_LEADER);
     }
     AuditedProposer audited = new AuditedProposer(leading, Requester.joining(seenAddress));

@@ -67,4 +67,13 @@ public final class Sysctls {
       return List.of();
     }
   }
+
+  /** The machine's name in this UTS namespace, not the one that a resolver returns. */
+  public static String hostname() {
+    try {
+      return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
+    } catch (IOException _) {
+      return "localhost";
+    }
+  }
 }

@@ -3,12 +3,12 @@ package io.meshd.daemon.node.config;
 import io.meshd.api.HostAndPort;
 import io.meshd.api.HostPermissions;
 import io.meshd.api.Version;
+import io.meshd.daemon.host.linux.Sysctls;
 import io.meshd.daemon.network.peers.Peers;
 import io.meshd.daemon.node.config.ConfigFile.Value;
 import io.meshd.daemon.node.config.MeshdConfig.FlowCache;
 import io.meshd.daemon.node.config.MeshdConfig.LogLevel;
 import io.meshd.daemon.node.config.MeshdConfig.TaskSocket;
-import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -41,7 +41,7 @@ public final class ConfigReader {
 
   /** Reads for this machine. */
   public ConfigReader() {
-    this(DEFAULT_FILE, machineName(), Runtime.getRuntime().availableProcessors());
+    this(DEFAULT_FILE, Sysctls.hostname(), Runtime.getRuntime().availableProcessors());
   }
 
   ConfigReader(Path defaultFile, String machineName, int processors) {
@@ -299,13 +299,5 @@ public final class ConfigReader {
   private static StartupException error(Value value, String wanted) {
     return new StartupException(
         value.origin() + " must be " + wanted + ", not \"" + value.text() + "\"");
-  }
-
-  private static String machineName() {
-    try {
-      return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
-    } catch (IOException e) {
-      return "localhost";
-    }
   }
 }

@@ -7,6 +7,7 @@ import io.meshd.daemon.cluster.command.Ids;
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.command.RaftProposer;
 import io.meshd.daemon.cluster.command.Requester;
+import io.meshd.daemon.cluster.command.WhileLeading;
 import io.meshd.daemon.cluster.control.AgentMessages;
 import io.meshd.daemon.cluster.control.AssignmentSigner;
 import io.meshd.daemon.cluster.control.Authorities;
@@ -67,7 +68,7 @@ public final class ControlRoutes {
   private final AssignmentSigner signer;
   private final WatchStreams watches;
   private final JoinHandler joins;
-  private final Supplier<@Nullable Proposer> proposer;
+  private final WhileLeading proposer;
   private final BooleanSupplier hasLeader;
   private final LeaderForwarder forwarder;
   private final Supplier<List<String>> members;
@@ -76,7 +77,6 @@ public final class ControlRoutes {
   /**
    * @param feed subscribed to the state machine
    * @param liveness started
-   * @param proposer null while this node does not lead
    * @param forwarder passes calls to the leader that only the leader can answer
    * @param members of the managers' log
    * @param managers null while this node does not lead
@@ -88,7 +88,7 @@ public final class ControlRoutes {
       TaskReportHandler reports,
       AssignmentSigner signer,
       Ids ids,
-      Supplier<@Nullable Proposer> proposer,
+      WhileLeading proposer,
       LeaderForwarder forwarder,
       Supplier<List<String>> members,
       Supplier<@Nullable Managers> managers,
@@ -138,7 +138,7 @@ public final class ControlRoutes {
   }
 
   private void join(Exchange exchange) throws InterruptedException {
-    if (proposer.get() == null) {
+    if (proposer.find() == null) {
       forwarder.forward(exchange);
       return;
     }
@@ -160,7 +160,7 @@ public final class ControlRoutes {
   }
 
   private void leader(Exchange exchange) {
-    if (proposer.get() == null) {
+    if (proposer.find() == null) {
       throw new ApiException(LeaderForwarder.NOT_LEADER, RaftProposer.NO_LEADER);
     }
     exchange.respond(200, null);
@@ -196,7 +196,7 @@ public final class ControlRoutes {
    * @param known the node's version
    */
   private synchronized void skipForgottenVersions(long known) {
-    Proposer leading = proposer.get();
+    Proposer leading = proposer.find();
     ClusterState state = leading == null ? ClusterState.empty() : leading.state();
     List<String> all =
         state.nodes().values().stream().filter(NodeRecord::manager).map(NodeRecord::id).toList();
@@ -236,13 +236,13 @@ public final class ControlRoutes {
     String impairment = Objects.requireNonNullElse(call.impairment(), "");
     liveness.setImpairment(nodeId, impairment);
     liveness.returned(nodeId);
-    if (proposer.get() == null && hasLeader.getAsBoolean() && !impairment.isEmpty()) {
+    if (proposer.find() == null && hasLeader.getAsBoolean() && !impairment.isEmpty()) {
       liveness.relayImpairment(nodeId, impairment);
     }
-    if (proposer.get() == null && !manager) {
+    if (proposer.find() == null && !manager) {
       liveness.relay(nodeId); // not a manager's, which gets no state unless it reaches the leader
     }
-    var _ = leading(); // a follower refuses heartbeats, so that the node finds the leader
+    var _ = proposer.require(); // a follower refuses heartbeats, so that the node finds the leader
     if (manager) {
       Map<String, String> relayed =
           new HashMap<>(Objects.requireNonNullElse(call.relayedImpairments(), Map.of()));
@@ -261,7 +261,7 @@ public final class ControlRoutes {
   public void serveBeats(Channel channel) {
     HeartbeatReceiver.open(
         channel,
-        node -> proposer.get() != null && feed.current().nodes().containsKey(node),
+        node -> proposer.find() != null && feed.current().nodes().containsKey(node),
         node -> {
           liveness.setImpairment(node, "");
           liveness.returned(node);
@@ -270,8 +270,7 @@ public final class ControlRoutes {
 
   private void renew(Exchange exchange) {
     String nodeId = member(exchange);
-    Proposer leading = proposer.get();
-    ClusterState state = leading == null ? ClusterState.empty() : leading.state();
+    ClusterState state = proposer.state();
     NodeRecord node = state.nodes().get(nodeId);
     ClusterRecord cluster = state.cluster();
     if (node == null || cluster == null) {
@@ -319,7 +318,7 @@ public final class ControlRoutes {
 
   private void leave(Exchange exchange) throws InterruptedException {
     String nodeId = member(exchange);
-    Proposer leading = leading();
+    Proposer leading = proposer.require();
     ClusterState state = leading.state();
     NodeRecord node = state.nodes().get(nodeId);
     AuditLog.accepted(
@@ -364,17 +363,9 @@ public final class ControlRoutes {
     }
   }
 
-  private Proposer leading() {
-    Proposer leading = proposer.get();
-    if (leading == null) {
-      throw new ApiException(503, RaftProposer.NO_LEADER);
-    }
-    return leading;
-  }
-
   private void pause(Exchange exchange) {
     String nodeId = member(exchange);
-    var _ = leading();
+    var _ = proposer.require();
     liveness.paused(nodeId, "true".equals(exchange.query(AgentMessages.FOLLOWED)));
     exchange.respond(200, null);
   }

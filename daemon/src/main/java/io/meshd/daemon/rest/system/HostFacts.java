@@ -1,7 +1,6 @@
 package io.meshd.daemon.rest.system;
 
 import java.io.IOException;
-import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,10 +23,10 @@ public record HostFacts(
     long memoryBytes) {
 
   /** Reads the properties; an unreadable one is empty or 0. */
-  public static HostFacts read(String engineVersion) {
+  public static HostFacts read(String engineVersion, String hostname) {
     return new HostFacts(
         engineVersion,
-        hostnameOfKernel(),
+        hostname,
         value(Path.of("/etc/os-release"), "PRETTY_NAME=").replace("\"", ""),
         uname(System.getProperty("os.arch")),
         System.getProperty("os.version"),
@@ -48,15 +47,6 @@ public record HostFacts(
     return javaName.equals("amd64") ? "x86_64" : javaName;
   }
 
-  private static String hostnameOfKernel() {
-    try {
-      // The name in this UTS namespace, not the one that a resolver returns.
-      return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
-    } catch (IOException _) {
-      return InetAddress.getLoopbackAddress().getHostName();
-    }
-  }
-
   private static String value(Path file, String prefix) {
     try (var lines = Files.lines(file, StandardCharsets.UTF_8)) {
       return lines
@@ -72,10 +62,5 @@ public record HostFacts(
   private static long kibibytes(String text) {
     String digits = text.replaceAll("[^0-9]", "");
     return digits.isEmpty() ? 0 : Long.parseLong(digits);
-  }
-
-  public HostFacts withHostname(String name) {
-    return new HostFacts(
-        engineVersion, name, operatingSystem, architecture, kernelVersion, cpus, memoryBytes);
   }
 }

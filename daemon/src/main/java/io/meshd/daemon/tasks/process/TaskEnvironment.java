@@ -1,10 +1,9 @@
 package io.meshd.daemon.tasks.process;
 
+import io.meshd.daemon.host.linux.Sysctls;
 import io.meshd.daemon.host.linux.ToolRun;
 import io.meshd.daemon.tasks.runtime.DesiredTask;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,17 +25,9 @@ record TaskEnvironment(Map<String, String> variables) {
       return asked;
     }
     if (task.onHostNetwork()) {
-      return nodeName();
+      return Sysctls.hostname();
     }
     return task.id().substring(0, Math.min(12, task.id().length()));
-  }
-
-  private static String nodeName() {
-    try {
-      return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
-    } catch (IOException _) {
-      return "localhost";
-    }
   }
 
   static TaskEnvironment of(DesiredTask task, String home, List<String> extra) {

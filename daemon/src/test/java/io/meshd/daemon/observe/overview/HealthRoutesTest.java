@@ -8,6 +8,7 @@ import static io.meshd.daemon.state.TestCluster.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.api.Nodes;
+import io.meshd.daemon.host.linux.Sysctls;
 import io.meshd.daemon.http.ApiServer;
 import io.meshd.daemon.rest.RestApi;
 import io.meshd.daemon.rest.system.HostFacts;
@@ -35,7 +36,8 @@ import org.junit.jupiter.api.Test;
 /** What a load balancer learns from n1, one of three nodes. */
 class HealthRoutesTest {
   private final TestCluster cluster = TestCluster.of(3);
-  private final ApiServer server = new ApiServer(RestApi.serverSettings(HostFacts.read("0.1.0")));
+  private final ApiServer server =
+      new ApiServer(RestApi.serverSettings(HostFacts.read("0.1.0", Sysctls.hostname())));
   private final HttpClient client = HttpClient.newHttpClient();
   private int port;
   private volatile Set<IpAddress> silent = Set.of();

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Paths;
 import io.meshd.daemon.cluster.control.ClusterAccess;
+import io.meshd.daemon.host.linux.Sysctls;
 import io.meshd.daemon.http.ApiServer;
 import io.meshd.daemon.http.RawHttpClient;
 import io.meshd.daemon.rest.RestApi;
@@ -47,7 +48,8 @@ class TrafficRoutesTest {
     Path socket = folder.resolve("s");
     HttpClient client = HttpClient.newHttpClient();
     try (ServerSocket node = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-        ApiServer server = new ApiServer(RestApi.serverSettings(HostFacts.read("0.1.0")))) {
+        ApiServer server =
+            new ApiServer(RestApi.serverSettings(HostFacts.read("0.1.0", Sysctls.hostname())))) {
       new TrafficRoutes(
               new ClusterAccess(TestSwarm.leader(cluster), exchange -> {}, Clock.systemUTC()),
               (record, path, limit) -> answerThatNeverEnds(client, node),
@@ -72,7 +74,8 @@ class TrafficRoutesTest {
             "dns",
             TestCluster.with(TestCluster.spec("dns", 1), "vip", TestCluster.hostPort(5353, 53))));
     Path socket = folder.resolve("s");
-    try (ApiServer server = new ApiServer(RestApi.serverSettings(HostFacts.read("0.1.0")))) {
+    try (ApiServer server =
+        new ApiServer(RestApi.serverSettings(HostFacts.read("0.1.0", Sysctls.hostname())))) {
       new TrafficRoutes(
               new ClusterAccess(TestSwarm.leader(cluster), exchange -> {}, Clock.systemUTC()),
               (record, path, limit) -> {

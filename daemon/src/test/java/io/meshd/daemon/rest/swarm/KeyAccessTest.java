@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.meshd.api.Paths;
 import io.meshd.daemon.cluster.command.Ids;
 import io.meshd.daemon.cluster.control.ClusterAccess;
+import io.meshd.daemon.host.linux.Sysctls;
 import io.meshd.daemon.http.ApiServer;
 import io.meshd.daemon.http.RawHttpClient;
 import io.meshd.daemon.rest.ApiOnSocket;
@@ -45,7 +46,7 @@ final class KeyAccessTest extends ApiOnSocket {
   void withAutolockOnlyRootGetsUnlockedBackup() throws Exception {
     Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
     server.close();
-    server = new ApiServer(RestApi.serverSettings(HostFacts.read("0.1.0")));
+    server = new ApiServer(RestApi.serverSettings(HostFacts.read("0.1.0", Sysctls.hostname())));
     ClusterAccess cluster =
         new ClusterAccess(TestSwarm.leader(machine), _ -> {}, Clock.systemUTC());
     new SwarmRoutes(cluster, Ids.random()).addTo(server.routes());
