@@ -43,21 +43,4 @@ public record DataplaneConfig(
 
   /** The default of {@link #hold}. Linux holds a packet equally long while it waits for ARP. */
   public static final Duration HOLD = Duration.ofSeconds(3);
-
-  private static final int FEW_FLOWS = 1 << 14;
-
-  /** A data plane with few flows, which end with the process. */
-  public DataplaneConfig(IpAddress vtep, int vxlanPort, int loops) {
-    this(
-        vtep,
-        vtep,
-        vxlanPort,
-        loops,
-        null,
-        FEW_FLOWS,
-        PathTiming.DEFAULT,
-        DescriptorKeeper.NONE,
-        Duration.ZERO,
-        HOLD);
-  }
 }

@@ -114,47 +114,6 @@ public record ForwardingSpec(List<Network> networks, List<DataKey> dataKeys) {
           policy,
           routed);
     }
-
-    /** A network in clear, without ports that keep the client's address. */
-    public Network(
-        String id,
-        String name,
-        int vni,
-        Ipv4Address gateway,
-        @Nullable NodePort nodePort,
-        List<LocalPort> ports,
-        List<RemoteEndpoint> remotes,
-        List<IpAddress> vteps,
-        boolean nodeFlowsOnly,
-        List<VirtualService> services) {
-      this(
-          id,
-          name,
-          vni,
-          gateway,
-          nodePort,
-          ports,
-          remotes,
-          vteps,
-          nodeFlowsOnly,
-          services,
-          Preserved.NONE,
-          false);
-    }
-
-    /** A network without virtual IPs. */
-    public Network(
-        String id,
-        String name,
-        int vni,
-        Ipv4Address gateway,
-        @Nullable NodePort nodePort,
-        List<LocalPort> ports,
-        List<RemoteEndpoint> remotes,
-        List<IpAddress> vteps,
-        boolean nodeFlowsOnly) {
-      this(id, name, vni, gateway, nodePort, ports, remotes, vteps, nodeFlowsOnly, List.of());
-    }
   }
 
   /**
@@ -172,11 +131,6 @@ public record ForwardingSpec(List<Network> networks, List<DataKey> dataKeys) {
     public NodePort {
       also = List.copyOf(also);
     }
-
-    /** A node port without further addresses. */
-    public NodePort(String port, MacAddress deviceMac, @Nullable Address address) {
-      this(port, deviceMac, address, List.of());
-    }
   }
 
   /** A local endpoint. Frames from its TAP must have this source MAC and one of these IPs. */
@@ -188,12 +142,7 @@ public record ForwardingSpec(List<Network> networks, List<DataKey> dataKeys) {
    * @param node whether it is the other node's own address (its node port) and not a task's
    *     endpoint; {@code nodeFlowsOnly} treats them differently
    */
-  public record RemoteEndpoint(Address address, IpAddress vtep, boolean node) {
-    /** A task's endpoint. */
-    public RemoteEndpoint(Address address, IpAddress vtep) {
-      this(address, vtep, false);
-    }
-  }
+  public record RemoteEndpoint(Address address, IpAddress vtep, boolean node) {}
 
   /**
    * The addresses of an endpoint, a node port or a virtual IP.

@@ -234,7 +234,7 @@ class ChurnTest {
     List<RemoteEndpoint> remotes = new ArrayList<>();
     for (int i = random.nextInt(20); i > 0; i--) {
       Address address = TestNode.addressOf(prefix + (50 + i));
-      remotes.add(new RemoteEndpoint(address, vteps.get(i % vteps.size())));
+      remotes.add(TestSpecs.remote(address, vteps.get(i % vteps.size())));
     }
     List<VirtualService> services = new ArrayList<>();
     for (int i = random.nextInt(4); i > 0 && !remotes.isEmpty(); i--) {

@@ -190,7 +190,7 @@ final class TestNode implements AutoCloseable {
     if (!dataplane.attachNodePort(new TapAttachment("node", TestNamespaces.path(ns), "eth0"))) {
       return false;
     }
-    nodePort = new ForwardingSpec.NodePort("node", mac(GATEWAY), ip == null ? null : endpoint(ip));
+    nodePort = TestSpecs.nodePort("node", mac(GATEWAY), ip == null ? null : endpoint(ip));
     List<String> lines = new ArrayList<>();
     lines.add("link set eth0 address " + mac(GATEWAY) + " mtu 1450 up");
     // Unbound sockets use the first address.

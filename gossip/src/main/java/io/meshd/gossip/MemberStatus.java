@@ -18,8 +18,4 @@ public record MemberStatus(
     return new MemberStatus(
         peer.name(), peer.address(), Map.copyOf(peer.tags()), peer.state(), peer.incarnation());
   }
-
-  public boolean lives() {
-    return state == Liveness.ALIVE || state == Liveness.SUSPECT;
-  }
 }

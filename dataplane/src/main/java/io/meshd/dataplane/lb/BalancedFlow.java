@@ -16,7 +16,10 @@ public final class BalancedFlow {
   int ports;
   int load;
   int sinceMillis;
+
+  /** Backends that this connection was offered to, as {@link Candidate#triedBit}s. */
   long tried;
+
   int seenSeconds;
 
   /** Starts a new flow, which has no backend yet. */
@@ -61,11 +64,6 @@ public final class BalancedFlow {
   /** Index of the flow's record in the table. */
   public int index() {
     return index;
-  }
-
-  /** Backends that this connection was offered to, as {@link Candidate#triedBit}s. */
-  public long tried() {
-    return tried;
   }
 
   /** Time when it got its backend. Only differences count; the int wraps. */

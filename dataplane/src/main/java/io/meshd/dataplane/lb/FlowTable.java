@@ -125,11 +125,6 @@ public final class FlowTable implements AutoCloseable {
     return clients.of(vni, client) >= Math.max(few, most - size.get());
   }
 
-  /** Size of a table with this capacity in bytes, index included. */
-  public static long bytes(int capacity) {
-    return FlowMemory.size(capacity);
-  }
-
   /** Finds the flow of a client's frame. */
   public boolean findRequest(
       BalancedFlow flow, int vni, int protocol, int client, int vip, int ports) {

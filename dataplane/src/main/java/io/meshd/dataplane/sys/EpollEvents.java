@@ -28,15 +28,9 @@ public final class EpollEvents {
   private static final int SIZE = PACKED ? 12 : 16;
 
   private final MemorySegment events;
-  private final int capacity;
 
   public EpollEvents(int capacity) {
-    this.capacity = capacity;
     events = Arena.ofAuto().allocate((long) SIZE * capacity, 8);
-  }
-
-  public int capacity() {
-    return capacity;
   }
 
   public void set(int index, int mask, long data) {

@@ -38,8 +38,6 @@ public final class Icmpv6Header {
   public static final int ECHO_REQUEST = 128;
   public static final int ECHO_REPLY = 129;
   public static final int LISTENER_QUERY = 130;
-  public static final int LISTENER_REPORT = 131;
-  public static final int LISTENER_DONE = 132;
   public static final int ROUTER_SOLICITATION = 133;
   public static final int ROUTER_ADVERTISEMENT = 134;
   public static final int NEIGHBOR_SOLICITATION = 135;

@@ -7,6 +7,7 @@ import io.meshd.dataplane.ForwardingSpec;
 import io.meshd.dataplane.ForwardingSpec.Address;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.MacAddress;
+import io.meshd.dataplane.TestSpecs;
 import io.meshd.dataplane.sys.bpf.Bpf;
 import io.meshd.dataplane.wire.TestFrames;
 import java.io.IOException;
@@ -110,16 +111,14 @@ class CopiedFlowsTest {
 
   private void apply(ForwardingSpec.VipBackend... backends) {
     node.apply(
-        new ForwardingSpec.Network(
+        TestSpecs.network(
             "n",
             "net",
             OfflineNode.VNI,
             address(1).ip(),
             null,
             List.of(new ForwardingSpec.LocalPort("0", CLIENT)),
-            List.of(
-                new ForwardingSpec.RemoteEndpoint(FIRST, PEER),
-                new ForwardingSpec.RemoteEndpoint(SECOND, PEER)),
+            List.of(TestSpecs.remote(FIRST, PEER), TestSpecs.remote(SECOND, PEER)),
             List.of(PEER),
             false,
             List.of(

@@ -20,6 +20,7 @@ import io.meshd.dataplane.NetworkPolicy.Mode;
 import io.meshd.dataplane.NetworkPolicy.Rule;
 import io.meshd.dataplane.PolicyVerdict.Outcome;
 import io.meshd.dataplane.RoutedSubnets;
+import io.meshd.dataplane.TestSpecs;
 import io.meshd.dataplane.flowcache.OfflineNode.Fate;
 import io.meshd.dataplane.flowcache.PolicyReference.Kind;
 import io.meshd.dataplane.flowcache.PolicyReference.Packet;
@@ -248,7 +249,7 @@ class PolicyOracleTest {
       if (last % 2 == node) {
         ports.add(new LocalPort(name, address(last)));
       } else {
-        remotes.add(new RemoteEndpoint(address(last), vtep(last % 2)));
+        remotes.add(TestSpecs.remote(address(last), vtep(last % 2)));
       }
       List<VipBackend> backends = List.of(new VipBackend(name, address(last).ip(), 100, false, 0));
       services.add(
@@ -256,7 +257,7 @@ class PolicyOracleTest {
               name, name, address(last + VIRTUAL), Balancing.DEFAULT, backends, true));
     }
     List<IpAddress> vteps = IntStream.of(1 - node, NODE).<IpAddress>mapToObj(i -> vtep(i)).toList();
-    return new ForwardingSpec.Network(
+    return TestSpecs.network(
             "n",
             "net",
             OfflineNode.VNI,

@@ -11,6 +11,7 @@ import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.MacAddress;
 import io.meshd.dataplane.Probe;
 import io.meshd.dataplane.ProbeStep;
+import io.meshd.dataplane.TestSpecs;
 import io.meshd.dataplane.lb.LoadBalancer;
 import io.meshd.dataplane.seal.SealTable;
 import io.meshd.dataplane.switching.DropReason;
@@ -143,7 +144,7 @@ class FrameDryRunTest {
             Ipv4Address.parse("10.0.1.1"),
             null,
             List.of(new ForwardingSpec.LocalPort("task", address(here))),
-            List.of(new ForwardingSpec.RemoteEndpoint(address(there), vtep)),
+            List.of(TestSpecs.remote(address(there), vtep)),
             List.of(vtep),
             false,
             List.of(

@@ -11,11 +11,11 @@ import io.meshd.dataplane.ForwardingSpec.Address;
 import io.meshd.dataplane.ForwardingSpec.Balancing;
 import io.meshd.dataplane.ForwardingSpec.LocalPort;
 import io.meshd.dataplane.ForwardingSpec.Network;
-import io.meshd.dataplane.ForwardingSpec.RemoteEndpoint;
 import io.meshd.dataplane.ForwardingSpec.VipBackend;
 import io.meshd.dataplane.ForwardingSpec.VirtualService;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.MacAddress;
+import io.meshd.dataplane.TestSpecs;
 import io.meshd.dataplane.lb.LoadBalancer;
 import java.io.IOException;
 import java.util.HashMap;
@@ -77,7 +77,7 @@ class ForwardingTablesTest {
   /** A network with a port, a virtual IP with one backend, and remote endpoints. */
   private static Network network(int vni, int endpoints) {
     Ipv4Address vtep = Ipv4Address.parse("10.99.0.2");
-    return new Network(
+    return TestSpecs.network(
         "n" + vni,
         "n" + vni,
         vni,
@@ -85,7 +85,7 @@ class ForwardingTablesTest {
         null,
         List.of(new LocalPort("p" + vni, address(endpoint(99)))),
         IntStream.rangeClosed(1, endpoints)
-            .mapToObj(i -> new RemoteEndpoint(address(endpoint(i)), vtep))
+            .mapToObj(i -> TestSpecs.remote(address(endpoint(i)), vtep))
             .toList(),
         List.of(vtep),
         false,

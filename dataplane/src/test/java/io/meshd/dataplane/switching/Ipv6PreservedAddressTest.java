@@ -13,6 +13,7 @@ import io.meshd.dataplane.ForwardingSpec.PreservedTarget;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.MacAddress;
 import io.meshd.dataplane.PortSlice;
+import io.meshd.dataplane.TestSpecs;
 import io.meshd.dataplane.wire.TestFrames;
 import java.util.Arrays;
 import java.util.List;
@@ -43,10 +44,10 @@ class Ipv6PreservedAddressTest {
               "net",
               VNI,
               new Ipv4Address(ip(1)),
-              new ForwardingSpec.NodePort("node", new MacAddress(mac(1)), address(2)),
+              TestSpecs.nodePort("node", new MacAddress(mac(1)), address(2)),
               List.of(new ForwardingSpec.LocalPort("p3", address(3))),
               List.of(
-                  new ForwardingSpec.RemoteEndpoint(address(5), new Ipv4Address(OTHER)),
+                  TestSpecs.remote(address(5), new Ipv4Address(OTHER)),
                   new ForwardingSpec.RemoteEndpoint(address(9), new Ipv4Address(OTHER), true)),
               List.of(new Ipv4Address(OTHER)),
               true,

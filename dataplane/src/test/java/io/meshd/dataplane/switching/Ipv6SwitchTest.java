@@ -14,6 +14,7 @@ import io.meshd.dataplane.ForwardingSpec.VipBackend;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.Iterations;
 import io.meshd.dataplane.MacAddress;
+import io.meshd.dataplane.TestSpecs;
 import io.meshd.dataplane.wire.TestFrames;
 import java.util.Arrays;
 import java.util.List;
@@ -44,18 +45,18 @@ class Ipv6SwitchTest {
 
   private static SwitchProbe virtualSwitch(boolean nodeFlowsOnly) {
     return new SwitchProbe(
-        new ForwardingSpec.Network(
+        TestSpecs.network(
             "n",
             "net",
             VNI,
             new Ipv4Address(ip(1)),
-            new ForwardingSpec.NodePort("node", new MacAddress(mac(1)), address(2)),
+            TestSpecs.nodePort("node", new MacAddress(mac(1)), address(2)),
             List.of(
                 new ForwardingSpec.LocalPort("p3", address(3)),
                 new ForwardingSpec.LocalPort("p4", address(4)),
                 new ForwardingSpec.LocalPort("p7", withoutIpv6(7))),
             List.of(
-                new ForwardingSpec.RemoteEndpoint(address(5), new Ipv4Address(OTHER)),
+                TestSpecs.remote(address(5), new Ipv4Address(OTHER)),
                 new ForwardingSpec.RemoteEndpoint(address(9), new Ipv4Address(OTHER), true)),
             List.of(new Ipv4Address(OTHER)),
             nodeFlowsOnly,

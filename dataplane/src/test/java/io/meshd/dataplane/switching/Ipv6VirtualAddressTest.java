@@ -12,6 +12,7 @@ import io.meshd.dataplane.ForwardingSpec.Balancing;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.Ipv6Address;
 import io.meshd.dataplane.Iterations;
+import io.meshd.dataplane.TestSpecs;
 import io.meshd.dataplane.lb.LoadBalancer;
 import io.meshd.dataplane.wire.EthernetHeader;
 import io.meshd.dataplane.wire.Icmpv6Header;
@@ -74,7 +75,7 @@ class Ipv6VirtualAddressTest {
 
   private void services(List<ForwardingSpec.VirtualService> services) {
     ForwardingSpec.Network network =
-        new ForwardingSpec.Network(
+        TestSpecs.network(
             "n",
             "net",
             VNI,
@@ -82,8 +83,8 @@ class Ipv6VirtualAddressTest {
             null,
             List.of(new ForwardingSpec.LocalPort("p3", address(3))),
             List.of(
-                new ForwardingSpec.RemoteEndpoint(address(5), new Ipv4Address(OTHER)),
-                new ForwardingSpec.RemoteEndpoint(address(7), new Ipv4Address(OTHER))),
+                TestSpecs.remote(address(5), new Ipv4Address(OTHER)),
+                TestSpecs.remote(address(7), new Ipv4Address(OTHER))),
             List.of(new Ipv4Address(OTHER)),
             false,
             services);

@@ -7,8 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.dataplane.ForwardingSpec;
 import io.meshd.dataplane.ForwardingSpec.LocalPort;
-import io.meshd.dataplane.ForwardingSpec.NodePort;
-import io.meshd.dataplane.ForwardingSpec.RemoteEndpoint;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.NetworkPolicy;
 import io.meshd.dataplane.NetworkPolicy.Group;
@@ -17,6 +15,7 @@ import io.meshd.dataplane.NetworkPolicy.Rule;
 import io.meshd.dataplane.RoutedSubnets;
 import io.meshd.dataplane.RoutedSubnets.Route;
 import io.meshd.dataplane.RoutedSubnets.Subnet;
+import io.meshd.dataplane.TestSpecs;
 import io.meshd.dataplane.wire.TestFrames;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -64,18 +63,18 @@ class PolicyTest {
                 route(REMOTE_APP, "192.168.7.0/24"),
                 route(REMOTE_APP, "fd00:7::/120")),
             List.of(Subnet.parse("10.0.1.0/24"), Subnet.parse("fd00:1::/64")));
-    return new ForwardingSpec.Network(
+    return TestSpecs.network(
             "n",
             "net",
             VNI,
             address(1).ip(),
-            new NodePort("node", address(1).mac(), address(2)),
+            TestSpecs.nodePort("node", address(1).mac(), address(2)),
             List.of(
                 new LocalPort("db", address(DB)),
                 new LocalPort("cache", address(CACHE)),
                 new LocalPort("app", address(APP)),
                 new LocalPort("other", address(OTHER))),
-            List.of(new RemoteEndpoint(address(REMOTE_APP), VTEP)),
+            List.of(TestSpecs.remote(address(REMOTE_APP), VTEP)),
             List.of(VTEP),
             false)
         .with(policy, routed);

@@ -12,6 +12,7 @@ import io.meshd.dataplane.ForwardingSpec.PreservedTarget;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.MacAddress;
 import io.meshd.dataplane.PortSlice;
+import io.meshd.dataplane.TestSpecs;
 import io.meshd.dataplane.lb.LoadBalancer;
 import io.meshd.dataplane.wire.EthernetHeader;
 import io.meshd.dataplane.wire.IcmpHeader;
@@ -85,10 +86,10 @@ class PreservedAddressTest {
             "net",
             VNI,
             new Ipv4Address(ip(1)),
-            new ForwardingSpec.NodePort("node", new MacAddress(mac(1)), address(2)),
+            TestSpecs.nodePort("node", new MacAddress(mac(1)), address(2)),
             List.of(new ForwardingSpec.LocalPort("p3", address(3))),
             List.of(
-                new ForwardingSpec.RemoteEndpoint(address(5), new Ipv4Address(OTHER)),
+                TestSpecs.remote(address(5), new Ipv4Address(OTHER)),
                 new ForwardingSpec.RemoteEndpoint(address(9), new Ipv4Address(OTHER), true),
                 new ForwardingSpec.RemoteEndpoint(address(8), new Ipv4Address(THIRD), true)),
             List.of(new Ipv4Address(OTHER), new Ipv4Address(THIRD)),

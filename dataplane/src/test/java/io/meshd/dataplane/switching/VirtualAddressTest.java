@@ -11,6 +11,7 @@ import io.meshd.dataplane.ForwardingSpec.Balancing;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.Iterations;
 import io.meshd.dataplane.MacAddress;
+import io.meshd.dataplane.TestSpecs;
 import io.meshd.dataplane.lb.LoadBalancer;
 import io.meshd.dataplane.wire.ArpPacket;
 import io.meshd.dataplane.wire.EthernetHeader;
@@ -80,7 +81,7 @@ class VirtualAddressTest {
 
   private void services(List<ForwardingSpec.VirtualService> services) {
     ForwardingSpec.Network network =
-        new ForwardingSpec.Network(
+        TestSpecs.network(
             "n",
             "net",
             VNI,
@@ -90,8 +91,8 @@ class VirtualAddressTest {
                 new ForwardingSpec.LocalPort("p3", address(3)),
                 new ForwardingSpec.LocalPort("p4", address(4))),
             List.of(
-                new ForwardingSpec.RemoteEndpoint(address(5), new Ipv4Address(OTHER)),
-                new ForwardingSpec.RemoteEndpoint(address(7), new Ipv4Address(OTHER))),
+                TestSpecs.remote(address(5), new Ipv4Address(OTHER)),
+                TestSpecs.remote(address(7), new Ipv4Address(OTHER))),
             List.of(new Ipv4Address(OTHER)),
             false,
             services);

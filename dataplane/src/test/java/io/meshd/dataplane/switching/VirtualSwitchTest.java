@@ -7,6 +7,7 @@ import io.meshd.dataplane.ForwardingSpec.Address;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.Iterations;
 import io.meshd.dataplane.MacAddress;
+import io.meshd.dataplane.TestSpecs;
 import io.meshd.dataplane.wire.ArpPacket;
 import io.meshd.dataplane.wire.EthernetHeader;
 import io.meshd.dataplane.wire.TcpHeader;
@@ -43,7 +44,7 @@ class VirtualSwitchTest {
 
   private static SwitchProbe virtualSwitch(boolean nodeFlowsOnly) {
     ForwardingSpec.Network network =
-        new ForwardingSpec.Network(
+        TestSpecs.network(
             "n",
             "net",
             VNI,
@@ -55,8 +56,8 @@ class VirtualSwitchTest {
                 new ForwardingSpec.LocalPort("p4", address(4)),
                 new ForwardingSpec.LocalPort("unattached", address(7))),
             List.of(
-                new ForwardingSpec.RemoteEndpoint(address(5), new Ipv4Address(OTHER)),
-                new ForwardingSpec.RemoteEndpoint(address(6), new Ipv4Address(THIRD)),
+                TestSpecs.remote(address(5), new Ipv4Address(OTHER)),
+                TestSpecs.remote(address(6), new Ipv4Address(THIRD)),
                 new ForwardingSpec.RemoteEndpoint(address(9), new Ipv4Address(OTHER), true)),
             List.of(new Ipv4Address(OTHER), new Ipv4Address(THIRD)),
             nodeFlowsOnly);

@@ -106,7 +106,7 @@ final class BalancedSwitch implements AutoCloseable {
     List<VipBackend> backends = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       Address backend = address(FIRST_BACKEND + i);
-      remotes.add(new ForwardingSpec.RemoteEndpoint(backend, remoteNode));
+      remotes.add(new ForwardingSpec.RemoteEndpoint(backend, remoteNode, false));
       backends.add(new VipBackend("task" + i, backend.ip(), 100, false, 0));
     }
     return new ForwardingSpec(
@@ -123,7 +123,9 @@ final class BalancedSwitch implements AutoCloseable {
                 false,
                 List.of(
                     new ForwardingSpec.VirtualService(
-                        "service", "service", address(VIP), Balancing.DEFAULT, backends, false)))));
+                        "service", "service", address(VIP), Balancing.DEFAULT, backends, false)),
+                ForwardingSpec.Preserved.NONE,
+                /* encrypted= */ false)));
   }
 
   private static Address address(int ip) {

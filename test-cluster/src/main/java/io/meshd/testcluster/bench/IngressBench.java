@@ -1,9 +1,11 @@
 package io.meshd.testcluster.bench;
 
+import io.meshd.api.HostAndPort;
 import io.meshd.daemon.host.socket.SocketKeeper;
 import io.meshd.daemon.network.ingress.Ingress;
 import io.meshd.daemon.network.ingress.IngressPort;
 import io.meshd.daemon.network.ingress.IngressPort.Backend;
+import io.meshd.daemon.network.ingress.PreservationConfig;
 import io.meshd.dataplane.sys.Netns;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -53,13 +55,20 @@ public final class IngressBench {
     int published = Integer.parseInt(argument.substring(0, equals));
     List<Backend> backends = new ArrayList<>();
     for (String backend : argument.substring(equals + 1).split(",", -1)) {
-      int colon = backend.lastIndexOf(':');
-      backends.add(
-          new Backend(
-              backend,
-              backend.substring(0, colon),
-              Integer.parseInt(backend.substring(colon + 1))));
+      HostAndPort task = HostAndPort.split(backend);
+      backends.add(new Backend(backend, task.host(), null, task.portNumber(), 100, false, 0));
     }
-    return new IngressPort(published, "bench", backends);
+    return new IngressPort(
+        IngressPort.Protocol.TCP,
+        published,
+        null,
+        "bench",
+        IngressPort.ClientAddress.SNAT,
+        PreservationConfig.NONE,
+        IngressPort.Balancing.DEFAULT,
+        backends,
+        /* wantsTasks= */ true,
+        /* floating= */ false,
+        null);
   }
 }

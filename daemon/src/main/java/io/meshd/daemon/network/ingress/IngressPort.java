@@ -29,45 +29,6 @@ public record IngressPort(
     boolean floating,
     @Nullable List<String> allow) {
 
-  /** A port for everybody. */
-  public IngressPort(
-      Protocol protocol,
-      int publishedPort,
-      @Nullable String hostIp,
-      String serviceName,
-      ClientAddress clientAddress,
-      PreservationConfig preserving,
-      Balancing balancing,
-      List<Backend> backends,
-      boolean wantsTasks) {
-    this(
-        protocol,
-        publishedPort,
-        hostIp,
-        serviceName,
-        clientAddress,
-        preserving,
-        balancing,
-        backends,
-        wantsTasks,
-        false,
-        null);
-  }
-
-  /** A TCP port with all defaults. */
-  public IngressPort(int publishedPort, String serviceName, List<Backend> backends) {
-    this(
-        Protocol.TCP,
-        publishedPort,
-        null,
-        serviceName,
-        ClientAddress.SNAT,
-        PreservationConfig.NONE,
-        Balancing.DEFAULT,
-        backends,
-        true);
-  }
-
   public IngressPort withAllow(@Nullable List<String> list) {
     return new IngressPort(
         protocol,
@@ -158,16 +119,5 @@ public record IngressPort(
       int port,
       int weight,
       boolean local,
-      long readySinceMillis) {
-    /** A backend on an overlay without IPv6. */
-    public Backend(
-        String taskId, String address, int port, int weight, boolean local, long readySinceMillis) {
-      this(taskId, address, null, port, weight, local, readySinceMillis);
-    }
-
-    /** A backend with all defaults. */
-    public Backend(String taskId, String address, int port) {
-      this(taskId, address, port, 100, false, 0);
-    }
-  }
+      long readySinceMillis) {}
 }

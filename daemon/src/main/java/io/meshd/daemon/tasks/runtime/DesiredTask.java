@@ -81,21 +81,7 @@ public record DesiredTask(
       boolean internal,
       @Nullable String ipv6,
       @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<String> moreSubnets,
-      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Boolean onlyForPorts) {
-
-    /** One of the task's own networks. */
-    public TaskNetwork(
-        String networkId,
-        String address,
-        int prefixLength,
-        String mac,
-        int mtu,
-        boolean internal,
-        @Nullable String ipv6,
-        @Nullable List<String> moreSubnets) {
-      this(networkId, address, prefixLength, mac, mtu, internal, ipv6, moreSubnets, null);
-    }
-  }
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Boolean onlyForPorts) {}
 
   /** Whether the task uses the node's own interfaces. */
   public boolean onHostNetwork() {

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.meshd.api.Services;
 import io.meshd.daemon.network.ingress.IngressPort;
 import io.meshd.daemon.network.ingress.PreservationConfig;
+import io.meshd.daemon.network.ingress.TestPorts;
 import io.meshd.daemon.state.AdoptedNetwork;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
@@ -221,10 +222,10 @@ class CompilersTest {
     IngressPort.Backend here = answering(running, "10.0.1.3", 80, true);
     IngressPort.Backend there = answering(running, "10.0.1.3", 53, false);
     assertEquals(
-        List.of(udp(53, on(there, true)), new IngressPort(8080, "web", List.of(here))),
+        List.of(udp(53, on(there, true)), TestPorts.port(8080, "web", List.of(here))),
         IngressCompiler.compile(cluster.state(), "n1", List.of()));
     assertEquals(
-        List.of(udp(53, there), new IngressPort(8080, "web", List.of(on(here, false)))),
+        List.of(udp(53, there), TestPorts.port(8080, "web", List.of(on(here, false)))),
         IngressCompiler.compile(cluster.state(), "n2", List.of()));
   }
 
@@ -360,7 +361,7 @@ class CompilersTest {
     cluster.status(second, TaskState.RUNNING);
     assertEquals(
         List.of(
-            new IngressPort(
+            TestPorts.port(
                 IngressPort.Protocol.TCP,
                 8080,
                 "10.99.0.1",
@@ -370,7 +371,7 @@ class CompilersTest {
                 new IngressPort.Balancing(true, true, 5_000, false),
                 List.of(
                     answering(first, "10.0.1.3", 80, true),
-                    new IngressPort.Backend(second, "10.0.1.4", 80, 7, false, READY_MILLIS)),
+                    TestPorts.backend(second, "10.0.1.4", 80, 7, false, READY_MILLIS)),
                 true)),
         IngressCompiler.compile(cluster.state(), "n1", List.of()));
   }
@@ -405,7 +406,7 @@ class CompilersTest {
   }
 
   private static IngressPort.Backend answering(String id, String address, int port, boolean local) {
-    return new IngressPort.Backend(id, address, port, 100, local, READY_MILLIS);
+    return TestPorts.backend(id, address, port, 100, local, READY_MILLIS);
   }
 
   private static IngressPort.Backend on(IngressPort.Backend backend, boolean local) {
@@ -413,7 +414,7 @@ class CompilersTest {
   }
 
   private static IngressPort udp(int port, IngressPort.Backend backend) {
-    return new IngressPort(
+    return TestPorts.port(
         IngressPort.Protocol.UDP,
         port,
         null,
@@ -442,11 +443,11 @@ class CompilersTest {
     }
     List<IngressPort.Backend> reachable = List.of(answering("e1", "10.0.1.9", 80, true));
     assertEquals(
-        List.of(new IngressPort(8080, "web", reachable)),
+        List.of(TestPorts.port(8080, "web", reachable)),
         IngressCompiler.compile(cluster.state(), "n1", List.of()));
     cluster.nodeStatus("n1", NodeState.DOWN);
     assertEquals(
-        List.of(new IngressPort(8080, "web", List.of())),
+        List.of(TestPorts.port(8080, "web", List.of())),
         IngressCompiler.compile(cluster.state(), "n1", List.of()));
   }
 
@@ -454,7 +455,7 @@ class CompilersTest {
   void portWithoutTasksIsPublished() {
     cluster.service("web", LeaderState.port("tcp", 80, 8080, "ingress"));
     assertEquals(
-        List.of(new IngressPort(8080, "web", List.of())),
+        List.of(TestPorts.port(8080, "web", List.of())),
         IngressCompiler.compile(cluster.state(), "n1", List.of()));
   }
 

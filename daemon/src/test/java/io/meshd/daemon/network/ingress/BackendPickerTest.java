@@ -128,14 +128,14 @@ class BackendPickerTest {
     long slowStart = TimeUnit.SECONDS.toNanos(100);
     long readySince = System.currentTimeMillis();
     BackendHealth fresh =
-        new BackendHealth(new Backend("n", "10.0.0.2", 80, 100, false, readySince), now);
+        new BackendHealth(TestPorts.backend("n", "10.0.0.2", 80, 100, false, readySince), now);
     assertEquals(0.1, fresh.slowStartShare(slowStart, now, readySince), 1e-9);
     assertEquals(0.5, fresh.slowStartShare(slowStart, now, readySince + 50_000), 1e-9);
     assertEquals(1, fresh.slowStartShare(slowStart, now, readySince + 200_000), 1e-9);
     assertEquals(1, fresh.slowStartShare(slowStart, now + slowStart, readySince - 1_000_000), 1e-9);
 
-    Backend old = new Backend("old", "10.0.0.3", 80, 100, false, 0);
-    Backend begun = new Backend("new", "10.0.0.2", 80, 100, false, readySince);
+    Backend old = TestPorts.backend("old", "10.0.0.3", 80, 100, false, 0);
+    Backend begun = TestPorts.backend("new", "10.0.0.2", 80, 100, false, readySince);
     pool.replace(List.of(old, begun), new Balancing(false, false, slowStart, true));
     int share = chosen(1000).getOrDefault("new", 0);
     assertTrue(share > 20 && share < 200, share + " of 1000 to the new one");
@@ -168,7 +168,7 @@ class BackendPickerTest {
   }
 
   private static Backend of(String id, int weight, boolean local) {
-    return new Backend(
+    return TestPorts.backend(
         id, "10.0.0." + (2 + Math.floorMod(id.hashCode(), 200)), 80, weight, local, 0);
   }
 }

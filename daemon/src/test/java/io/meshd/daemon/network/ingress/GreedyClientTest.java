@@ -63,7 +63,7 @@ class GreedyClientTest {
                 }
               }
             });
-    ingress.apply(List.of(new IngressPort(PORT, "web", List.of(backend.backend()))));
+    ingress.apply(List.of(TestPorts.port(PORT, "web", List.of(backend.backend()))));
   }
 
   @AfterEach

@@ -55,7 +55,8 @@ class HandoverTest extends PublishedUdpPort {
   void startWithKeeper() throws Exception {
     task = namespaces.listenInNode();
     opened.add(task);
-    backend = new Backend("a", "127.0.0.1", ((InetSocketAddress) task.getLocalAddress()).getPort());
+    backend =
+        TestPorts.backend("a", "127.0.0.1", ((InetSocketAddress) task.getLocalAddress()).getPort());
     opened.add(
         () -> {
           if (running) {
@@ -71,7 +72,7 @@ class HandoverTest extends PublishedUdpPort {
   }
 
   private static IngressPort tcp(Backend... backends) {
-    return new IngressPort(PORT, "web", List.of(backends));
+    return TestPorts.port(PORT, "web", List.of(backends));
   }
 
   private void start(IngressPort... ports) throws Exception {
@@ -190,7 +191,7 @@ class HandoverTest extends PublishedUdpPort {
   @Test
   void connectingClientKeepsItsProxyHeaderAndFirstBytes() throws Exception {
     namespaces.addDeafLink();
-    ingress.apply(List.of(proxied(new Backend("deaf", "10.77.0.2", 80))));
+    ingress.apply(List.of(proxied(TestPorts.backend("deaf", "10.77.0.2", 80))));
     Socket client = connect("127.0.0.1");
     client.getOutputStream().write(7);
     client.shutdownOutput();
@@ -206,7 +207,7 @@ class HandoverTest extends PublishedUdpPort {
   }
 
   private static IngressPort proxied(Backend backend) {
-    return new IngressPort(
+    return TestPorts.port(
         IngressPort.Protocol.TCP,
         PORT,
         null,
@@ -304,7 +305,7 @@ class HandoverTest extends PublishedUdpPort {
       SocketKeeper keeper = SocketKeeper.open(Path.of(args[1]));
       try (Ingress ports =
           Ingress.open(Netns.threadFactory(Path.of(args[0])), 1, keeper, TwoNamespaces.MAIN)) {
-        ports.apply(List.of(tcp(new Backend("a", "127.0.0.1", Integer.parseInt(args[2])))));
+        ports.apply(List.of(tcp(TestPorts.backend("a", "127.0.0.1", Integer.parseInt(args[2])))));
         var _ = System.in.read();
       }
     }

@@ -251,7 +251,7 @@ class IngressClientTest {
   }
 
   private static IngressPort port(ClientAddress clientAddress, List<Backend> backends) {
-    return new IngressPort(
+    return TestPorts.port(
         Protocol.TCP,
         PORT,
         null,

@@ -275,7 +275,7 @@ class IngressStreamTest {
     for (TestBackend backend : backends) {
       list.add(backend.backend());
     }
-    ingress.apply(List.of(new IngressPort(PORT, "web", list)));
+    ingress.apply(List.of(TestPorts.port(PORT, "web", list)));
   }
 
   private static void writeBulk(SocketChannel connection, MessageDigest digest) {

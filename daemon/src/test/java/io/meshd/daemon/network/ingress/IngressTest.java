@@ -126,10 +126,10 @@ class IngressTest {
   @Test
   void refusesAtOnceWhenServiceWantsNoTasks() throws Exception {
     publish(named("a").backend());
-    IngressPort empty = new IngressPort(PORT, "web", List.of());
+    IngressPort empty = TestPorts.port(PORT, "web", List.of());
     ingress.apply(
         List.of(
-            new IngressPort(
+            TestPorts.port(
                 empty.protocol(),
                 PORT,
                 null,
@@ -158,7 +158,7 @@ class IngressTest {
   @Test
   void successorTakesConnectionsThatSilentBackendHasNotAccepted() throws Exception {
     namespaces.addDeafLink();
-    publish(new Backend("deaf", "10.77.0.2", 80));
+    publish(TestPorts.backend("deaf", "10.77.0.2", 80));
     try (SocketChannel connection = namespaces.connect("127.0.0.1", PORT)) {
       await().until(() -> counter(IngressCounter.ACCEPTED) == 1);
       publish(named("new").backend());
@@ -202,7 +202,7 @@ class IngressTest {
   @Test
   void connectionsWaitForNextProcess() throws Exception {
     Path sockets = folder.resolve("sockets.json");
-    List<IngressPort> wanted = List.of(new IngressPort(PORT, "web", List.of(named("a").backend())));
+    List<IngressPort> wanted = List.of(TestPorts.port(PORT, "web", List.of(named("a").backend())));
     for (int i = 0; i < 3; i++) {
       SocketChannel waiting;
       try (Ingress one = namespaces.open(sockets)) {
@@ -233,7 +233,7 @@ class IngressTest {
   @Test
   void connectionsWaitForProcessThatLearnsItsPortsLate() throws Exception {
     Path sockets = folder.resolve("sockets.json");
-    List<IngressPort> wanted = List.of(new IngressPort(PORT, "web", List.of(named("a").backend())));
+    List<IngressPort> wanted = List.of(TestPorts.port(PORT, "web", List.of(named("a").backend())));
     try (Ingress one = namespaces.open(sockets)) {
       one.apply(wanted);
       one.handOver();
@@ -282,7 +282,7 @@ class IngressTest {
     // The backend that answers has these three seconds too.
     reopen(new BackendLimits(TimeUnit.SECONDS.toNanos(3), TimeUnit.MINUTES.toNanos(10), 0));
     namespaces.addDeafLink();
-    publish(new Backend("deaf", "10.77.0.2", 80), named("b").backend());
+    publish(TestPorts.backend("deaf", "10.77.0.2", 80), named("b").backend());
     long begun = System.nanoTime();
     for (int i = 0; i < 20; i++) {
       assertEquals("b", ask("127.0.0.1"));
@@ -367,7 +367,7 @@ class IngressTest {
   void programOnOneAddressLeavesPortOnTheOthers() throws Exception {
     namespaces.addHostAddress("10.78.0.1/32");
     Path sockets = folder.resolve("sockets.json");
-    List<IngressPort> wanted = List.of(new IngressPort(PORT, "web", List.of(named("a").backend())));
+    List<IngressPort> wanted = List.of(TestPorts.port(PORT, "web", List.of(named("a").backend())));
     SocketChannel waiting;
     try (ServerSocketChannel _ = listenAsAnother("127.0.0.1", false)) {
       try (Ingress one = namespaces.open(sockets)) {
@@ -462,7 +462,7 @@ class IngressTest {
   }
 
   private void publish(Backend... backends) {
-    ingress.apply(List.of(new IngressPort(PORT, "web", List.of(backends))));
+    ingress.apply(List.of(TestPorts.port(PORT, "web", List.of(backends))));
   }
 
   private TestBackend named(String name) throws Exception {
@@ -546,7 +546,7 @@ class IngressTest {
     int connections = 40;
     try (ServerSocketChannel task = namespaces.listenInNode();
         var writers = Executors.newVirtualThreadPerTaskExecutor()) {
-      publish(new IngressPort.Backend("a", "127.0.0.1", task.socket().getLocalPort()));
+      publish(TestPorts.backend("a", "127.0.0.1", task.socket().getLocalPort()));
       long before = pipeDescriptors();
       for (int i = 0; i < connections; i++) {
         SocketChannel client = namespaces.connect("127.0.0.1", PORT);

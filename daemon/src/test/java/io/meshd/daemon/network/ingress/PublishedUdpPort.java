@@ -50,7 +50,7 @@ abstract class PublishedUdpPort {
 
   static IngressPort port(
       Protocol protocol, @Nullable String hostIp, Balancing balancing, List<Backend> backends) {
-    return new IngressPort(
+    return TestPorts.port(
         protocol,
         PORT,
         hostIp,

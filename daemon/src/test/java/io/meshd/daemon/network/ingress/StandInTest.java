@@ -83,7 +83,7 @@ class StandInTest extends PublishedUdpPort {
     var backend = new Backend("task", OVERLAY, ipv6, TARGET, 100, true, 0);
     ingress.apply(
         List.of(
-            new IngressPort(
+            TestPorts.port(
                 protocol,
                 PORT,
                 null,

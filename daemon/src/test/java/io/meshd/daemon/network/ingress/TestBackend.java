@@ -52,12 +52,12 @@ final class TestBackend implements AutoCloseable {
   }
 
   Backend backend(int weight) throws IOException {
-    return new Backend(name, "127.0.0.1", backend().port(), weight, false, 0);
+    return TestPorts.backend(name, "127.0.0.1", backend().port(), weight, false, 0);
   }
 
   Backend backend() throws IOException {
     int port = ((InetSocketAddress) listening.getLocalAddress()).getPort();
-    return new Backend(name, "127.0.0.1", port);
+    return TestPorts.backend(name, "127.0.0.1", port);
   }
 
   int accepted() {

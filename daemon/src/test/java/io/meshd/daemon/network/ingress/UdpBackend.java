@@ -79,7 +79,7 @@ final class UdpBackend implements AutoCloseable {
   }
 
   Backend backend() {
-    return new Backend(name, "127.0.0.1", socket.getLocalPort());
+    return TestPorts.backend(name, "127.0.0.1", socket.getLocalPort());
   }
 
   void awaitQuestion() throws InterruptedException {

@@ -54,7 +54,7 @@ class UdpSocketsTest extends PublishedUdpPort {
           List.of(
               port("10.78.0.1", named("one")),
               port("10.78.0.2", named("two")),
-              new IngressPort(PORT, "web", List.of(tcp.backend()))));
+              TestPorts.port(PORT, "web", List.of(tcp.backend()))));
       assertEquals(List.of(), ingress.bindErrors());
       assertEquals("one", ask(client("10.78.0.1"), "x"));
       assertEquals("two", ask(client("10.78.0.2"), "x"));
@@ -149,7 +149,7 @@ class UdpSocketsTest extends PublishedUdpPort {
   void removedPortIsUnreachableWhereNoNewHolderStarts() throws Exception {
     try (TestBackend tcp = TestBackend.saysItsName("t", namespaces);
         Ingress kept = namespaces.open(folder.resolve("sockets.json"))) {
-      IngressPort other = new IngressPort(PORT, "web", List.of(tcp.backend()));
+      IngressPort other = TestPorts.port(PORT, "web", List.of(tcp.backend()));
       kept.apply(List.of(port(null, named("a")), other));
       assertEquals("a", ask(client("127.0.0.1"), "x"));
       Path shell = folder.resolve("meshd");

@@ -11,6 +11,7 @@ import io.meshd.daemon.tasks.runtime.DesiredContainer;
 import io.meshd.daemon.tasks.runtime.DesiredTask;
 import io.meshd.daemon.tasks.runtime.HostPort;
 import io.meshd.daemon.tasks.runtime.TaskNames;
+import io.meshd.daemon.tasks.runtime.TestNetworks;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -55,7 +56,7 @@ class CreateRequestTest {
             1,
             1,
             List.of(
-                new DesiredTask.TaskNetwork(
+                TestNetworks.network(
                     "net", "10.0.1.7", 24, "02:42:0a:00:01:07", 1450, false, null, null)),
             ports,
             List.of(),

@@ -12,6 +12,7 @@ import io.meshd.daemon.tasks.runtime.TaskNames;
 import io.meshd.daemon.tasks.runtime.TaskRun;
 import io.meshd.daemon.tasks.runtime.TaskSpecFiles;
 import io.meshd.daemon.tasks.runtime.TaskStatus;
+import io.meshd.daemon.tasks.runtime.TestNetworks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,7 +57,7 @@ class GoldenTaskTest {
           DesiredTask.DEFAULT_GRACE_NANOS,
           7,
           List.of(
-              new DesiredTask.TaskNetwork(
+              TestNetworks.network(
                   "net", "10.9.0.3", 24, "02:42:0a:09:00:03", 1450, false, "fd00:9::3/64", null)),
           List.of(new HostPort("tcp", "192.0.2.2", 0, 80)),
           List.of(80),

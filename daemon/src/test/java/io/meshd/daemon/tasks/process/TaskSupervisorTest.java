@@ -15,6 +15,7 @@ import io.meshd.daemon.host.linux.ScratchNamespaces;
 import io.meshd.daemon.tasks.runtime.DesiredTask;
 import io.meshd.daemon.tasks.runtime.TaskStatus;
 import io.meshd.daemon.tasks.runtime.TaskStatus.Phase;
+import io.meshd.daemon.tasks.runtime.TestNetworks;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -341,7 +342,7 @@ class TaskSupervisorTest {
         TaskNode.id(),
         List.of(),
         List.of(
-            new DesiredTask.TaskNetwork(
+            TestNetworks.network(
                 "net", "10.0.1.3", 24, "02:42:0a:00:01:03", 1450, internal, null, null)),
         null,
         "sleep",

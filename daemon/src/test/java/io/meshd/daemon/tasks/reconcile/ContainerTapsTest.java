@@ -23,7 +23,7 @@ class ContainerTapsTest {
   void keepsTapsMadeDuringOrphanSearch() throws Exception {
     try (ScratchNamespaces scratch = new ScratchNamespaces()) {
       Path host = scratch.make("host");
-      DataplaneConfig config = new DataplaneConfig(Ipv4Address.parse("127.0.0.1"), 4789, 1);
+      DataplaneConfig config = TestDataplane.config(Ipv4Address.parse("127.0.0.1"), 4789, 1);
       try (Dataplane dataplane = Netns.call(host, () -> LoopDataplane.open(config))) {
         ContainerTaps taps = new ContainerTaps(dataplane, host);
         String left = make(host, "a");

@@ -12,7 +12,6 @@ import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.tasks.process.TaskSupervisor;
 import io.meshd.daemon.tasks.runtime.PayloadFolders;
 import io.meshd.dataplane.Dataplane;
-import io.meshd.dataplane.DataplaneConfig;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.loop.LoopDataplane;
 import io.meshd.dataplane.sys.Netns;
@@ -56,7 +55,7 @@ final class ReconcileNode implements StateListener, AutoCloseable {
     NodePlumbing made = NodePlumbing.ensure(netnsBase, host, dataDir);
     Dataplane plane =
         Netns.call(
-            host, () -> LoopDataplane.open(new DataplaneConfig(Ipv4Address.parse(vtep), 4789, 1)));
+            host, () -> LoopDataplane.open(TestDataplane.config(Ipv4Address.parse(vtep), 4789, 1)));
     dataplane = plane;
     Ingress mesh =
         Netns.call(

@@ -25,10 +25,6 @@ public final class Iovecs {
     return entries.get(JAVA_LONG, (long) index * SIZE);
   }
 
-  public long length(int index) {
-    return entries.get(JAVA_LONG, (long) index * SIZE + LENGTH_OFFSET);
-  }
-
   /** Address of an entry; the next ones follow it. */
   public long address(int index) {
     return entries.address() + (long) index * SIZE;

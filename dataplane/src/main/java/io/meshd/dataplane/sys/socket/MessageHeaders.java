@@ -48,11 +48,6 @@ public final class MessageHeaders {
   private final MemorySegment names;
   private final MemorySegment controls;
 
-  /** Creates headers for an IPv4 socket. */
-  public MessageHeaders(int capacity) {
-    this(capacity, false);
-  }
-
   public MessageHeaders(int capacity, boolean ipv6) {
     this.ipv6 = ipv6;
     nameSize = ipv6 ? SocketAddress6.SIZE : SocketAddress4.SIZE;
