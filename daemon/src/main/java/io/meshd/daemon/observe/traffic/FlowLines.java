@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.traffic;
 
+import io.meshd.api.HostAndPort;
 import io.meshd.api.Traffic;
 import io.meshd.api.Traffic.End;
 import io.meshd.api.Traffic.Flow;
@@ -211,9 +212,14 @@ final class FlowLines {
         flow.idleSeconds() * 1000L);
   }
 
+  /** {@code port}: such as 8080, 10.0.0.1:8080 or [fd00::1]:8080. */
+  static End published(String service, String port) {
+    HostAndPort parts = HostAndPort.split(port.contains(":") ? port : ":" + port);
+    return new End(service, parts.host(), parts.portNumber());
+  }
+
   private Flow flow(ConnectionInfo connection) {
     int slash = connection.port().indexOf('/');
-    int colon = connection.port().lastIndexOf(':');
     Backend backend = connection.backend();
     return new Flow(
         names.ownHostname(),
@@ -222,10 +228,7 @@ final class FlowLines {
         connection.service(),
         null,
         names.outside(Ipv6.textOf(connection.client()), connection.clientPort()),
-        new End(
-            connection.service(),
-            colon < 0 ? "" : connection.port().substring(0, colon),
-            Integer.parseInt(connection.port().substring(colon + 1, slash))),
+        published(connection.service(), connection.port().substring(0, slash)),
         backend == null
             ? null
             : new End(names.backend(backend.taskId()), backend.address(), backend.port()),

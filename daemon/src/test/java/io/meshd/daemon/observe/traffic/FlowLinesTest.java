@@ -2,6 +2,7 @@ package io.meshd.daemon.observe.traffic;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.meshd.api.Traffic.End;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.VirtualFlow;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,5 +24,11 @@ class FlowLinesTest {
             1, 4097, 6, address, 40_000, address, 80, address, state, open, 9000, idleSeconds);
     assertEquals(listed, FlowLines.isShown(flow, false));
     assertEquals(followed, FlowLines.isShown(flow, true));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"8080, ''", "10.0.0.1:8080, 10.0.0.1", "[fd00::1]:8080, fd00::1"})
+  void addressOfPublishedPortHasNoBrackets(String port, String address) {
+    assertEquals(new End("web", address, 8080), FlowLines.published("web", port));
   }
 }
