@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Holds states back until one is the cluster's current one, or no manager can be reached: a task
  * that was replaced while this node was away must not start again. After a boot or a long stop,
- * forwarding waits for this too, so that two tasks never answer for one slot.
+ * forwarding waits for this too, so that two tasks never serve one slot.
  */
 final class StateGate implements StateListener {
   private static final Logger LOG = LoggerFactory.getLogger(StateGate.class);
