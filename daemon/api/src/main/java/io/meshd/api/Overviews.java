@@ -225,16 +225,7 @@ public final class Overviews {
       @JsonProperty("Backends") List<BackendReading> backends,
       @JsonProperty("Counters") Map<String, Long> counters,
       @JsonProperty("Holders") @Nullable Map<String, List<String>> holders,
-      @JsonProperty("Denied") @Nullable List<Traffic.Drop> denied) {
-    public Reading(
-        List<Member> members,
-        List<Path> paths,
-        List<PortReading> ports,
-        List<BackendReading> backends,
-        Map<String, Long> counters) {
-      this(members, paths, ports, backends, counters, null, null);
-    }
-  }
+      @JsonProperty("Denied") @Nullable List<Traffic.Drop> denied) {}
 
   /** A member, as the node sees it by gossip. */
   @JsonInclude(JsonInclude.Include.NON_NULL)

@@ -1,6 +1,7 @@
 package io.meshd.daemon.node;
 
 import io.meshd.api.Swarm;
+import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.cluster.control.OpenProblems;
 import io.meshd.daemon.cluster.control.SwarmControl;
 import io.meshd.daemon.http.ApiException;
@@ -44,12 +45,6 @@ import org.slf4j.LoggerFactory;
  */
 final class RoleChanges {
   private static final Logger LOG = LoggerFactory.getLogger(RoleChanges.class);
-
-  // moby daemon/cluster/errors.go
-  private static final String NO_MANAGER =
-      "This node is not a swarm manager. Worker nodes can't be used to view or modify cluster"
-          + " state. Please run this command on a manager node or promote the current node to a"
-          + " manager.";
 
   private static final Duration REOPEN_PAUSE = Duration.ofSeconds(1);
 
@@ -205,7 +200,8 @@ final class RoleChanges {
   }
 
   static ApiException noManager(ClusterRole role) {
-    return new ApiException(503, role instanceof LockedRole ? SwarmControl.LOCKED : NO_MANAGER);
+    return new ApiException(
+        503, role instanceof LockedRole ? SwarmControl.LOCKED : ClusterAccess.WORKER);
   }
 
   private void reopenLater() {
