@@ -144,6 +144,7 @@ final class ClusterEntry {
       node.enter(identity, roles::open);
     } catch (IOException | InterruptedException | RuntimeException e) {
       identities.delete();
+      roles.announceFailedJoin(identity);
       throw e;
     }
     LOG.info("node {} joined cluster {}", identity.nodeId(), identity.clusterId());

@@ -39,6 +39,10 @@ public record TlsDialer(
   public SSLSocket open(Socket tcp, String address, String... protocols) throws IOException {
     try {
       URI uri = uri(address, "");
+      if (uri.getHost() == null || uri.getPort() < 1 || uri.getPort() > 65_535) {
+        throw new IOException(
+            "invalid address " + address + ": expected HOST:PORT, with a port from 1 to 65535");
+      }
       connect(tcp, new InetSocketAddress(uri.getHost(), uri.getPort()));
       tcp.setTcpNoDelay(true);
       tcp.setSoTimeout((int) handshakeLimit.toMillis());

@@ -1,5 +1,8 @@
 package io.meshd.daemon.node.role;
 
+import io.meshd.daemon.cluster.control.ClusterClient;
+import io.meshd.daemon.cluster.control.ManagerAddresses;
+import io.meshd.daemon.cluster.control.RemoteReports;
 import io.meshd.daemon.cluster.control.SelfDescription;
 import io.meshd.daemon.cluster.watch.StateCache;
 import io.meshd.daemon.cluster.watch.StateFiles;
@@ -68,6 +71,14 @@ public record RoleOpener(
     return context.identity().manager()
         ? control.openManager(context, logDirectory())
         : new WorkerRole(context);
+  }
+
+  /** Tells the managers that a node which they have admitted is gone, or it would get tasks. */
+  public void announceFailedJoin(NodeIdentity identity) {
+    try (ClusterClient client = ClusterClient.ofManagers(new NodeCredentials(identity))) {
+      ManagerAddresses managers = new ManagerAddresses(identity.managers(), _ -> {});
+      ClusterRole.sendOrLog(new RemoteReports(managers, client)::leave, "the join has failed");
+    }
   }
 
   public Path logDirectory() {
