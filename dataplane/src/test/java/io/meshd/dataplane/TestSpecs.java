@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 public final class TestSpecs {
   private TestSpecs() {}
 
-  /** A network in clear, without ports that keep the client's address. */
+  /** An unencrypted network, without ports that keep the client's address. */
   public static Network network(
       String id,
       String name,
