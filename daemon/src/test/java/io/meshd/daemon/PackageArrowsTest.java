@@ -74,18 +74,18 @@ class PackageArrowsTest {
   }
 
   /**
-   * Each package with those that it may use; {@code host..} includes the packages below it. {@code
-   * Meshd} and {@code node} may use all, and none may use them.
+   * Each package with those that it may use. {@code Meshd} and {@code node} may use all, and none
+   * may use them.
    */
   private static final String ARROWS =
       """
-      cluster.backup:     host.. security state
+      cluster.backup:     host.disk security state
       cluster.certs:      cluster.command cluster.control http security state
       cluster.command:    http raft state
       cluster.control:    cluster.command http security state state.view
       cluster.join:       cluster.certs cluster.command cluster.control http security state
       cluster.orchestrate: cluster.command state state.view
-      cluster.watch:      cluster.command cluster.control host.. http state state.view
+      cluster.watch:      cluster.command cluster.control host.disk http state state.view
       host:               host.firewall host.link host.linux
       host.disk:
       host.epoll:
@@ -95,27 +95,29 @@ class PackageArrowsTest {
       host.log:           host.systemd
       host.socket:        host.disk host.link host.linux
       host.systemd:
-      http:               host..
-      network.dns:        host.. state state.view
-      network.floating:   host.. network.ingress network.peers state
-      network.forwarding: host.. network.ingress network.peers state state.view
-      network.ingress:    host..
+      http:               host.epoll
+      network.dns:        host.firewall host.link host.linux state state.view
+      network.floating:   host.firewall host.link host.socket network.ingress network.peers state
+      network.forwarding: host host.disk host.firewall host.link host.linux host.socket
+                          network.ingress network.peers state state.view
+      network.ingress:    host.epoll host.linux host.socket
       network.peers:      security state state.view
-      node.config:        host.. http network.peers
+      node.config:        host.link host.linux host.socket http network.peers
       node.role:          cluster.backup cluster.certs cluster.command cluster.control cluster.join
-                          cluster.orchestrate cluster.watch host.. http node.config observe.metrics
-                          raft raft.transport security state tasks.reconcile
+                          cluster.orchestrate cluster.watch host.disk http node.config
+                          observe.metrics raft raft.transport security state tasks.reconcile
       observe.access:     network.forwarding network.ingress state
-      observe.dashboard:  host.. http
-      observe.doctor:     cluster.certs cluster.command cluster.control host.. http network.floating
-                          network.forwarding network.ingress observe.access state tasks.engine
+      observe.dashboard:  host.disk http
+      observe.doctor:     cluster.certs cluster.command cluster.control host.firewall host.link
+                          host.linux host.log host.socket http network.floating network.forwarding
+                          network.ingress observe.access state tasks.engine
       observe.metrics:    cluster.command http network.ingress raft state tasks.reconcile
       observe.overview:   cluster.control http network.floating network.ingress observe.access state
-      observe.trace:      cluster.command cluster.control host.. http network.dns network.floating
-                          network.forwarding network.ingress state
-      observe.traffic:    cluster.command cluster.control host.. http network.forwarding
+      observe.trace:      cluster.command cluster.control host.firewall host.socket http network.dns
+                          network.floating network.forwarding network.ingress state
+      observe.traffic:    cluster.command cluster.control host.socket http network.forwarding
                           network.ingress observe.trace state
-      raft:               host..
+      raft:               host.disk
       raft.transport:     raft security
       rest:               cluster.command cluster.control http rest.container rest.logs rest.network
                           rest.request rest.service rest.swarm rest.system state tasks.engine
@@ -131,15 +133,18 @@ class PackageArrowsTest {
       rest.swarm:         cluster.certs cluster.command cluster.control http rest.request state
       rest.system:        cluster.control http rest.container rest.network rest.request rest.service
                           rest.swarm state tasks.engine tasks.process
-      security:           host..
+      security:           host.disk
       state:              raft
       state.view:         state
-      tasks.container:    host.. http tasks.engine tasks.plugin tasks.runtime
+      tasks.container:    host.disk host.link host.linux host.socket http tasks.engine tasks.plugin
+                          tasks.runtime
       tasks.engine:       http
-      tasks.plugin:       host.. http network.dns state state.view tasks.engine tasks.reconcile
-      tasks.process:      host.. tasks.runtime
-      tasks.reconcile:    host.. network.forwarding network.peers state state.view tasks.runtime
-      tasks.runtime:      host..
+      tasks.plugin:       host.disk host.link host.linux http network.dns state state.view
+                          tasks.engine tasks.reconcile
+      tasks.process:      host.disk host.firewall host.link host.linux host.socket tasks.runtime
+      tasks.reconcile:    host host.disk host.firewall host.link host.linux network.forwarding
+                          network.peers state state.view tasks.runtime
+      tasks.runtime:      host.disk host.linux host.socket
       """;
 
   private static Map<String, List<String>> arrows() {
