@@ -133,6 +133,13 @@ groups:
         annotations:
           summary: "meshd on {{ $labels.instance }} is dropping log lines: {{ $labels.kind }}"
           description: "Nothing reads meshd's standard error. Check journald on the node."
+      - alert: MeshdLoopFailing
+        expr: meshd_loop_failing == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The loop {{ $labels.loop }} of meshd on {{ $labels.instance }} is failing or stuck"
+          description: "`meshctl doctor --local` on the node shows its problem."
       - alert: MeshdDescriptors
         expr: process_open_fds{job="meshd"} / process_max_fds{job="meshd"} > 0.8
         for: 5m

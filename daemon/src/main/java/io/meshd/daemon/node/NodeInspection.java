@@ -133,7 +133,7 @@ record NodeInspection(
                             named(held.client()), held.refusedQueries(), held.sinceLast()))
                 .toList(),
             forwarding.plumbing().bridges().firewall(),
-            tasks.reconciler().problem(),
+            tasks.reconciler().hold(),
             this::isLeaderless,
             alone,
             role.identity().locked()));

@@ -3,10 +3,10 @@ package io.meshd.daemon.node;
 import io.meshd.daemon.host.socket.PortConflict;
 import io.meshd.daemon.http.ApiServer;
 import io.meshd.daemon.http.Routes;
-import io.meshd.dataplane.sys.thread.AlignedSleep;
+import io.meshd.dataplane.sys.thread.Backoff;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -20,11 +20,10 @@ import org.slf4j.LoggerFactory;
  */
 final class PlainServers implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PlainServers.class);
-  private static final Duration RETRY = Duration.ofSeconds(1);
 
   private final ApiServer.Settings settings;
   private final List<ApiServer> servers = new ArrayList<>();
-  private final List<Thread> retries = new ArrayList<>();
+  private final List<ControlLoop> retries = new ArrayList<>();
 
   PlainServers(ApiServer.Settings settings) {
     this.settings = settings;
@@ -39,35 +38,35 @@ final class PlainServers implements AutoCloseable {
     servers.add(server);
     content.accept(server.routes());
     try {
-      server.openPlain(address);
+      var _ = listen(server, address);
     } catch (IOException e) {
-      String setting = "health-addr, metrics-addr or page-addr in meshd.yaml";
-      LOG.error(
-          "{}; retrying every second",
-          PortConflict.explain(e, address.getPort(), setting, "tcp").getMessage());
-      retries.add(Thread.ofVirtual().name("listen-retry").start(() -> retry(server, address)));
+      LOG.error("{}; retrying every second", e.getMessage());
+      ControlLoop retry =
+          new ControlLoop(
+                  "listen-retry",
+                  "listen on port " + address.getPort(),
+                  () -> LOG.info("now listening on {}", listen(server, address)))
+              .retryWith(Backoff.everySecond())
+              .untilSuccess()
+              .quiet();
+      retries.add(retry);
+      retry.start();
     }
   }
 
-  private static void retry(ApiServer server, InetSocketAddress address) {
+  private static InetSocketAddress listen(ApiServer server, InetSocketAddress address)
+      throws IOException {
     try {
-      while (true) {
-        AlignedSleep.await(RETRY);
-        try {
-          LOG.info("now listening on {}", server.openPlain(address));
-          return;
-        } catch (IOException _) {
-          // still in use
-        }
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // closed
+      return server.openPlain(address);
+    } catch (IOException e) {
+      String setting = "health-addr, metrics-addr or page-addr in meshd.yaml";
+      throw PortConflict.explain(e, address.getPort(), setting, "tcp");
     }
   }
 
   @Override
   public synchronized void close() throws IOException {
-    retries.forEach(Thread::interrupt);
+    retries.forEach(ControlLoop::close);
     for (ApiServer server : servers) {
       server.close();
     }

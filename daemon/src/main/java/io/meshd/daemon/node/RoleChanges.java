@@ -2,7 +2,6 @@ package io.meshd.daemon.node;
 
 import io.meshd.api.Swarm;
 import io.meshd.daemon.cluster.control.ClusterAccess;
-import io.meshd.daemon.cluster.control.OpenProblems;
 import io.meshd.daemon.cluster.control.SwarmControl;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.node.role.ClusterRole;
@@ -21,7 +20,7 @@ import io.meshd.daemon.security.NodeRole;
 import io.meshd.daemon.security.UnlockKey;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.Outcome;
-import io.meshd.dataplane.sys.thread.Supervisor;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
 import java.security.PrivateKey;
 import java.time.Duration;
@@ -204,42 +203,18 @@ final class RoleChanges {
         503, role instanceof LockedRole ? SwarmControl.LOCKED : ClusterAccess.WORKER);
   }
 
-  private void reopenLater() {
-    Thread.ofVirtual().name("log-reopen").start(Supervisor.restarting(this::reopen));
-  }
-
   /** Tries until the log opens: the disk may be full for a while. */
-  private void reopen() {
-    OpenProblems problems = new OpenProblems();
-    try {
-      for (boolean done = false; !done; ) {
-        Thread.sleep(REOPEN_PAUSE);
-        synchronized (node) {
-          done = tryReopen(problems);
-        }
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+  private void reopenLater() {
+    new ControlLoop("log-reopen", "open the Raft log", this::reopen).untilSuccess().start();
   }
 
-  private boolean tryReopen(OpenProblems problems) throws InterruptedException {
-    CurrentRole now = node.active().find().map(ActiveNode::currentRole).orElse(null);
-    if (now == null) {
-      return true;
-    }
-    try {
-      now.reopen(roles::open);
-      if (problems.end()) {
-        LOG.info("reopened the Raft log");
+  private void reopen() throws IOException, InterruptedException {
+    Thread.sleep(REOPEN_PAUSE);
+    synchronized (node) {
+      CurrentRole now = node.active().find().map(ActiveNode::currentRole).orElse(null);
+      if (now != null) {
+        now.reopen(roles::open);
       }
-      return true;
-    } catch (IOException e) {
-      String problem = String.valueOf(e.getMessage());
-      if (problems.isNew("log", problem)) {
-        LOG.error("cannot open the Raft log: {}", problem);
-      }
-      return false;
     }
   }
 }

@@ -2,8 +2,7 @@ package io.meshd.daemon.node;
 
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.StateListener;
-import io.meshd.dataplane.sys.thread.PeriodicCheck;
-import io.meshd.dataplane.sys.thread.Supervisor;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
@@ -23,6 +22,8 @@ final class StateGate implements StateListener {
   private final StateListener listener;
   private final BooleanSupplier upToDate;
   private final LongConsumer current;
+  private final ControlLoop loop;
+  private BooleanSupplier worksAlone = () -> false;
   private ClusterState newest = ClusterState.empty();
   private boolean open;
   private volatile boolean closed;
@@ -32,6 +33,7 @@ final class StateGate implements StateListener {
     this.listener = listener;
     this.upToDate = upToDate;
     this.current = current;
+    loop = new ControlLoop("state-gate", "pass on the cluster state", this::check).when(upToDate);
   }
 
   @Override
@@ -46,32 +48,30 @@ final class StateGate implements StateListener {
   /** Passes no further state on. */
   synchronized void close() {
     closed = true;
+    loop.stop();
   }
 
   /** Opens the gate by these conditions alone: a new state may never come. */
   void openWhen(Predicate<Duration> worksAlone) {
-    Thread.ofVirtual().name("state-gate").start(Supervisor.restarting(() -> await(worksAlone)));
+    long start = System.nanoTime();
+    this.worksAlone = () -> worksAlone.test(Duration.ofNanos(System.nanoTime() - start));
+    loop.start();
   }
 
-  private void await(Predicate<Duration> worksAlone) {
-    long start = System.nanoTime();
-    try {
-      while (!closed
-          && !upToDate.getAsBoolean()
-          && !worksAlone.test(Duration.ofNanos(System.nanoTime() - start))) {
-        Thread.sleep(POLL_INTERVAL);
-      }
-      if (!open()) {
-        LOG.info(
-            "no cluster state received from a manager yet: only tasks that have run since boot"
-                + " may restart");
-        do {
-          PeriodicCheck.awaitTrue(() -> closed || upToDate.getAsBoolean());
-        } while (!open());
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+  private void check() {
+    if (!isOpen() && !upToDate.getAsBoolean() && !worksAlone.getAsBoolean()) {
+      loop.repeatIn(POLL_INTERVAL);
+    } else if (open()) {
+      loop.stop();
+    } else {
+      LOG.info(
+          "no cluster state received from a manager yet: only tasks that have run since boot"
+              + " may restart");
     }
+  }
+
+  private synchronized boolean isOpen() {
+    return open;
   }
 
   /** Returns whether nothing is left to wait for. */

@@ -433,7 +433,9 @@ class ManagersTest {
     awaitTrue(
         "n5 knows its demotion",
         () ->
-            cluster.run("n5", "grep", "-q", "cannot change this node's role to worker", log).ok());
+            cluster
+                .run("n5", "grep", "-q", "cannot change this node's role.*be a worker", log)
+                .ok());
     awaitTrue("n5 is removed", () -> cluster.meshctl("n1", "node", "rm", "--force", "n5").ok());
     cluster.sh("n5", "nft delete table inet closed");
     awaitTrue(

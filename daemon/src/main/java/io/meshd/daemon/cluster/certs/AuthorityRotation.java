@@ -15,11 +15,9 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.StateListener;
-import io.meshd.dataplane.sys.thread.Supervisor;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
-import java.time.Duration;
 import java.time.Instant;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,14 +37,12 @@ import org.slf4j.LoggerFactory;
  * Step 5 waits for every node, also for one that is down. A node that will not come back has to be
  * removed.
  */
-public final class AuthorityRotation implements StateListener {
+public final class AuthorityRotation implements StateListener, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(AuthorityRotation.class);
 
-  /** Pause between tries when another change to the cluster came first. */
-  private static final Duration PAUSE = Duration.ofSeconds(1);
-
   private final WhileLeading proposer;
-  private final AtomicBoolean finishing = new AtomicBoolean();
+  private final ControlLoop loop =
+      new ControlLoop("authority-rotation", "finish the CA rotation", this::finish).quiet();
 
   /** {@code proposer}: null while this node does not lead. */
   public AuthorityRotation(WhileLeading proposer) {
@@ -84,9 +80,18 @@ public final class AuthorityRotation implements StateListener {
 
   @Override
   public void onState(ClusterState state) {
-    if (isComplete(state) && proposer.find() != null && finishing.compareAndSet(false, true)) {
-      Thread.ofVirtual().name("authority-rotation").start(Supervisor.restarting(this::finish));
+    if (isComplete(state)) {
+      loop.wake();
     }
+  }
+
+  public void start() {
+    loop.start();
+  }
+
+  /** Continues the last leader's replacement; call it when this manager has become the leader. */
+  public void lead() {
+    loop.wake();
   }
 
   private static boolean isComplete(ClusterState state) {
@@ -102,26 +107,13 @@ public final class AuthorityRotation implements StateListener {
         .allMatch(info -> info != null && info.certIssuerPublicKey().equals(issuer));
   }
 
-  /** Finishes a replacement that every node is ready for, also after a change of leader. Blocks. */
-  public void finish() {
-    try {
-      while (!tryFinish()) {
-        Thread.sleep(PAUSE);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    } finally {
-      finishing.set(false);
-    }
-  }
-
-  /** Tries to finish; true when nothing is left to do on this node. */
-  private boolean tryFinish() {
+  /** Finishes a replacement that every node is ready for. */
+  private void finish() throws IOException {
     Proposer leading = proposer.find();
     ClusterState state = leading == null ? ClusterState.empty() : leading.state();
     ClusterRecord cluster = state.cluster();
     if (leading == null || cluster == null || !isComplete(state)) {
-      return true;
+      return;
     }
     ClusterCa ca = Authorities.signing(state);
     Outcome outcome =
@@ -131,8 +123,10 @@ public final class AuthorityRotation implements StateListener {
                 cluster.version(),
                 JoinToken.create(ca.root()).toString(),
                 JoinToken.create(ca.root()).toString()));
-    LOG.info("finishing CA rotation, all nodes have a certificate from the new CA: {}", outcome);
-    return outcome instanceof Outcome.Done;
+    if (outcome instanceof Outcome.Refused refused) {
+      throw new IOException(refused.message());
+    }
+    LOG.info("finished the CA rotation: all nodes have a certificate from the new CA");
   }
 
   /** The CA and issuer that every node reports once the replacement is complete. */
@@ -140,5 +134,10 @@ public final class AuthorityRotation implements StateListener {
     Authority.Next next = authority.next();
     String root = next == null ? authority.root() : next.root();
     return Authorities.info(root, root);
+  }
+
+  @Override
+  public void close() {
+    loop.stop();
   }
 }

@@ -1,5 +1,6 @@
 package io.meshd.daemon.cluster.certs;
 
+import com.google.common.collect.Comparators;
 import io.meshd.daemon.cluster.control.ErrorText;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.NodeKeys;
@@ -9,14 +10,13 @@ import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.StateListener;
-import io.meshd.dataplane.sys.thread.Supervisor;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
 import java.security.KeyPair;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,8 +50,12 @@ public final class CertificateRenewal implements StateListener, AutoCloseable {
   private Duration life = Duration.ofNanos(ClusterRecord.DEFAULT_CERT_EXPIRY);
   private RenewalHold hold = new RenewalHold(Instant.now(), System.nanoTime());
   private boolean onlyManager;
-  private boolean woken;
-  private boolean closed;
+  private final ControlLoop loop =
+      new ControlLoop("certificate-renewal", "renew the node certificate", this::renewIfDue)
+          .when(this::validityChanged);
+
+  /** Whether the certificate was valid at the end of the last pass. */
+  private volatile boolean wasValid;
 
   /** Signs a certificate request, PKCS #10 as PEM. */
   @FunctionalInterface
@@ -83,7 +87,7 @@ public final class CertificateRenewal implements StateListener, AutoCloseable {
   }
 
   public void start() {
-    Thread.ofVirtual().name("certificate-renewal").start(Supervisor.restarting(this::run));
+    loop.start();
   }
 
   /** Notices a changed lifetime or root. */
@@ -97,43 +101,40 @@ public final class CertificateRenewal implements StateListener, AutoCloseable {
       life = cluster.certificateLife();
       hold = new RenewalHold(Instant.now(), System.nanoTime()); // an operator asks for the renewal
 
-      woken = true;
-      notifyAll();
+      loop.wake();
     }
   }
 
-  private void run() {
+  private void renewIfDue() throws IOException, InterruptedException {
+    Duration left = untilDue();
     try {
-      while (awaitDue()) {
+      if (!left.isPositive()) {
         renew();
-        pause();
       }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+    } finally {
+      wasValid = credentials.invalidity().isEmpty();
+      loop.repeatIn(left.isPositive() ? Comparators.min(left, CHECK_INTERVAL) : pause());
     }
   }
 
-  /** Waits until a renewal is due; false once this is closed. */
-  private synchronized boolean awaitDue() throws InterruptedException {
-    while (!closed) {
-      Duration left =
-          Duration.between(Instant.now(), RenewalTime.of(credentials.certificate(), life));
-      if (hold.holds(
-          Instant.now(), System.nanoTime(), credentials.certificate().getNotAfter().toInstant())) {
-        left = CHECK_INTERVAL;
-      }
-      if (!left.isPositive()
-          || !credentials.ofNewestRoot()
-          || credentials.fallback() != null
-          || (onlyManager && credentials.isFromFuture())) {
-        return true;
-      }
-      wait(Math.max(1, (left.compareTo(CHECK_INTERVAL) < 0 ? left : CHECK_INTERVAL).toMillis()));
-    }
-    return false;
+  private boolean validityChanged() {
+    return wasValid != credentials.invalidity().isEmpty();
   }
 
-  private void renew() throws InterruptedException {
+  /** The time until a renewal is due; zero or less if it is. */
+  private synchronized Duration untilDue() {
+    if (!credentials.ofNewestRoot()
+        || credentials.fallback() != null
+        || (onlyManager && credentials.isFromFuture())) {
+      return Duration.ZERO;
+    }
+    X509Certificate certificate = credentials.certificate();
+    return hold.holds(Instant.now(), System.nanoTime(), certificate.getNotAfter().toInstant())
+        ? CHECK_INTERVAL
+        : Duration.between(Instant.now(), RenewalTime.of(certificate, life));
+  }
+
+  private void renew() throws IOException, InterruptedException {
     try {
       NodeCredentials.Certified fallback = credentials.fallback();
       if (fallback != null) {
@@ -150,39 +151,20 @@ public final class CertificateRenewal implements StateListener, AutoCloseable {
       LOG.info(
           "renewed the node certificate, valid until {}", certificate.getNotAfter().toInstant());
     } catch (IOException e) {
-      LOG.warn(
-          "cannot renew the node certificate (valid until {}), will retry: {}",
-          credentials.certificate().getNotAfter().toInstant(),
-          ErrorText.of(e));
+      Instant expiry = credentials.certificate().getNotAfter().toInstant();
+      throw new IOException("%s (it is valid until %s)".formatted(ErrorText.of(e), expiry), e);
     }
   }
 
-  /**
-   * Pauses between renewals, also after a success, as the nodes' clocks differ. Ends early if the
-   * lifetime, the root or the certificate's validity changes.
-   */
-  private synchronized void pause() throws InterruptedException {
-    Duration pause = life.dividedBy(TRIES_PER_LIFE);
-    pause = pause.compareTo(SHORTEST_PAUSE) < 0 ? SHORTEST_PAUSE : pause;
-    pause = pause.compareTo(LONGEST_PAUSE) > 0 ? LONGEST_PAUSE : pause;
-    if (!credentials.ofNewestRoot() && pause.compareTo(AWAITED_PAUSE) > 0) {
-      pause = AWAITED_PAUSE;
-    }
-    long end = System.nanoTime() + pause.toNanos();
-    boolean valid = credentials.invalidity().isEmpty();
-    woken = false;
-    while (!closed
-        && !woken
-        && end - System.nanoTime() > 0
-        && valid == credentials.invalidity().isEmpty()) {
-      TimeUnit.NANOSECONDS.timedWait(
-          this, Math.min(end - System.nanoTime(), CHECK_INTERVAL.toNanos()));
-    }
+  /** The pause between renewals, also after a success, as the nodes' clocks differ. */
+  private synchronized Duration pause() {
+    Duration longest = credentials.ofNewestRoot() ? LONGEST_PAUSE : AWAITED_PAUSE;
+    return Comparators.min(
+        Comparators.max(life.dividedBy(TRIES_PER_LIFE), SHORTEST_PAUSE), longest);
   }
 
   @Override
-  public synchronized void close() {
-    closed = true;
-    notifyAll();
+  public void close() {
+    loop.stop();
   }
 }

@@ -11,8 +11,8 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.dataplane.sys.thread.AlignedSleep;
-import io.meshd.dataplane.sys.thread.PeriodicCheck;
-import io.meshd.dataplane.sys.thread.Supervisor;
+import io.meshd.dataplane.sys.thread.ControlLoop;
+import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
@@ -53,7 +53,10 @@ public final class KeyRotator implements AutoCloseable {
 
   private final WhileLeading proposer;
   private final InstantSource clock;
-  private final Thread thread;
+  private final ControlLoop loop =
+      new ControlLoop("key-rotation", "rotate the gossip and data keys", this::rotate)
+          .when(this::hasWork)
+          .quiet();
   private volatile Function<String, NodeRings> nodes = id -> NodeRings.UNKNOWN;
 
   // Only for the own thread: the present step, and its start by a clock that does not jump.
@@ -64,7 +67,6 @@ public final class KeyRotator implements AutoCloseable {
   // in the state and parsed.
   private String rotatedAt = "";
   private Instant rotated = Instant.EPOCH;
-  private boolean rotating;
 
   /**
    * A node's key rings according to gossip.
@@ -80,8 +82,6 @@ public final class KeyRotator implements AutoCloseable {
   public KeyRotator(WhileLeading proposer, InstantSource clock) {
     this.proposer = proposer;
     this.clock = clock;
-    this.thread =
-        Thread.ofVirtual().name("key-rotation").unstarted(Supervisor.restarting(this::run));
   }
 
   /** {@code rings}: reads a node's rings by its ID, this node's too. */
@@ -90,7 +90,7 @@ public final class KeyRotator implements AutoCloseable {
   }
 
   public void start() {
-    thread.start();
+    loop.start();
   }
 
   /** A random key for AES-256, as base64. */
@@ -100,24 +100,15 @@ public final class KeyRotator implements AutoCloseable {
     return Base64.getEncoder().encodeToString(key);
   }
 
-  private void run() {
-    try {
-      for (; ; ) {
-        Proposer leading = proposer.find();
-        if (leading == null) {
-          rotating = false;
-        } else {
-          checkSafely(leading);
-        }
-        if (rotating) {
-          AlignedSleep.await(STEP);
-        } else {
-          step = null;
-          PeriodicCheck.awaitTrue(this::hasWork);
-        }
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // closed
+  private void rotate() throws IOException {
+    Proposer leading = proposer.find();
+    if (leading != null) {
+      check(leading);
+    }
+    if (leading != null && isRotating(leading)) {
+      loop.repeatIn(AlignedSleep.untilTick(STEP));
+    } else {
+      step = null;
     }
   }
 
@@ -136,16 +127,7 @@ public final class KeyRotator implements AutoCloseable {
     return cluster != null && cluster.keyRotation() != null;
   }
 
-  private void checkSafely(Proposer leading) {
-    try {
-      check(leading);
-      rotating = isRotating(leading);
-    } catch (RuntimeException e) {
-      LOG.error("key rotation failed and will be retried", e);
-    }
-  }
-
-  private void check(Proposer leading) {
+  private void check(Proposer leading) throws IOException {
     ClusterState state = leading.state();
     ClusterRecord cluster = state.cluster();
     if (cluster == null) {
@@ -156,9 +138,8 @@ public final class KeyRotator implements AutoCloseable {
       advance(leading, cluster, true);
     } else if (rotation == null) {
       if (isDue(cluster)) {
-        Outcome outcome =
-            leading.propose(new Command.RequestKeyRotation(clock.instant().toString()));
-        LOG.info("requested rotation of the gossip and data keys: {}", outcome);
+        propose(leading, new Command.RequestKeyRotation(clock.instant().toString()));
+        LOG.info("requested rotation of the gossip and data keys");
       }
     } else if (rotation.step() == Step.WANTED) {
       advance(leading, cluster, true);
@@ -219,21 +200,28 @@ public final class KeyRotator implements AutoCloseable {
         .toList();
   }
 
-  private void advance(Proposer leading, ClusterRecord cluster, boolean withKeys) {
-    Outcome outcome =
-        leading.propose(
-            new Command.AdvanceKeyRotation(
-                clock.instant().toString(),
-                cluster.keysVersion(),
-                withKeys ? newKey() : null,
-                withKeys ? newKey() : null));
+  private void advance(Proposer leading, ClusterRecord cluster, boolean withKeys)
+      throws IOException {
+    propose(
+        leading,
+        new Command.AdvanceKeyRotation(
+            clock.instant().toString(),
+            cluster.keysVersion(),
+            withKeys ? newKey() : null,
+            withKeys ? newKey() : null));
     ClusterRecord now = leading.state().cluster();
     KeyRotation next = now == null ? null : now.keyRotation();
-    LOG.info("key rotation: {} ({})", next == null ? "done" : next.step(), outcome);
+    LOG.info("key rotation: {}", next == null ? "done" : next.step());
+  }
+
+  private static void propose(Proposer leading, Command command) throws IOException {
+    if (leading.propose(command) instanceof Outcome.Refused refused) {
+      throw new IOException(refused.message());
+    }
   }
 
   @Override
   public void close() {
-    thread.interrupt();
+    loop.close();
   }
 }

@@ -1,7 +1,7 @@
 package io.meshd.daemon.cluster.control;
 
-import io.meshd.dataplane.sys.thread.AlignedSleep;
-import io.meshd.dataplane.sys.thread.Supervisor;
+import io.meshd.dataplane.sys.thread.Backoff;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
@@ -27,7 +27,13 @@ public final class Heartbeat implements AutoCloseable {
   private final BooleanSupplier leads;
   private final Supplier<NodeLiveness.Relayed> relayed;
   private final Supplier<String> impairment;
-  private final Thread thread;
+  private final ControlLoop loop =
+      new ControlLoop("heartbeat", "send a heartbeat to a manager", this::tick)
+          .every(INTERVAL)
+          .retryWith(Backoff.everySecond())
+          .atEnd(this::closeLine)
+          .onPlatformThread()
+          .quiet();
   private @Nullable HeartbeatConnection line;
   private long nextLine = System.nanoTime();
 
@@ -52,34 +58,25 @@ public final class Heartbeat implements AutoCloseable {
     this.relayed = relayed;
     this.managers = managers;
     this.leads = leads;
-    // A virtual thread would be woken by way of the JDK's timer and poller threads.
-    this.thread =
-        Thread.ofPlatform().daemon().name("heartbeat").unstarted(Supervisor.restarting(this::run));
   }
 
   public void start() {
-    thread.start();
+    loop.start();
   }
 
-  private void run() {
+  private void tick() throws IOException, InterruptedException {
     try {
-      for (; ; ) {
-        if (leads.getAsBoolean()) {
-          closeLine();
-        } else {
-          beat(impairment.get());
-        }
-        relay();
-        AlignedSleep.await(INTERVAL);
+      if (leads.getAsBoolean()) {
+        closeLine();
+      } else {
+        beat(impairment.get());
       }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // closed
     } finally {
-      closeLine();
+      relay();
     }
   }
 
-  private void beat(String reason) throws InterruptedException {
+  private void beat(String reason) throws IOException, InterruptedException {
     if (!reason.isEmpty()) {
       closeLine();
     }
@@ -113,12 +110,11 @@ public final class Heartbeat implements AutoCloseable {
     }
   }
 
-  private void report(String reason) throws InterruptedException {
+  private void report(String reason) throws IOException, InterruptedException {
     try {
       managers.heartbeat(reason, NodeLiveness.Relayed.NONE);
     } catch (IOException e) {
-      LOG.debug("cannot send a heartbeat to any manager: {}", ErrorText.of(e));
-      return;
+      throw new IOException(ErrorText.of(e), e);
     }
     if (!reason.isEmpty() || System.nanoTime() - nextLine < 0) {
       return;
@@ -146,6 +142,6 @@ public final class Heartbeat implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.interrupt();
+    loop.close();
   }
 }

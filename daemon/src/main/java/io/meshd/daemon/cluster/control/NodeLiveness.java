@@ -8,7 +8,7 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.dataplane.sys.thread.AlignedSleep;
-import io.meshd.dataplane.sys.thread.Supervisor;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -16,7 +16,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -62,14 +61,13 @@ public final class NodeLiveness implements AutoCloseable {
 
   private volatile Function<String, GossipStatus> gossip = id -> GossipStatus.UNKNOWN;
   private volatile Consumer<String> resign = _ -> {};
+  private final ControlLoop loop =
+      new ControlLoop("node-liveness", "check the nodes' status", this::tick).onPlatformThread();
   private long lastCheck;
   private boolean wasLeading;
 
   /** Whether nothing can change before the next but one tick, except by a call that wakes. */
   private boolean calm;
-
-  private boolean woken;
-  private boolean closed;
 
   /**
    * @param self this node's ID
@@ -98,19 +96,18 @@ public final class NodeLiveness implements AutoCloseable {
   }
 
   public void start() {
-    // A virtual thread would be woken by way of the JDK's timer and carrier threads.
-    Thread.ofPlatform().daemon().name("node-liveness").start(Supervisor.restarting(this::run));
+    loop.start();
   }
 
   /** Begins to check the nodes at once; to be called when this manager has become the leader. */
   public void lead() {
-    wake();
+    loop.wake();
   }
 
   /** Records that a node has joined. It is READY, and has time to start. */
   public void joined(String nodeId) {
     rule.joined(nodeId, System.nanoTime());
-    wake();
+    loop.wake();
   }
 
   /** Records a call of a node. */
@@ -130,7 +127,7 @@ public final class NodeLiveness implements AutoCloseable {
   /** Records that a node leaves: it is DOWN at once and for good, whatever reports arrive later. */
   public void left(String nodeId) {
     rule.left(nodeId);
-    wake();
+    loop.wake();
   }
 
   /**
@@ -141,7 +138,7 @@ public final class NodeLiveness implements AutoCloseable {
    */
   public void paused(String nodeId, boolean successorFollows) {
     rule.paused(nodeId, successorFollows, System.nanoTime());
-    wake();
+    loop.wake();
   }
 
   /** Keeps a worker's heartbeat for the leader: the worker may reach only this follower. */
@@ -175,39 +172,19 @@ public final class NodeLiveness implements AutoCloseable {
   private void wakeUnlessReady(String nodeId) {
     NodeRecord node = proposer.state().nodes().get(nodeId);
     if (node != null && node.status() != NodeState.READY) {
-      wake();
+      loop.wake();
     }
   }
 
-  private synchronized void wake() {
-    woken = true;
-    notifyAll();
-  }
-
-  private void run() {
-    try {
-      while (nextTick()) {
-        Proposer leading = proposer.find();
-        if (leading == null) {
-          wasLeading = false;
-          calm = true;
-        } else {
-          check(leading, System.nanoTime());
-        }
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+  private void tick() {
+    Proposer leading = proposer.find();
+    if (leading == null) {
+      wasLeading = false;
+      calm = true;
+    } else {
+      check(leading, System.nanoTime());
     }
-  }
-
-  private synchronized boolean nextTick() throws InterruptedException {
-    if (!woken && !closed) {
-      Duration tick = Duration.ofMillis(calm ? 2 * tickMillis : tickMillis);
-      // Rounds up to milliseconds; waking just before the tick would mean to wake twice.
-      TimeUnit.NANOSECONDS.timedWait(this, AlignedSleep.untilTick(tick).toNanos());
-    }
-    woken = false;
-    return !closed;
+    loop.repeatIn(AlignedSleep.untilTick(Duration.ofMillis(calm ? 2 * tickMillis : tickMillis)));
   }
 
   private void check(Proposer leading, long now) {
@@ -239,8 +216,7 @@ public final class NodeLiveness implements AutoCloseable {
   }
 
   @Override
-  public synchronized void close() {
-    closed = true;
-    notifyAll();
+  public void close() {
+    loop.stop();
   }
 }

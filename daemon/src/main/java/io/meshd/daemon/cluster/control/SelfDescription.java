@@ -5,14 +5,12 @@ import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.TrustedRoots;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
-import io.meshd.dataplane.sys.thread.PeriodicCheck;
-import io.meshd.dataplane.sys.thread.Supervisor;
+import io.meshd.dataplane.sys.thread.Backoff;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Keeps this node's description in the state up to date: its machine and daemon, which may change
@@ -21,7 +19,6 @@ import org.slf4j.LoggerFactory;
  * a newer command format in the managers' log only when every manager has reported to know it.
  */
 public final class SelfDescription implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(SelfDescription.class);
 
   /** Interval of the readings while nothing tells of a change: an Engine may get other labels. */
   private static final Duration READ_INTERVAL = Duration.ofSeconds(20);
@@ -31,7 +28,11 @@ public final class SelfDescription implements AutoCloseable {
   private final NodeCredentials credentials;
   private final Supplier<ClusterState> state;
   private final Sink sink;
-  private final Thread thread;
+  private final ControlLoop loop =
+      new ControlLoop("self-description", "send this node's description to a manager", this::report)
+          .when(this::isDue)
+          .retryWith(Backoff.everySecond())
+          .quiet();
 
   // All fields below are used only by the own thread, and by its checks while it waits.
 
@@ -75,26 +76,13 @@ public final class SelfDescription implements AutoCloseable {
     this.credentials = credentials;
     this.state = state;
     this.sink = sink;
-    this.thread =
-        Thread.ofVirtual().name("self-description").unstarted(Supervisor.restarting(this::run));
   }
 
   public void start() {
-    thread.start();
+    loop.start();
   }
 
-  private void run() {
-    try {
-      while (true) {
-        report();
-        PeriodicCheck.awaitTrue(this::isDue);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // closed
-    }
-  }
-
-  private void report() throws InterruptedException {
+  private void report() throws IOException, InterruptedException {
     changes = own.changes(); // first: what changes during the reading is read again
     Nodes.TlsInfo shownRoots = shownRoots();
     Nodes.NodeDescription now = own.read().withTls(shownRoots);
@@ -106,7 +94,7 @@ public final class SelfDescription implements AutoCloseable {
       try {
         sink.send(now);
       } catch (IOException e) {
-        LOG.debug("cannot send this node's description to any manager: {}", ErrorText.of(e));
+        throw new IOException(ErrorText.of(e), e);
       }
     }
   }
@@ -134,6 +122,6 @@ public final class SelfDescription implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.interrupt();
+    loop.close();
   }
 }

@@ -1,7 +1,7 @@
 package io.meshd.daemon.cluster.join;
 
-import io.meshd.daemon.cluster.control.Backoff;
 import io.meshd.daemon.http.ApiException;
+import io.meshd.dataplane.sys.thread.Backoff;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -9,7 +9,7 @@ import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.state.Times;
 import io.meshd.daemon.state.view.ChangePace;
-import io.meshd.dataplane.sys.thread.Supervisor;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -18,8 +18,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -55,11 +53,9 @@ public final class Orchestrator {
   private final Supplier<Decisions> newDecisions;
   private final ServiceProblems problems = new ServiceProblems();
   private final CreationBurst burst = new CreationBurst(System.nanoTime());
-  private final ReentrantLock lock = new ReentrantLock();
-  private final Condition changed = lock.newCondition();
-  private long newest;
 
-  private @Nullable Thread loop;
+  /** Null while this node does not lead. Changed under this object's lock. */
+  private volatile @Nullable Term term;
 
   /**
    * @param subscribe registers a listener for every version applied on this node
@@ -78,12 +74,9 @@ public final class Orchestrator {
 
   private void onState(ClusterState state) {
     burst.count(state.services().size(), System.nanoTime());
-    lock.lock();
-    try {
-      newest = state.version();
-      changed.signalAll();
-    } finally {
-      lock.unlock();
+    Term now = term;
+    if (now != null) {
+      now.loop.wake();
     }
   }
 
@@ -93,72 +86,65 @@ public final class Orchestrator {
   }
 
   /** Starts the loop on a new leader, once its log is caught up. A second call does nothing. */
-  public void start() {
-    lock.lock();
-    try {
-      if (loop == null) {
-        loop = Thread.ofVirtual().name("orchestrator").start(Supervisor.restarting(this::run));
-      }
-    } finally {
-      lock.unlock();
+  public synchronized void start() {
+    if (term == null) {
+      Term begun = new Term();
+      term = begun;
+      begun.loop.start();
     }
   }
 
   /** Stops the loop when leadership is lost; returns when it proposes nothing more. */
-  public void stop() {
-    Thread running;
-    lock.lock();
-    try {
-      running = loop;
-      loop = null;
-    } finally {
-      lock.unlock();
-    }
-    if (running == null) {
-      return;
-    }
-    running.interrupt();
-    try {
-      running.join();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-  }
-
-  private void run() {
-    ChangePace pace = new ChangePace(System.nanoTime());
-    Decisions decisions = newDecisions.get();
-    try {
-      while (!Thread.currentThread().isInterrupted()) {
-        try {
-          round(decisions, pace);
-        } catch (RuntimeException e) {
-          problems.failed(ALL, Step.DECIDE, "internal error: " + e, e, clock.instant());
-          decisions = newDecisions.get(); // its tables may be half updated
-          Thread.sleep(UNAVAILABLE_PAUSE);
-        }
-      }
-    } catch (InterruptedException e) {
-      LOG.debug("orchestrator stopping");
-    } finally {
+  public synchronized void stop() {
+    Term ended = term;
+    term = null;
+    if (ended != null) {
+      ended.loop.close();
+      ended.loop.finish();
       problems.clear();
     }
   }
 
-  private void round(Decisions decisions, ChangePace pace) throws InterruptedException {
-    awaitEndOfBurst();
-    long began = System.nanoTime();
-    ClusterState state = proposer.state();
-    Decisions.Decision decision = decisions.decide(state, clock.instant());
-    boolean available = propose(decision.batches());
-    problems.forget(ALL);
-    if (!available) {
-      Thread.sleep(UNAVAILABLE_PAUSE);
-    } else if (decision.batches().isEmpty()) {
-      await(state.version(), decision.wakeAt());
-      Thread.sleep(INTERVAL.minusNanos(System.nanoTime() - began));
-    } else {
-      Thread.sleep(pace.next(System.nanoTime()));
+  /** The rounds of one leadership. */
+  private final class Term {
+    final ControlLoop loop = new ControlLoop("orchestrator", "schedule tasks", this::run);
+    private final ChangePace pace = new ChangePace(System.nanoTime());
+    private Decisions decisions = newDecisions.get();
+    private long nextRound = System.nanoTime();
+
+    private void run() throws InterruptedException {
+      Thread.sleep(Duration.ofNanos(nextRound - System.nanoTime()));
+      try {
+        round();
+      } catch (RuntimeException e) {
+        problems.failed(ALL, Step.DECIDE, "internal error: " + e, e, clock.instant());
+        decisions = newDecisions.get(); // its tables may be half updated
+        repeatAfter(UNAVAILABLE_PAUSE);
+      }
+    }
+
+    private void round() throws InterruptedException {
+      awaitEndOfBurst();
+      loop.pause(Duration.ZERO); // this round serves the changes so far
+      nextRound = System.nanoTime() + INTERVAL.toNanos();
+      Decisions.Decision decision = decisions.decide(proposer.state(), clock.instant());
+      boolean available = propose(decision.batches());
+      problems.forget(ALL);
+      Instant wakeAt = decision.wakeAt();
+      if (!available) {
+        repeatAfter(UNAVAILABLE_PAUSE);
+      } else if (!decision.batches().isEmpty()) {
+        repeatAfter(pace.next(System.nanoTime()));
+      } else if (wakeAt != null) {
+        Duration left = Duration.between(clock.instant(), wakeAt);
+        loop.repeatIn(
+            left.isNegative() ? Duration.ZERO : left.compareTo(MAX_WAIT) < 0 ? left : MAX_WAIT);
+      }
+    }
+
+    private void repeatAfter(Duration pause) {
+      nextRound = System.nanoTime() + pause.toNanos();
+      loop.wake();
     }
   }
 
@@ -223,26 +209,6 @@ public final class Orchestrator {
     if (service != null && service.version() == rollback.version()) {
       var _ =
           propose(Plan.notRolledBack(service, Times.format(clock.instant()), refused.message()));
-    }
-  }
-
-  private void await(long seenVersion, @Nullable Instant wakeAt) throws InterruptedException {
-    lock.lockInterruptibly();
-    try {
-      while (newest <= seenVersion) {
-        if (wakeAt == null) {
-          changed.await();
-          continue;
-        }
-        Duration left = Duration.between(clock.instant(), wakeAt);
-        if (!left.isPositive()
-            || changed.awaitNanos((left.compareTo(MAX_WAIT) < 0 ? left : MAX_WAIT).toNanos())
-                <= 0) {
-          return;
-        }
-      }
-    } finally {
-      lock.unlock();
     }
   }
 }

@@ -7,11 +7,12 @@ import io.meshd.daemon.state.NodeSecrets;
 import io.meshd.daemon.state.RecordMap;
 import io.meshd.daemon.state.ServiceAccess;
 import io.meshd.daemon.state.ServiceRecord;
-import io.meshd.dataplane.sys.thread.Failures;
-import io.meshd.dataplane.sys.thread.Supervisor;
+import io.meshd.dataplane.sys.thread.Backoff;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,9 +34,17 @@ public final class StateCache implements AutoCloseable {
   private final StateFiles files;
   private final @Nullable DataKeys keys;
   private final String nodeId;
-  private @Nullable ClusterState unwritten;
+  private final ControlLoop writer =
+      new ControlLoop("state-cache", "store the cluster state", this::pauseAndWrite)
+          .retryWith(Backoff.slow())
+          .atEnd(this::write)
+          .onPlatformThread();
+
+  /** Used by the passes only. */
+  private long nextWrite = System.nanoTime();
+
+  private final AtomicReference<@Nullable ClusterState> unwritten = new AtomicReference<>();
   private ClusterState last = ClusterState.empty();
-  private boolean urgent;
 
   /** The record whose key rings were written last, as they rarely change. */
   private @Nullable ClusterRecord ringsOf;
@@ -43,9 +52,6 @@ public final class StateCache implements AutoCloseable {
   // What was written last of the node's own tasks.
   private @Nullable ClusterState tasks;
   private @Nullable ClusterState payloads;
-
-  private boolean closed;
-  private @Nullable Thread writer;
 
   /**
    * @param keys of this node's disk; null while they are locked, when nothing is written
@@ -69,65 +75,39 @@ public final class StateCache implements AutoCloseable {
 
   /** Writes the state soon, within about a second if writes are quick. */
   public synchronized void keep(ClusterState state) {
-    boolean lastIsWritten = unwritten == null;
-    unwritten = state;
+    unwritten.set(state);
     RecordMap.changes(
         last.services(),
         state.services(),
-        (_, before, now) -> urgent |= !Objects.equals(access(before), access(now)));
+        (_, before, now) -> {
+          if (!Objects.equals(access(before), access(now))) {
+            writer.wakeUrgently();
+          }
+        });
     last = state;
-    if (writer == null && !closed) {
-      // A virtual thread would keep one of the few carriers from the API's calls while it encodes.
-      writer =
-          Thread.ofPlatform().daemon().name("state-cache").start(Supervisor.restarting(this::run));
-    }
-    if (lastIsWritten || urgent) {
-      notifyAll(); // otherwise the writer pauses after a write, and goes on by itself
-    }
+    writer.wake();
+    writer.start();
   }
 
   private static @Nullable ServiceAccess access(@Nullable ServiceRecord service) {
     return service == null ? null : ServiceAccess.of(service.spec());
   }
 
-  private void run() {
+  private void pauseAndWrite() throws IOException, InterruptedException {
+    writer.pause(Duration.ofNanos(nextWrite - System.nanoTime()));
+    long began = System.nanoTime();
     try {
-      while (true) {
-        ClusterState state;
-        synchronized (this) {
-          while (unwritten == null && !closed) {
-            wait();
-          }
-          if (unwritten == null) {
-            return;
-          }
-          state = unwritten;
-          unwritten = null;
-          urgent = false;
-        }
-        long began = System.nanoTime();
-        write(state);
-        pause(pauseAfter(System.nanoTime() - began));
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+      write();
+    } finally {
+      long now = System.nanoTime();
+      long pause = PAUSE_FACTOR * (now - began);
+      nextWrite = now + Math.clamp(pause, SHORTEST_PAUSE.toNanos(), LONGEST_PAUSE.toNanos());
     }
   }
 
-  private static long pauseAfter(long writeNanos) {
-    return Math.clamp(PAUSE_FACTOR * writeNanos, SHORTEST_PAUSE.toNanos(), LONGEST_PAUSE.toNanos());
-  }
-
-  private synchronized void pause(long nanos) throws InterruptedException {
-    long end = System.nanoTime() + nanos;
-    for (long left = nanos / 1_000_000; left > 0 && !closed && !urgent; ) {
-      wait(left);
-      left = (end - System.nanoTime()) / 1_000_000;
-    }
-  }
-
-  private void write(ClusterState state) {
-    if (keys == null) {
+  private void write() throws IOException {
+    ClusterState state = unwritten.get();
+    if (keys == null || state == null) {
       return;
     }
     // Two caches exist for a moment while a node changes its role.
@@ -142,11 +122,9 @@ public final class StateCache implements AutoCloseable {
         files.keep(state);
       }
     } catch (IOException e) {
-      LOG.warn("cannot write the cluster state to {}: {}", files.state(), e.getMessage());
-    } catch (RuntimeException e) {
-      // The next state may be better, and needs this thread.
-      Failures.record("thread state-cache", e);
+      throw new IOException(files.state() + ": " + e.getMessage(), e);
     }
+    unwritten.compareAndSet(state, null);
   }
 
   private void keepOwn(ClusterState state) throws IOException {
@@ -172,18 +150,6 @@ public final class StateCache implements AutoCloseable {
   /** Writes a pending state and ends. */
   @Override
   public void close() {
-    Thread running;
-    synchronized (this) {
-      closed = true;
-      running = writer;
-      notifyAll();
-    }
-    if (running != null) {
-      try {
-        running.join();
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-      }
-    }
+    writer.finish();
   }
 }

@@ -2,17 +2,15 @@ package io.meshd.daemon.cluster.watch;
 
 import io.meshd.api.http.HttpAnswer;
 import io.meshd.daemon.cluster.control.AgentMessages;
-import io.meshd.daemon.cluster.control.Backoff;
 import io.meshd.daemon.cluster.control.ClusterClient;
 import io.meshd.daemon.cluster.control.ErrorText;
 import io.meshd.daemon.cluster.control.ManagerAddresses;
-import io.meshd.daemon.cluster.control.OpenProblems;
 import io.meshd.daemon.cluster.control.RemovedNodeException;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Heap;
 import io.meshd.daemon.state.StateListener;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import io.meshd.dataplane.sys.thread.Failures;
-import io.meshd.dataplane.sys.thread.Supervisor;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -20,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,9 +26,9 @@ import org.slf4j.LoggerFactory;
 /**
  * A worker's copy of the state: first the one on disk, then what a manager streams.
  *
- * <p>States: connecting (to each known manager in turn, with {@link Backoff} after a round) ->
- * reading -> connecting. Managers send a line each second; a connection without one for {@link
- * #SILENCE} is closed. Without a manager the state stays as it is.
+ * <p>States: connecting (to each known manager in turn, with a back-off after a round) -> reading
+ * -> connecting. Managers send a line each second; a connection without one for {@link #SILENCE} is
+ * closed. Without a manager the state stays as it is.
  *
  * <p>A node that was removed from the cluster gets a state without any work, so that its tasks end.
  * This happens when a manager has refused the node for {@link #REMOVAL}, and no other manager has
@@ -44,13 +43,15 @@ public final class StateWatch implements AutoCloseable {
   private final ClusterClient client;
   private final @Nullable StateCache cache;
   private final List<StateListener> listeners = new ArrayList<>();
-  private final Backoff backoff = new Backoff();
+  private final ControlLoop loop =
+      new ControlLoop("state-watch", "get the cluster state from a manager", this::askAll)
+          .onPlatformThread()
+          .quiet();
   private volatile ClusterState state;
   private volatile boolean connected;
   private final AtomicInteger failedRounds = new AtomicInteger();
   private volatile boolean connectionsRefused;
   private volatile String refusal = "";
-  private final OpenProblems problems = new OpenProblems();
   private final Duration removal;
 
   /** Since when a manager has said that this node was removed; null while none does. */
@@ -72,7 +73,6 @@ public final class StateWatch implements AutoCloseable {
 
   private ClusterClient.@Nullable Stream reading;
   private volatile boolean closed;
-  private @Nullable Thread thread;
 
   /** Loads the state from the cache, if there is one. {@link #close} closes it too. */
   public StateWatch(ManagerAddresses managers, ClusterClient client, @Nullable StateCache cache) {
@@ -133,29 +133,27 @@ public final class StateWatch implements AutoCloseable {
     return workEnded;
   }
 
-  public synchronized void start() {
-    thread =
-        Thread.ofPlatform().daemon().name("state-watch").start(Supervisor.restarting(this::run));
+  public void start() {
+    loop.start();
   }
 
-  private void run() {
-    try {
-      while (!closed) {
-        boolean refused = true;
-        boolean removed = false;
-        for (String manager : managers.list()) {
-          End end = watch(manager);
-          refused &= end == End.CONNECTION_REFUSED;
-          removed |= end == End.REMOVED;
-        }
-        connectionsRefused = refused;
-        followRemoval(removed);
-        failedRounds.incrementAndGet();
-        Thread.sleep(backoff.next());
+  /** Always fails: it goes on for as long as a manager sends the state. */
+  private void askAll() throws IOException {
+    boolean refused = true;
+    boolean removed = false;
+    List<String> problems = new ArrayList<>();
+    for (String manager : managers.list()) {
+      if (closed) {
+        return;
       }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+      End end = watch(manager, problem -> problems.add(manager + ": " + problem));
+      refused &= end == End.CONNECTION_REFUSED;
+      removed |= end == End.REMOVED;
     }
+    connectionsRefused = refused;
+    followRemoval(removed);
+    failedRounds.incrementAndGet();
+    throw new IOException(problems.isEmpty() ? "it knows none" : String.join("; ", problems));
   }
 
   private void followRemoval(boolean removed) {
@@ -191,33 +189,27 @@ public final class StateWatch implements AutoCloseable {
   }
 
   /** Reads one manager's stream until it ends. */
-  private End watch(String manager) {
+  private End watch(String manager, Consumer<String> problem) {
     long since = wantFull && !tellVersion ? 0 : state.version();
     try (ClusterClient.Stream stream =
         client.stream(manager, AgentMessages.WATCH + "?since=" + since, SILENCE)) {
       HttpAnswer answer = stream.answer();
       if (answer.status() != 200) {
         refusal = ErrorText.of(answer.status(), answer.body());
-        if (problems.isNew(manager, refusal)) {
-          LOG.warn("manager {} refused to send the cluster state: {}", manager, refusal);
-        }
+        problem.accept(refusal);
         return RemovedNodeException.isSaidBy(answer.status(), refusal) ? End.REMOVED : End.OTHER;
       }
       managers.prefer(manager);
       read(stream);
       LOG.info("manager {} stopped sending the cluster state", manager);
+      problem.accept("it ended the stream");
     } catch (IOException e) {
-      String problem = ErrorText.of(e);
-      if (!closed && problems.isNew(manager, problem)) {
-        LOG.info("cannot watch the cluster state on manager {}: {}", manager, problem);
-      }
+      problem.accept(ErrorText.of(e));
       // A connect timeout is another exception, and its cause may be this node.
       return e instanceof ConnectException ? End.CONNECTION_REFUSED : End.OTHER;
     } catch (Heap.TooSmallException e) {
       refusal = String.valueOf(e.getMessage());
-      if (problems.isNew(manager, refusal)) {
-        LOG.error("{}", refusal);
-      }
+      problem.accept(refusal);
     }
     return End.OTHER;
   }
@@ -238,10 +230,7 @@ public final class StateWatch implements AutoCloseable {
         refusal = "";
         removedSince = null;
         workEnded = false;
-        backoff.reset();
-        if (problems.end()) {
-          LOG.info("receiving the cluster state from a manager again");
-        }
+        loop.succeeded();
       }
     } finally {
       connected = false;
@@ -297,14 +286,10 @@ public final class StateWatch implements AutoCloseable {
   public void close() {
     closed = true;
     ClusterClient.Stream open;
-    Thread running;
     synchronized (this) {
       open = reading;
-      running = thread;
     }
-    if (running != null) {
-      running.interrupt();
-    }
+    loop.close();
     try {
       if (open != null) {
         open.close();

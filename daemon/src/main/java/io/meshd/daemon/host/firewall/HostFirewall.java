@@ -1,6 +1,5 @@
 package io.meshd.daemon.host.firewall;
 
-import com.google.common.util.concurrent.Uninterruptibles;
 import io.meshd.daemon.host.firewall.OwnedRules.Table;
 import io.meshd.daemon.host.link.NodeBridges;
 import io.meshd.daemon.host.linux.ErrorList;
@@ -10,7 +9,7 @@ import io.meshd.daemon.host.socket.ListeningPort;
 import io.meshd.dataplane.sys.LegacyFilterTable;
 import io.meshd.dataplane.sys.netlink.Link;
 import io.meshd.dataplane.sys.netlink.NftTable;
-import io.meshd.dataplane.sys.thread.Supervisor;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -19,9 +18,9 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -56,17 +55,19 @@ public final class HostFirewall implements AutoCloseable {
   private final IpForwarding forwarding;
   private final ForwardPolicy policy;
   private final String program;
-  private final Semaphore wakeUps = new Semaphore(0);
-  private @Nullable Thread watcher;
-  private volatile boolean closed;
+  private final ControlLoop watcher =
+      new ControlLoop("firewall", "update the firewall rules", this::follow)
+          .atEnd(() -> refresh(false));
 
   /** Null until the first {@link #filter}: the last daemon's sockets may still be listening. */
   private volatile @Nullable Set<ListeningPort> ports;
 
+  /** The {@link #ports} of the last update. */
+  private volatile @Nullable Set<ListeningPort> filtered;
+
   /** Whether DOCKER-USER denied anything at the last update, or may have. */
   private volatile boolean denying = true;
 
-  private volatile @Nullable String failure;
   private volatile boolean needsBridgeFilter;
 
   /** Read before the last update that succeeded; null after one that failed. */
@@ -74,7 +75,6 @@ public final class HostFirewall implements AutoCloseable {
 
   // Guarded by this.
   private boolean active;
-  private @Nullable Set<ListeningPort> filtered;
   private @Nullable VxlanGuard vxlanGuard;
   private Set<String> dockerBridges = Set.of();
 
@@ -105,23 +105,20 @@ public final class HostFirewall implements AutoCloseable {
 
   /** Starts the thread that follows changes, until {@link #close}. */
   public HostFirewall watch() {
-    watcher = Thread.ofVirtual().name("firewall").start(Supervisor.restarting(this::run));
+    watcher.start();
     return this;
   }
 
-  private void run() {
-    long pause = POLL_NANOS;
-    while (!closed) {
-      boolean woken =
-          Uninterruptibles.tryAcquireUninterruptibly(wakeUps, pause, TimeUnit.NANOSECONDS);
-      woken |= wakeUps.drainPermits() > 0;
-      long began = System.nanoTime();
-      if (woken || awaitChangeAndQuiet()) {
-        began = System.nanoTime();
-        attempt(() -> refresh(false));
+  private void follow() throws IOException, InterruptedException {
+    boolean needed = !Objects.equals(ports, filtered) || awaitChangeAndQuiet();
+    long began = System.nanoTime();
+    try {
+      if (needed) {
+        refresh(false);
       }
-      long took = System.nanoTime() - began;
-      pause = Math.clamp(PAUSE_FACTOR * took - POLL_NANOS, POLL_NANOS, LONGEST_PAUSE_NANOS);
+    } finally {
+      long pause = PAUSE_FACTOR * (System.nanoTime() - began) - POLL_NANOS;
+      watcher.repeatIn(Duration.ofNanos(Math.clamp(pause, POLL_NANOS, LONGEST_PAUSE_NANOS)));
     }
   }
 
@@ -131,16 +128,16 @@ public final class HostFirewall implements AutoCloseable {
    *
    * @return false if nothing has changed
    */
-  private boolean awaitChangeAndQuiet() {
+  private boolean awaitChangeAndQuiet() throws InterruptedException {
     try {
       Revision last = checked;
-      for (int i = 0; i < QUIET_ATTEMPTS && !closed; i++) {
+      for (int i = 0; i < QUIET_ATTEMPTS; i++) {
         Revision now = revision();
         if (now.equals(last)) {
           return i > 0;
         }
         last = now;
-        Uninterruptibles.sleepUninterruptibly(QUIET);
+        Thread.sleep(QUIET);
       }
       return true;
     } catch (IOException _) {
@@ -167,7 +164,7 @@ public final class HostFirewall implements AutoCloseable {
     if (denying) {
       attempt(() -> refresh(false));
     } else {
-      wakeUps.release();
+      watcher.wake();
     }
   }
 
@@ -179,16 +176,13 @@ public final class HostFirewall implements AutoCloseable {
         : DockerUserDenial.find(read(program, netns), client, asked);
   }
 
-  /** Logs a repeated failure once, and keeps it for {@link #review}. */
+  /** Leaves a failure to the watcher, which retries and reports it. */
   private void attempt(ErrorList.Step step) {
     try {
       step.run();
     } catch (IOException | RuntimeException e) {
-      String text = e instanceof IOException ? String.valueOf(e.getMessage()) : e.toString();
-      if (!text.equals(failure)) {
-        LOG.warn("cannot update the firewall rules, will retry: {}", text);
-      }
-      failure = text;
+      LOG.debug("cannot update the firewall rules: {}", e.toString());
+      watcher.wake();
     }
   }
 
@@ -214,7 +208,6 @@ public final class HostFirewall implements AutoCloseable {
     errors.attempt(tables::restore);
     errors.throwIfAny();
     checked = now;
-    failure = null;
   }
 
   /**
@@ -339,14 +332,6 @@ public final class HostFirewall implements AutoCloseable {
               "run `modprobe br_netfilter`, and set net.bridge.bridge-nf-call-iptables and"
                   + " bridge-nf-call-ip6tables to 1"));
     }
-    if (failure != null) {
-      findings.add(
-          new FirewallFinding(
-              true,
-              "meshd cannot update its firewall rules: " + failure,
-              "correct the rule or install the kernel module that the error names; ingress ports"
-                  + " may be unreachable until then"));
-    }
     return findings;
   }
 
@@ -371,11 +356,6 @@ public final class HostFirewall implements AutoCloseable {
   /** Stops the thread, after a last update for ports that have just closed. */
   @Override
   public void close() {
-    closed = true;
-    wakeUps.release();
-    if (watcher != null) {
-      Uninterruptibles.joinUninterruptibly(watcher);
-      attempt(() -> refresh(false));
-    }
+    watcher.finish();
   }
 }

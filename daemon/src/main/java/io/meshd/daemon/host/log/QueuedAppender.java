@@ -6,7 +6,7 @@ import ch.qos.logback.classic.spi.LoggingEvent;
 import ch.qos.logback.core.UnsynchronizedAppenderBase;
 import ch.qos.logback.core.encoder.Encoder;
 import com.google.common.util.concurrent.Uninterruptibles;
-import io.meshd.dataplane.sys.thread.Supervisor;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.time.Instant;
@@ -57,7 +57,10 @@ final class QueuedAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
 
   @Override
   public void start() {
-    Thread.ofPlatform().daemon().name("log-writer").start(Supervisor.restarting(this::run));
+    new ControlLoop("log-writer", "write the log", this::run)
+        .neverStuck()
+        .onPlatformThread()
+        .start();
     super.start();
   }
 
@@ -100,16 +103,12 @@ final class QueuedAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
     notifyAll();
   }
 
-  private void run() {
-    try {
-      while (true) {
-        Line line = take();
-        out.write(line.text, 0, line.text.length);
-        out.flush();
-        line.written.countDown();
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+  private void run() throws InterruptedException {
+    while (true) {
+      Line line = take();
+      out.write(line.text, 0, line.text.length);
+      out.flush();
+      line.written.countDown();
     }
   }
 

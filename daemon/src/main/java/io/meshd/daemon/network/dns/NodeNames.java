@@ -13,8 +13,7 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.dataplane.sys.DescriptorKeeper;
-import io.meshd.dataplane.sys.thread.Failures;
-import io.meshd.dataplane.sys.thread.Supervisor;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,8 +25,6 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Keeps this node's DNS zones up to date with the newest state. It has a thread of its own, because
@@ -39,9 +36,7 @@ import org.slf4j.LoggerFactory;
  * redirect the bridges' queries to them.
  */
 public final class NodeNames implements StateListener, AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(NodeNames.class);
   private static final int PORT = 53;
-  private static final long RETRY_MILLIS = 1000;
   private static final Duration APPLY_LIMIT = Duration.ofSeconds(10);
 
   private final String nodeId;
@@ -50,11 +45,11 @@ public final class NodeNames implements StateListener, AutoCloseable {
   private final NodeResolvers resolvers;
   private final NameServer server;
   private final ContainerResolvers containers;
-  private final Thread thread;
+  private final ControlLoop loop =
+      new ControlLoop("names", "update DNS", this::update).onPlatformThread();
 
   // Guarded by this.
   private @Nullable ClusterState newest;
-  private boolean changed;
   private Map<String, Path> sandboxes = Map.of();
 
   /** The {@link #sandboxes} of the last pass, whether it succeeded or not. */
@@ -65,7 +60,6 @@ public final class NodeNames implements StateListener, AutoCloseable {
   private Map<String, Path> compiledSandboxes = Map.of();
   private final CompiledZones zones;
   private volatile List<NetworkNames> names = List.of();
-  private String lastProblem = "";
 
   private NodeNames(
       String nodeId,
@@ -80,9 +74,6 @@ public final class NodeNames implements StateListener, AutoCloseable {
     this.resolvers = new NodeResolvers(ResolvConf.HOST);
     this.server = NameServer.open(PORT, nodeNamespaceThreads, resolvers, keeper);
     this.containers = new ContainerResolvers(server, keeper);
-    // A virtual thread would keep one of the few carriers from the API's calls while it compiles.
-    this.thread =
-        Thread.ofPlatform().daemon().name("names").unstarted(Supervisor.restarting(this::run));
   }
 
   /**
@@ -108,7 +99,7 @@ public final class NodeNames implements StateListener, AutoCloseable {
       names.close();
       throw e;
     }
-    names.thread.start();
+    names.loop.start();
     return names;
   }
 
@@ -174,8 +165,7 @@ public final class NodeNames implements StateListener, AutoCloseable {
   @Override
   public synchronized void onState(ClusterState state) {
     newest = state;
-    changed = true;
-    notifyAll();
+    loop.wake();
   }
 
   /**
@@ -189,8 +179,7 @@ public final class NodeNames implements StateListener, AutoCloseable {
       return;
     }
     sandboxes = Map.copyOf(byId);
-    changed = true;
-    notifyAll();
+    loop.wake();
     long until = System.nanoTime() + APPLY_LIMIT.toNanos();
     try {
       while (newest != null && !applied.equals(sandboxes) && until - System.nanoTime() > 0) {
@@ -216,64 +205,34 @@ public final class NodeNames implements StateListener, AutoCloseable {
     server.router().confirmIsolationBy(test);
   }
 
-  private void run() {
-    boolean done = true;
+  private void update() throws IOException {
+    ClusterState state;
+    Map<String, Path> here;
+    synchronized (this) {
+      state = newest;
+      here = sandboxes;
+    }
+    if (state == null) {
+      return;
+    }
     try {
-      for (; ; ) {
-        Input input = next(done ? 0 : RETRY_MILLIS);
-        if (input != null) {
-          done = apply(input.state(), input.sandboxes());
-          synchronized (this) {
-            applied = input.sandboxes();
-            notifyAll();
-          }
-        }
+      apply(state, here);
+    } finally {
+      synchronized (this) {
+        applied = here;
+        notifyAll();
       }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // closed
     }
   }
 
-  private record Input(ClusterState state, Map<String, Path> sandboxes) {}
-
-  /** The newest input, when it changed or after {@code millis}; 0 waits without a limit. */
-  private synchronized @Nullable Input next(long millis) throws InterruptedException {
-    long until = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
-    while (!changed) {
-      if (millis == 0) {
-        wait();
-        continue;
-      }
-      long left = until - System.nanoTime();
-      if (left <= 0) {
-        break;
-      }
-      TimeUnit.NANOSECONDS.timedWait(this, left);
+  private void apply(ClusterState state, Map<String, Path> here) throws IOException {
+    if (compiled == null || !sameNames(compiled, state) || !here.equals(compiledSandboxes)) {
+      names = ZoneCompiler.compile(state, nodeId, zones, withProcessTasks(state, here));
+      compiled = state;
+      compiledSandboxes = here;
     }
-    changed = false;
-    return newest == null ? null : new Input(newest, sandboxes);
-  }
-
-  private boolean apply(ClusterState state, Map<String, Path> here) {
-    try {
-      if (compiled == null || !sameNames(compiled, state) || !here.equals(compiledSandboxes)) {
-        names = ZoneCompiler.compile(state, nodeId, zones, withProcessTasks(state, here));
-        compiled = state;
-        compiledSandboxes = here;
-      }
-      containers.apply(names);
-      server.apply(withResolver(names));
-      lastProblem = "";
-      return true;
-    } catch (IOException e) {
-      if (!lastProblem.equals(e.getMessage())) {
-        lastProblem = String.valueOf(e.getMessage());
-        LOG.warn("{}; will retry", lastProblem);
-      }
-    } catch (RuntimeException | Error e) { // the thread must go on, and retries
-      Failures.record("DNS", e);
-    }
-    return false;
+    containers.apply(names);
+    server.apply(withResolver(names));
   }
 
   private Map<String, Path> withProcessTasks(ClusterState state, Map<String, Path> ofContainers) {
@@ -342,7 +301,7 @@ public final class NodeNames implements StateListener, AutoCloseable {
 
   @Override
   public void close() {
-    thread.interrupt();
+    loop.close();
     resolvers.close();
     containers.close();
     server.close();

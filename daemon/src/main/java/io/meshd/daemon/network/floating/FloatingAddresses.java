@@ -10,7 +10,7 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.dataplane.IpAddress;
-import io.meshd.dataplane.sys.thread.Failures;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,7 +23,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -45,7 +44,13 @@ public final class FloatingAddresses implements StateListener, AutoCloseable {
   private final Peers peers;
   private final Supplier<@Nullable List<PortStatus>> ports;
   private final Supplier<Set<IpAddress>> silentVteps;
-  private final AtomicBoolean running = new AtomicBoolean();
+  private final ControlLoop loop =
+      new ControlLoop("floating", "manage the floating addresses", this::run)
+          .stuckAfter(Duration.ofSeconds(30))
+          .onPlatformThread();
+
+  /** Whether the loop has no address, and so does not tick. */
+  private volatile boolean idle;
 
   private volatile ClusterState state = ClusterState.empty();
   private volatile Map<String, AddressUsers> wanted = Map.of();
@@ -90,27 +95,20 @@ public final class FloatingAddresses implements StateListener, AutoCloseable {
   }
 
   private void startIfNeeded() {
-    if (!wanted.isEmpty() && running.compareAndSet(false, true)) {
-      Thread.ofPlatform().daemon().name("floating").start(this::run);
+    if (!wanted.isEmpty()) {
+      loop.start();
+      if (idle) {
+        loop.wake();
+      }
     }
   }
 
-  private synchronized void run() {
-    try {
-      while (!closed && !(wanted.isEmpty() && addresses.isEmpty())) {
-        try {
-          tick();
-        } catch (IOException | RuntimeException | Error e) {
-          Failures.record("floating addresses", e);
-        }
-        pause(Election.TICK);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-    if (!closed) {
-      running.set(false);
-      startIfNeeded();
+  private synchronized void run() throws IOException {
+    idle = true; // first: an address that is wanted from now on wakes the loop
+    if (!closed && !(wanted.isEmpty() && addresses.isEmpty())) {
+      idle = false;
+      loop.repeatIn(Election.TICK);
+      tick();
     }
   }
 
@@ -291,6 +289,7 @@ public final class FloatingAddresses implements StateListener, AutoCloseable {
   @Override
   public synchronized void close() {
     closed = true;
+    loop.stop();
     addresses.values().forEach(address -> address.close("meshd stops"));
     addresses.clear();
     statuses = List.of();

@@ -11,8 +11,11 @@ import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.state.view.StateHolder;
 import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.ForwardingSpec;
+import io.meshd.dataplane.sys.thread.Backoff;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import io.meshd.ipam.Cidr;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -51,7 +54,12 @@ public final class ForwardingLoop implements StateListener, AutoCloseable {
   private final NodePlumbing plumbing;
   private final Ingress ingress;
   private final Observer observer;
-  private final PassLoop passes = new PassLoop("forwarding", this::update);
+  private final ControlLoop passes =
+      new ControlLoop("forwarding", "apply the cluster state to forwarding", this::update)
+          .every(Duration.ofSeconds(5))
+          .retryWith(Backoff.slow())
+          .stuckAfter(Duration.ofSeconds(60))
+          .onPlatformThread();
   private final StateHolder served = new StateHolder();
   private final AtomicBoolean forced = new AtomicBoolean();
   private volatile @Nullable ClusterState newest;
@@ -131,7 +139,7 @@ public final class ForwardingLoop implements StateListener, AutoCloseable {
   }
 
   /** For waking the loop after a change of the facts, and for its supervision. */
-  public PassLoop passes() {
+  public ControlLoop passes() {
     return passes;
   }
 
@@ -235,7 +243,7 @@ public final class ForwardingLoop implements StateListener, AutoCloseable {
   /** Stops the passes; removes nothing. */
   @Override
   public void close() {
-    passes.close();
+    passes.finish();
     synchronized (this) {
       closed = true;
     }

@@ -1,5 +1,6 @@
 package io.meshd.daemon.network.forwarding;
 
+import io.meshd.daemon.state.Assignment;
 import io.meshd.daemon.state.Authority;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
@@ -7,7 +8,7 @@ import io.meshd.daemon.state.NodeAddress;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.view.OwnTasks;
-import io.meshd.dataplane.sys.thread.Supervisor;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import io.meshd.gossip.wire.Bytes;
 import java.io.IOException;
 import java.util.Base64;
@@ -15,9 +16,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,11 +33,6 @@ public final class OwnAssignments implements AutoCloseable {
   /** Far below the limit of a gossip record. */
   private static final int MAX_BYTES = 16 << 10;
 
-  private static final long FIRST_RETRY_MILLIS = 100;
-
-  /** Managers of version 0.3 refuse every call. */
-  private static final long LAST_RETRY_MILLIS = 10_000;
-
   /** Asks a manager. */
   @FunctionalInterface
   public interface Source {
@@ -53,13 +46,17 @@ public final class OwnAssignments implements AutoCloseable {
 
   private final String nodeId;
   private final Runnable changed;
-  private final Semaphore wakeUps = new Semaphore(0);
+  private final ControlLoop loop =
+      new ControlLoop("assignments", "fetch this node's assignments", this::fetchSome)
+          .onPlatformThread()
+          .quiet();
   private final Map<String, Signed> signed = new ConcurrentHashMap<>();
+
+  private volatile Source source = (_, _) -> Map.of();
 
   // Guarded by this.
   private final OwnTasks own;
   private long version;
-  private @Nullable Thread thread;
 
   /** By ID; the value changes when the assignment has to be signed again. */
   private Map<String, String> wanted = Map.of();
@@ -71,12 +68,9 @@ public final class OwnAssignments implements AutoCloseable {
     own = new OwnTasks(nodeId);
   }
 
-  public synchronized void start(Source source) {
-    thread =
-        Thread.ofPlatform()
-            .daemon()
-            .name("assignments")
-            .start(Supervisor.restarting(() -> run(source)));
+  public void start(Source manager) {
+    source = manager;
+    loop.start();
   }
 
   /** Does not block. */
@@ -85,7 +79,7 @@ public final class OwnAssignments implements AutoCloseable {
     version = state.version();
     if (!now.equals(wanted)) {
       wanted = now;
-      wakeUps.release();
+      loop.wake();
     }
   }
 
@@ -122,29 +116,7 @@ public final class OwnAssignments implements AutoCloseable {
     return found == null ? Bytes.EMPTY : found.bytes;
   }
 
-  private void run(Source source) {
-    long retry = FIRST_RETRY_MILLIS;
-    try {
-      while (true) {
-        wakeUps.drainPermits();
-        try {
-          if (!fetchSome(source)) {
-            wakeUps.acquire();
-          }
-          retry = FIRST_RETRY_MILLIS;
-        } catch (IOException e) {
-          LOG.debug("cannot fetch this node's assignments, will retry: {}", e.getMessage());
-          boolean news = wakeUps.tryAcquire(retry, TimeUnit.MILLISECONDS);
-          retry = news ? FIRST_RETRY_MILLIS : Math.min(2 * retry, LAST_RETRY_MILLIS);
-        }
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // closed
-    }
-  }
-
-  /** Returns false if none is missing. */
-  private boolean fetchSome(Source source) throws IOException, InterruptedException {
+  private void fetchSome() throws IOException, InterruptedException {
     Map<String, String> missing = new HashMap<>();
     long known;
     synchronized (this) {
@@ -159,13 +131,13 @@ public final class OwnAssignments implements AutoCloseable {
           });
     }
     if (missing.isEmpty()) {
-      return false;
+      return;
     }
     Map<String, String> fetched = source.fetch(known, List.copyOf(missing.keySet()));
     missing.forEach(
         (id, of) -> signed.put(id, new Signed(of, decode(id, fetched.getOrDefault(id, "")))));
     changed.run();
-    return true;
+    loop.wake(); // more may be missing
   }
 
   private static Bytes decode(String id, String base64) {
@@ -180,9 +152,7 @@ public final class OwnAssignments implements AutoCloseable {
   }
 
   @Override
-  public synchronized void close() {
-    if (thread != null) {
-      thread.interrupt();
-    }
+  public void close() {
+    loop.close();
   }
 }

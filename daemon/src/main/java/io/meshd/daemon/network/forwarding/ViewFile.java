@@ -1,17 +1,17 @@
 package io.meshd.daemon.network.forwarding;
 
-import com.google.common.util.concurrent.Uninterruptibles;
 import io.meshd.daemon.host.disk.DurableFiles;
 import io.meshd.daemon.host.socket.SocketKeeper;
 import io.meshd.daemon.state.RecordMap;
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
+import io.meshd.dataplane.sys.thread.Backoff;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -39,8 +39,14 @@ public final class ViewFile implements AutoCloseable {
   private final String nodeId;
   private final SocketKeeper keeper;
   private final int marker;
-  private final Semaphore urgent = new Semaphore(0);
-  private final PassLoop writer = new PassLoop("view-file", this::writeAndPause);
+  private final ControlLoop writer =
+      new ControlLoop("view-file", "store the forwarding view", this::pauseAndWrite)
+          .retryWith(Backoff.slow())
+          .onPlatformThread();
+
+  /** Used by the passes only. */
+  private long nextWrite = System.nanoTime();
+
   private volatile @Nullable StoredView newest;
 
   /** Guarded by this. */
@@ -85,7 +91,7 @@ public final class ViewFile implements AutoCloseable {
           view.part().services(),
           (_, old, now) -> {
             if (old != null && now != null && !old.spec().equals(now.spec())) {
-              urgent.release();
+              writer.wakeUrgently();
             }
           });
     }
@@ -100,12 +106,12 @@ public final class ViewFile implements AutoCloseable {
         && view.notes().equals(other.notes());
   }
 
-  private void writeAndPause() throws IOException {
+  private void pauseAndWrite() throws IOException, InterruptedException {
+    writer.pause(Duration.ofNanos(nextWrite - System.nanoTime()));
     long began = System.nanoTime();
-    urgent.drainPermits();
     write();
-    long pause = Math.min(PAUSE_FACTOR * (System.nanoTime() - began), LONGEST_PAUSE_NANOS);
-    var _ = Uninterruptibles.tryAcquireUninterruptibly(urgent, Duration.ofNanos(pause));
+    long now = System.nanoTime();
+    nextWrite = now + Math.min(PAUSE_FACTOR * (now - began), LONGEST_PAUSE_NANOS);
   }
 
   private synchronized void write() throws IOException {
@@ -132,8 +138,7 @@ public final class ViewFile implements AutoCloseable {
 
   /** Writes the last view now. */
   public void flush() {
-    urgent.release();
-    writer.close();
+    writer.finish();
     try {
       write();
     } catch (IOException e) {

@@ -9,8 +9,7 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.state.view.ChangePace;
 import io.meshd.dataplane.loop.EventLoopGuard;
-import io.meshd.dataplane.sys.thread.Failures;
-import io.meshd.dataplane.sys.thread.Supervisor;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import io.meshd.gossip.Gossip;
 import io.meshd.gossip.GossipConfig;
 import io.meshd.gossip.membership.Timing;
@@ -32,7 +31,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
@@ -71,13 +69,7 @@ public final class Peers implements StateListener, AutoCloseable {
   private final LocalStateView own;
 
   private final Gossip gossip;
-  private final Thread thread;
-
-  /** Has permits while changes wait for the next round. */
-  private final Semaphore changes = new Semaphore(0);
-
-  /** Has permits while one of these changes is urgent, which ends the pause before the round. */
-  private final Semaphore urgent = new Semaphore(0);
+  private final ControlLoop rounds;
 
   /**
    * The last announcement, by network and endpoint ID; used by the thread that calls {@link
@@ -129,7 +121,11 @@ public final class Peers implements StateListener, AutoCloseable {
     this.vtep = vtep;
     this.listener = listener;
     this.own = new LocalStateView(self);
-    this.table = new PeerTable(self, changes::release, this::urgentChange, PeerTable.STALL_LIMIT);
+    rounds =
+        new ControlLoop("peers", "combine the state with gossip", () -> passOn(pace))
+            .stuckAfter(Duration.ofSeconds(30))
+            .onPlatformThread();
+    this.table = new PeerTable(self, rounds::wake, rounds::wakeUrgently, PeerTable.STALL_LIMIT);
     gossip =
         Gossip.open(
             new GossipConfig(
@@ -144,8 +140,7 @@ public final class Peers implements StateListener, AutoCloseable {
                 Timing.lan()),
             table);
     EventLoopGuard.exitOnDeath("gossip", gossip.thread());
-    thread =
-        Thread.ofPlatform().daemon().name("peers").start(Supervisor.restarting(() -> run(pace)));
+    rounds.start();
   }
 
   private Address addressOf(String ip) {
@@ -171,7 +166,7 @@ public final class Peers implements StateListener, AutoCloseable {
   public void setFollowsLeader(boolean now) {
     if (now != followsLeader) {
       followsLeader = now;
-      urgentChange();
+      rounds.wakeUrgently();
     }
   }
 
@@ -198,9 +193,9 @@ public final class Peers implements StateListener, AutoCloseable {
     }
     useKeys(state.cluster());
     if (otherNodes && before != null && hasOtherStatus(before, state)) {
-      urgentChange();
+      rounds.wakeUrgently();
     } else {
-      changes.release();
+      rounds.wake();
     }
   }
 
@@ -287,27 +282,11 @@ public final class Peers implements StateListener, AutoCloseable {
     }
   }
 
-  private void urgentChange() {
-    urgent.release();
-    changes.release();
-  }
-
-  private void run(LongFunction<Duration> pace) {
-    try {
-      for (; ; ) {
-        changes.acquire();
-        var _ = urgent.tryAcquire(pace.apply(System.nanoTime()).toNanos(), TimeUnit.NANOSECONDS);
-        // Drained before the state is read, so a later change causes another round.
-        urgent.drainPermits();
-        changes.drainPermits();
-        Failures.isolate("thread peers", this::passOn);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // closed
+  private void passOn(LongFunction<Duration> pace) throws InterruptedException {
+    if (wholeState() == null) {
+      return;
     }
-  }
-
-  private void passOn() {
+    rounds.pause(pace.apply(System.nanoTime()));
     ClusterState newest;
     ClusterState given;
     synchronized (this) {
@@ -432,7 +411,7 @@ public final class Peers implements StateListener, AutoCloseable {
   /** Ends without an announcement: this node's tasks keep running without the daemon. */
   @Override
   public void close() {
-    thread.interrupt();
+    rounds.close();
     gossip.close();
     table.close();
   }

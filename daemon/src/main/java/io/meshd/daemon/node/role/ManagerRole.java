@@ -19,7 +19,6 @@ import io.meshd.daemon.cluster.control.LeaderForwarder;
 import io.meshd.daemon.cluster.control.ManagerAddresses;
 import io.meshd.daemon.cluster.control.Managers;
 import io.meshd.daemon.cluster.control.NodeLiveness;
-import io.meshd.daemon.cluster.control.OpenProblems;
 import io.meshd.daemon.cluster.control.RemoteReports;
 import io.meshd.daemon.cluster.control.SelfDescription;
 import io.meshd.daemon.cluster.control.TaskReportHandler;
@@ -40,7 +39,8 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.state.StateMachine;
-import io.meshd.dataplane.sys.thread.Supervisor;
+import io.meshd.dataplane.sys.thread.Backoff;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -50,7 +50,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -71,8 +70,6 @@ public final class ManagerRole extends ClusterRole {
 
   /** After so long without the other managers, the node works with the state on disk. */
   private static final Duration ALONE_LIMIT = Duration.ofSeconds(10);
-
-  private static final Duration DISK_RETRY = Duration.ofSeconds(1);
 
   private final StateMachine machine = new StateMachine();
   private final AssignmentSigner signer = new AssignmentSigner(machine::state);
@@ -179,30 +176,28 @@ public final class ManagerRole extends ClusterRole {
     log.onBroken(
         words -> {
           LOG.error("reopening the Raft log after a failure: {}", words);
-          Thread.ofPlatform()
-              .daemon()
-              .name("log-disk-wait")
-              .start(Supervisor.restarting(() -> onceWritable(context.reopenLog())));
+          new ControlLoop(
+                  "log-disk-wait", "open the Raft log", () -> ifWritable(context.reopenLog()))
+              .retryWith(Backoff.everySecond())
+              .untilSuccess()
+              .onPlatformThread()
+              .start();
         });
     log.onHalted(words -> halted = words);
     exit = new ManagerExit(identity.nodeId(), log, proposer, remote);
     log.onRemoved(() -> context.onRole().accept(NodeRole.WORKER));
   }
 
-  /** Waits for the log's disk. Meanwhile this member's heartbeats keep the node's tasks. */
-  private void onceWritable(Runnable reopen) {
-    OpenProblems problems = new OpenProblems();
-    while (!closed) {
-      String problem = DiskProbe.tryWrite(log.directory());
-      if (problem.isEmpty()) {
-        reopen.run();
-        return;
-      }
-      if (problems.isNew("disk", problem)) {
-        LOG.error("cannot open the Raft log: {}", problem);
-      }
-      LockSupport.parkNanos(DISK_RETRY.toNanos());
+  /** While the log's disk fails, this member's heartbeats keep the node's tasks. */
+  private void ifWritable(Runnable reopen) throws IOException {
+    if (closed) {
+      return;
     }
+    String problem = DiskProbe.tryWrite(log.directory());
+    if (!problem.isEmpty()) {
+      throw new IOException(problem);
+    }
+    reopen.run();
   }
 
   /** False while a healthy manager replays its log, which a second state would only slow down. */
@@ -334,7 +329,11 @@ public final class ManagerRole extends ClusterRole {
     roles.start();
     probe.start();
     fallback.start();
-    Thread.ofVirtual().name("state-relay").start(Supervisor.restarting(this::goLive));
+    rotation.start();
+    new ControlLoop("state-relay", "catch up with the leader", this::goLive)
+        .untilSuccess()
+        .neverStuck()
+        .start();
     log.onRole(
         leads -> {
           if (leads) {
@@ -354,7 +353,7 @@ public final class ManagerRole extends ClusterRole {
   private void lead() {
     liveness.lead();
     orchestrator.start();
-    Thread.ofVirtual().name("authority-rotation").start(Supervisor.restarting(rotation::finish));
+    rotation.lead();
   }
 
   @Override
@@ -534,6 +533,7 @@ public final class ManagerRole extends ClusterRole {
     renewal.close();
     heartbeat.close();
     keys.close();
+    rotation.close();
     liveness.close();
     managersLog.close();
     client.close();

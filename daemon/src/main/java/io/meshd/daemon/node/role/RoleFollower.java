@@ -1,15 +1,14 @@
 package io.meshd.daemon.node.role;
 
 import io.meshd.daemon.cluster.control.ErrorText;
-import io.meshd.daemon.cluster.control.OpenProblems;
 import io.meshd.daemon.cluster.control.RemovedNodeException;
 import io.meshd.daemon.security.NodeRole;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.StateListener;
-import io.meshd.dataplane.sys.thread.Supervisor;
+import io.meshd.dataplane.sys.thread.Backoff;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
-import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,15 +19,17 @@ import org.slf4j.LoggerFactory;
  */
 public final class RoleFollower implements StateListener, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RoleFollower.class);
-  private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
   private final Change change;
-  private final OpenProblems problems = new OpenProblems();
+  private final ControlLoop loop =
+      new ControlLoop("role", "change this node's role", this::changeRole)
+          .retryWith(Backoff.everySecond());
   private String nodeId = "";
   private NodeRole role = NodeRole.WORKER;
   private @Nullable NodeRole wanted;
-  private boolean running;
-  private boolean closed;
+
+  /** Keeps each new state from ending the pause after a failed change. */
+  private boolean changing;
 
   /** Changes the role; blocks. */
   @FunctionalInterface
@@ -60,37 +61,29 @@ public final class RoleFollower implements StateListener, AutoCloseable {
 
   /** Takes a role that was learned from elsewhere than a state. */
   public synchronized void want(NodeRole learned) {
+    boolean news = wanted != learned;
     wanted = learned;
-    if (wanted != role && !running && !closed) {
-      running = true;
-      Thread.ofVirtual().name("role").start(Supervisor.restarting(this::run));
+    if (news || (wanted != role && !changing)) {
+      changing = true;
+      loop.wake();
+      loop.start();
     }
   }
 
-  private void run() {
-    try {
-      for (NodeRole next = next(); next != null; next = next()) {
-        try {
-          change.to(next);
-        } catch (RemovedNodeException e) {
-          LOG.info("giving up changing this node's role to {}: {}", next.word(), ErrorText.of(e));
-          giveUp(next);
-        } catch (IOException e) {
-          String problem = ErrorText.of(e);
-          if (problems.isNew(next.word(), problem)) {
-            LOG.warn("cannot change this node's role to {}, will retry: {}", next.word(), problem);
-          }
-          Thread.sleep(RETRY_INTERVAL);
-        } catch (RuntimeException e) {
-          if (problems.isNew(next.word(), e.toString())) {
-            LOG.error("cannot change this node's role to {}, will retry", next.word(), e);
-          }
-          Thread.sleep(RETRY_INTERVAL);
-        }
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+  private void changeRole() throws IOException, InterruptedException {
+    NodeRole next = next();
+    if (next == null) {
+      return;
     }
+    try {
+      change.to(next);
+    } catch (RemovedNodeException e) {
+      LOG.info("giving up changing this node's role to {}: {}", next.word(), ErrorText.of(e));
+      giveUp(next);
+    } catch (IOException e) {
+      throw new IOException("it should be a " + next.word() + ": " + ErrorText.of(e), e);
+    }
+    loop.wake(); // another role may be wanted by now
   }
 
   /** Forgets a role until a state or a manager names it again. */
@@ -101,18 +94,12 @@ public final class RoleFollower implements StateListener, AutoCloseable {
   }
 
   private synchronized @Nullable NodeRole next() {
-    if (wanted == null || wanted == role || closed) {
-      running = false;
-      if (problems.end() && wanted == role) {
-        LOG.info("this node now has its desired role, {}", role.word());
-      }
-      return null;
-    }
-    return wanted;
+    changing = wanted != null && wanted != role;
+    return changing ? wanted : null;
   }
 
   @Override
-  public synchronized void close() {
-    closed = true;
+  public void close() {
+    loop.stop();
   }
 }

@@ -1,13 +1,14 @@
 package io.meshd.daemon.node.role;
 
-import io.meshd.daemon.cluster.control.OpenProblems;
+import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.raft.RaftTransport;
 import io.meshd.daemon.raft.ReplicatedLog;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.StateListener;
-import io.meshd.dataplane.sys.thread.Supervisor;
-import java.time.Duration;
+import io.meshd.dataplane.sys.thread.ControlLoop;
+import java.io.IOException;
+import java.util.Objects;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -19,14 +20,11 @@ import org.slf4j.LoggerFactory;
 final class RoleKeeper implements StateListener, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RoleKeeper.class);
 
-  /** Time between attempts, which fail while too few managers answer. */
-  private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
-
   private final ReplicatedLog log;
   private final Supplier<ClusterState> state;
-  private final OpenProblems problems = new OpenProblems();
-  private boolean changed;
-  private boolean closed;
+  private final ControlLoop loop =
+      new ControlLoop(
+          "role-keeper", "remove a former manager from the Raft cluster", this::removeDemoted);
 
   /** The newest state's nodes; used by the thread that calls {@link #onState}. */
   private @Nullable PMap<String, NodeRecord> nodes;
@@ -37,9 +35,9 @@ final class RoleKeeper implements StateListener, AutoCloseable {
   }
 
   void start() {
-    Thread.ofVirtual().name("role-keeper").start(Supervisor.restarting(this::run));
-    log.onMembers(members -> wake());
-    log.onRole(leads -> wake());
+    loop.start();
+    log.onMembers(members -> loop.wake());
+    log.onRole(leads -> loop.wake());
   }
 
   @SuppressWarnings("ReferenceEquality") // versions share unchanged maps
@@ -47,78 +45,38 @@ final class RoleKeeper implements StateListener, AutoCloseable {
   public void onState(ClusterState newer) {
     if (newer.nodes() != nodes) {
       nodes = newer.nodes();
-      wake();
+      loop.wake();
     }
   }
 
-  private synchronized void wake() {
-    changed = true;
-    notifyAll();
-  }
-
-  private void run() {
-    try {
-      while (awaitChange()) {
-        boolean done = !log.isLeader() || removeDemoted(state.get());
-        while (!done && pause()) {
-          done = !log.isLeader() || removeDemoted(state.get());
-        }
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+  /** Removes every member that is no manager. */
+  private void removeDemoted() throws IOException {
+    ClusterState now = state.get();
+    if (!log.isLeader() || now.version() == 0) {
+      return;
     }
-  }
-
-  private synchronized boolean awaitChange() throws InterruptedException {
-    while (!changed && !closed) {
-      wait();
-    }
-    changed = false;
-    return !closed;
-  }
-
-  /** Waits before the next attempt; false once this is closed. */
-  @SuppressWarnings("WaitNotInLoop") // waking early only means an early attempt
-  private synchronized boolean pause() throws InterruptedException {
-    if (!closed) {
-      wait(RETRY_INTERVAL.toMillis());
-    }
-    return !closed;
-  }
-
-  /** Removes every member that is no manager; true when none is left. */
-  private boolean removeDemoted(ClusterState now) {
-    boolean done = true;
+    ErrorList errors = new ErrorList();
     for (String member : log.members()) {
       NodeRecord node = now.nodes().get(RaftTransport.nodeOf(member));
-      if (now.version() > 0 && (node == null || !node.manager())) {
-        done &= remove(member);
+      if (node == null || !node.manager()) {
+        errors.attempt(() -> remove(member));
       }
     }
-    return done;
+    errors.throwIfAny();
   }
 
-  private boolean remove(String member) {
+  private void remove(String member) throws IOException {
     try {
       log.remove(member).join();
       LOG.info("{} is no longer a manager and was removed from the Raft cluster", member);
-      return true;
     } catch (CompletionException e) {
-      String problem =
-          String.valueOf(e.getCause() == null ? e.getMessage() : e.getCause().getMessage());
-      if (problems.isNew(member, problem)) {
-        LOG.warn(
-            "{} is no longer a manager, but cannot be removed from the Raft cluster: {}",
-            member,
-            problem);
-      }
-      return false;
+      throw new IOException(
+          member + ": " + Objects.requireNonNullElse(e.getCause(), e).getMessage(), e);
     }
   }
 
   @Override
-  public synchronized void close() {
-    closed = true;
-    notifyAll();
+  public void close() {
+    loop.stop();
   }
 }

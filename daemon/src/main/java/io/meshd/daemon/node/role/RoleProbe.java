@@ -6,11 +6,11 @@ import io.meshd.daemon.raft.AtomixLog;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.NodeKeys;
 import io.meshd.daemon.security.NodeRole;
-import io.meshd.dataplane.sys.thread.PeriodicCheck;
-import io.meshd.dataplane.sys.thread.Supervisor;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,7 +40,12 @@ final class RoleProbe implements AutoCloseable {
   private final ManagerRole manager;
   private final AtomixLog log;
   private final Consumer<NodeRole> onRole;
-  private final Thread thread;
+  private final ControlLoop loop =
+      new ControlLoop("role-probe", "ask the managers for this node's role", this::probe)
+          .when(this::lacksLeader);
+
+  /** A certificate request; null before the first pass. */
+  private @Nullable String request;
 
   /** When this node last had a leader. Only for the own thread, and its checks while it waits. */
   private long lastLeader;
@@ -52,11 +57,10 @@ final class RoleProbe implements AutoCloseable {
     this.manager = manager;
     this.log = log;
     this.onRole = onRole;
-    this.thread = Thread.ofVirtual().name("role-probe").unstarted(Supervisor.restarting(this::run));
   }
 
   void start() {
-    thread.start();
+    loop.start();
   }
 
   /** Why the other managers refuse this node, or empty. */
@@ -69,20 +73,17 @@ final class RoleProbe implements AutoCloseable {
     return removed && !manager.hasLeader();
   }
 
-  private void run() {
-    String request = NodeKeys.request(NodeKeys.generate());
-    try {
-      if (manager.hasLeader() || !ask(request)) {
-        log.abstain(Duration.ZERO);
-      }
-      lastLeader = System.nanoTime();
-      while (true) {
-        PeriodicCheck.awaitTrue(this::lacksLeader);
-        var _ = ask(request);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // closed
+  private void probe() throws InterruptedException {
+    if (request != null) {
+      var _ = ask(request);
+      return;
     }
+    String first = NodeKeys.request(NodeKeys.generate());
+    if (manager.hasLeader() || !ask(first)) {
+      log.abstain(Duration.ZERO);
+    }
+    lastLeader = System.nanoTime();
+    request = first;
   }
 
   /** Whether this node has had no leader for a while. */
@@ -127,6 +128,6 @@ final class RoleProbe implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.interrupt();
+    loop.close();
   }
 }

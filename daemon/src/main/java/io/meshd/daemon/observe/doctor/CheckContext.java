@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * @param dataDir where the state is kept
  * @param servers of the tasks on this node
  * @param limitedClients clients with too many pending external DNS queries
- * @param reconcileProblem why the node does not match the state, or empty
+ * @param hold why the node deliberately starts no task, or empty
  * @param leaderless whether this node is an unlocked manager that knows no leader
  * @param alone whether no other node is examined now
  * @param locked whether this node is a locked manager, which cannot ask other nodes
@@ -61,7 +61,7 @@ public record CheckContext(
     Engine engine,
     List<LimitedClient> limitedClients,
     HostFirewall firewall,
-    String reconcileProblem,
+    String hold,
     BooleanSupplier leaderless,
     boolean alone,
     boolean locked) {

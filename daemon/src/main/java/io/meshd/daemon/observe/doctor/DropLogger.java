@@ -1,6 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
-import io.meshd.dataplane.sys.thread.Supervisor;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -14,25 +14,16 @@ public final class DropLogger implements AutoCloseable {
   private static final Duration PAUSE = Duration.ofMinutes(1);
 
   private final Supplier<Map<String, Long>> counters;
-  private final Thread thread;
+  private final ControlLoop loop =
+      new ControlLoop("drop-news", "log dropped frames", () -> grownCounters().forEach(LOG::warn))
+          .every(PAUSE);
   private Map<String, Long> lastCounters;
 
   /** {@code counters}: of the data plane. */
   public DropLogger(Supplier<Map<String, Long>> counters) {
     this.counters = counters;
     lastCounters = counters.get();
-    thread = Thread.ofVirtual().name("drop-news").start(Supervisor.restarting(this::run));
-  }
-
-  private void run() {
-    try {
-      while (true) {
-        Thread.sleep(PAUSE);
-        grownCounters().forEach(LOG::warn);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // closed
-    }
+    loop.start();
   }
 
   /** Sentences about the counters that grew since the last call. */
@@ -45,6 +36,6 @@ public final class DropLogger implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.interrupt();
+    loop.close();
   }
 }

@@ -6,14 +6,14 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 
-/** Reports a state that the node cannot apply, and the unexpected exceptions of the last day. */
+/** Reports a node that starts no tasks, and the unexpected exceptions of the last day. */
 final class FailureCheck implements Check {
   private static final Duration SHOWN_FOR = Duration.ofDays(1);
 
   @Override
   public void run(CheckContext context, Notes notes) {
-    if (!context.reconcileProblem().isEmpty()) {
-      notes.error(context.reconcileProblem(), "see `meshctl info` and the meshd log on this node");
+    if (!context.hold().isEmpty()) {
+      notes.error(context.hold(), "see `meshctl info` and the meshd log on this node");
     }
     judge(Failures.recent(), Instant.now(), notes);
   }

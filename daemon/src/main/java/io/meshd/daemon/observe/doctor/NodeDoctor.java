@@ -42,6 +42,7 @@ public final class NodeDoctor {
           new Named("state", new StateSizeCheck()),
           new Named("limits", new DescriptorCheck()),
           new Named("limits", new KernelLimitsCheck()),
+          new Named("loops", new LoopCheck()),
           new Named("internal", new FailureCheck()),
           new Named("rights", new RightsCheck()),
           new Named("kernel", new KernelCheck()));

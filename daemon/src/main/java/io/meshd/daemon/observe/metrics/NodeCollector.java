@@ -11,6 +11,8 @@ import io.meshd.daemon.state.StateSize;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.tasks.reconcile.PassStatus;
+import io.meshd.dataplane.sys.thread.ControlLoop;
+import io.meshd.dataplane.sys.thread.LoopStatus;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.ClassicHistogramBuckets;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
@@ -73,6 +75,7 @@ final class NodeCollector implements MultiCollector {
       MetricsSnapshot.Node now = readings.node();
       gauge(
           "meshd_in_swarm", "1 if this node is part of a swarm, otherwise 0.", now == null ? 0 : 1);
+      loops();
       if (now != null) {
         state(now);
         certificate(now.certificate());
@@ -90,6 +93,20 @@ final class NodeCollector implements MultiCollector {
       }
       CounterFamilies.of(counters).forEach(this::family);
       return all.build();
+    }
+
+    /** Loops of one name exist side by side for a moment while a node changes its role. */
+    private void loops() {
+      Map<String, Integer> failing = new TreeMap<>();
+      for (LoopStatus loop : ControlLoop.all()) {
+        failing.merge(loop.name(), loop.state() == LoopStatus.State.OK ? 0 : 1, Math::max);
+      }
+      gauges(
+          "meshd_loop_failing",
+          "1 if a background loop has been failing for ten seconds or is stuck, otherwise 0.",
+          failing.entrySet(),
+          each -> Labels.of("loop", each.getKey()),
+          Map.Entry::getValue);
     }
 
     private void family(CounterFamilies.Family family, List<CounterFamilies.Point> points) {

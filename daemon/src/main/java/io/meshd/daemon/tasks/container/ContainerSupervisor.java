@@ -98,7 +98,6 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
       }
     }
     events.start();
-    orphans.start();
   }
 
   /**

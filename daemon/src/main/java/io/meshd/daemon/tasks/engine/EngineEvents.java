@@ -4,28 +4,25 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.MappingIterator;
 import io.meshd.api.Json;
 import io.meshd.daemon.http.ApiException;
-import io.meshd.dataplane.sys.thread.PeriodicCheck;
-import io.meshd.dataplane.sys.thread.Supervisor;
+import io.meshd.dataplane.sys.thread.Backoff;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Listens to the Engine's events, again after each interruption. */
 public final class EngineEvents implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(EngineEvents.class);
 
   private final Engine engine;
   private final Map<String, List<String>> filters;
   private final Consumer<Boolean> present;
   private final Consumer<JsonNode> listener;
-  private final Thread thread;
+  private final ControlLoop loop;
 
   /**
-   * @param name of the thread
+   * @param name of the loop
    * @param filters as {@link Engine#events} takes them
    * @param present told true when the Engine answers again, so that anything may have changed, and
    *     false after an interruption or a vain attempt
@@ -40,31 +37,33 @@ public final class EngineEvents implements AutoCloseable {
     this.filters = filters;
     this.present = present;
     this.listener = listener;
-    this.thread = Thread.ofVirtual().name(name).unstarted(Supervisor.restarting(this::run));
+    loop =
+        new ControlLoop(name, "read the Docker Engine's events", this::follow)
+            .when(engine::hasSocket)
+            .retryWith(Backoff.everySecond())
+            .neverStuck()
+            .quiet();
   }
 
   public void start() {
-    thread.start();
+    loop.start();
   }
 
-  private void run() {
-    while (!Thread.currentThread().isInterrupted()) {
-      long now = Instant.now().getEpochSecond();
-      try {
-        var _ = engine.version();
-        Engine.noteChange();
-        present.accept(true);
-        listen(now);
-      } catch (IOException | ApiException e) {
-        LOG.debug("cannot read Docker Engine events: {}", e.toString());
-      }
+  private void follow() throws IOException {
+    long now = Instant.now().getEpochSecond();
+    try {
+      var _ = engine.version();
+      Engine.noteChange();
+      present.accept(true);
+      loop.succeeded();
+      listen(now);
+    } catch (NoEngineException _) {
+      // A node needs none.
+    } catch (ApiException e) {
+      throw new IOException(e.getMessage(), e);
+    } finally {
       Engine.noteChange();
       present.accept(false);
-      try {
-        PeriodicCheck.awaitTrue(engine::hasSocket);
-      } catch (InterruptedException e) {
-        return;
-      }
     }
   }
 
@@ -80,6 +79,6 @@ public final class EngineEvents implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.interrupt();
+    loop.close();
   }
 }

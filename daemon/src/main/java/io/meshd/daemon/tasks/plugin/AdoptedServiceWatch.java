@@ -2,13 +2,13 @@ package io.meshd.daemon.tasks.plugin;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Mesh;
+import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.AdoptedNetwork;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.dataplane.sys.thread.AlignedSleep;
-import io.meshd.dataplane.sys.thread.PeriodicCheck;
-import io.meshd.dataplane.sys.thread.Supervisor;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,8 +20,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Copies a Docker Swarm's services to the cluster: their virtual IPs on the Swarm's networks, and
@@ -29,7 +27,6 @@ import org.slf4j.LoggerFactory;
  * because an Engine has no events for tasks. Also removes networks that the Swarm no longer has.
  */
 final class AdoptedServiceWatch implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(AdoptedServiceWatch.class);
   private static final String RUNNING = "running";
   private static final Duration INTERVAL = Duration.ofSeconds(1);
   private static final Duration IDLE_INTERVAL = Duration.ofSeconds(3);
@@ -38,16 +35,17 @@ final class AdoptedServiceWatch implements AutoCloseable {
   private final OverlayLookup overlays;
   private final ClusterCalls cluster;
   private final BooleanSupplier wanted;
-  private final Thread thread =
-      Thread.ofVirtual().name("swarm-watch").unstarted(Supervisor.restarting(this::run));
+  private final ControlLoop loop =
+      new ControlLoop("swarm-watch", "list the Docker Swarm's services", this::copy).quiet();
+
+  /** What {@link #wanted} said in the last pass. */
+  private volatile boolean needed;
 
   /**
    * Networks that were missing in the last answer. They are removed only when they are missing
    * twice: an Engine whose Swarm has just lost its leader leaves all of them out, without an error.
    */
   private final Set<String> missing = new HashSet<>();
-
-  private String lastError = "";
 
   /** {@code wanted}: whether this node's Engine has the managed plugin. */
   AdoptedServiceWatch(
@@ -59,33 +57,21 @@ final class AdoptedServiceWatch implements AutoCloseable {
   }
 
   void start() {
-    thread.start();
+    loop.when(() -> !needed && wanted.getAsBoolean()).start();
   }
 
-  private void run() {
+  /** Also fails while dockerd is away, or its Swarm has no leader. */
+  private void copy() throws IOException {
+    needed = wanted.getAsBoolean();
     try {
-      while (true) {
-        if (!wanted.getAsBoolean()) {
-          PeriodicCheck.awaitTrue(wanted);
-        }
-        Duration pause = IDLE_INTERVAL;
-        try {
-          if (leads()) {
-            pause = INTERVAL;
-            look();
-          }
-          lastError = "";
-        } catch (IOException | RuntimeException e) {
-          // Also happens while dockerd is away, or its Swarm has no leader.
-          if (!e.toString().equals(lastError)) {
-            lastError = e.toString();
-            LOG.info("cannot list the Docker Swarm's services: {}", e.getMessage());
-          }
-        }
-        AlignedSleep.await(pause);
+      if (needed && leads()) {
+        look();
+        loop.repeatIn(AlignedSleep.untilTick(INTERVAL));
+      } else if (needed) {
+        loop.repeatIn(AlignedSleep.untilTick(IDLE_INTERVAL));
       }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // closed
+    } catch (ApiException e) {
+      throw new IOException(e.getMessage(), e);
     }
   }
 
@@ -224,6 +210,6 @@ final class AdoptedServiceWatch implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.interrupt();
+    loop.close();
   }
 }

@@ -2,10 +2,11 @@ package io.meshd.daemon.tasks.plugin;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.EngineEvents;
 import io.meshd.daemon.tasks.plugin.ContainerNames.Shown;
-import io.meshd.dataplane.sys.thread.Supervisor;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,7 +15,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,7 +24,6 @@ import org.slf4j.LoggerFactory;
  */
 final class EngineWatch implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(EngineWatch.class);
-  private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
   private static final Duration IDLE = Duration.ofSeconds(30);
   private static final Map<String, List<String>> EVENTS =
       Map.of(
@@ -41,17 +40,15 @@ final class EngineWatch implements AutoCloseable {
   private final MissedStarts missedStarts;
   private final WaitingContainers waiting;
   private final EngineEvents events;
-  private final Thread comparing =
-      Thread.ofVirtual().name("engine-look").unstarted(Supervisor.restarting(this::look));
+  private final ControlLoop comparing =
+      new ControlLoop("engine-look", "reconcile the Docker Engine's networks", this::look)
+          .every(IDLE)
+          .neverStuck();
 
-  // Guarded by this.
-  private boolean wanted;
-  private boolean present;
+  private volatile boolean present;
 
   /** Whether the Engine has told its data directory since it was last away. */
   private volatile boolean rootKnown;
-
-  private String lastError = "";
 
   EngineWatch(
       Engine engine,
@@ -67,7 +64,7 @@ final class EngineWatch implements AutoCloseable {
     this.overlays = overlays;
     this.orphans = orphans;
     this.lost = lost;
-    this.names = new ContainerNames(engine, cluster, this::soon);
+    this.names = new ContainerNames(engine, cluster, comparing::wake);
     this.hostsFiles = hostsFiles;
     this.missedStarts = new MissedStarts(engine, overlays, cluster);
     this.waiting = waiting;
@@ -88,7 +85,7 @@ final class EngineWatch implements AutoCloseable {
   private void onEvent(JsonNode event) {
     if (!event.path("Action").asText().equals("connect")
         || !hasOnlyTasks(event.path("Actor").path("ID").asText())) {
-      soon();
+      comparing.wake();
     }
   }
 
@@ -98,11 +95,6 @@ final class EngineWatch implements AutoCloseable {
         && network.name() != null // which a comparison finds out
         && bindings.endpoints().stream()
             .noneMatch(one -> one.taskId() == null && one.networkId().equals(networkId));
-  }
-
-  private synchronized void soon() {
-    wanted = true;
-    notifyAll();
   }
 
   private synchronized void present(boolean now) {
@@ -115,50 +107,21 @@ final class EngineWatch implements AutoCloseable {
       waiting.enginePresent(now);
     }
     present = now;
-    wanted |= now;
     if (now) {
-      notifyAll();
+      comparing.wake();
     }
   }
 
-  private void look() {
+  private void look() throws IOException, InterruptedException {
+    if (!present) {
+      return;
+    }
+    overlays.awaitState();
     try {
-      while (true) {
-        await();
-        overlays.awaitState();
-        try {
-          compare();
-          lastError = "";
-        } catch (IOException | RuntimeException e) {
-          if (!e.toString().equals(lastError)) {
-            lastError = e.toString();
-            LOG.warn(
-                "cannot reconcile the Docker Engine's networks, will retry: {}", e.getMessage());
-          }
-          Thread.sleep(RETRY_INTERVAL);
-          soon();
-        }
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // closed
+      compare();
+    } catch (ApiException e) {
+      throw new IOException(e.getMessage(), e);
     }
-  }
-
-  /** Waits until there is an Engine, and an event or the end of the interval. */
-  private synchronized void await() throws InterruptedException {
-    long until = System.nanoTime() + IDLE.toNanos();
-    while (!present || !wanted) {
-      if (!present) {
-        wait();
-        continue;
-      }
-      long left = until - System.nanoTime();
-      if (left <= 0) {
-        break;
-      }
-      TimeUnit.NANOSECONDS.timedWait(this, left);
-    }
-    wanted = false;
   }
 
   private void compare() throws IOException {
@@ -199,6 +162,6 @@ final class EngineWatch implements AutoCloseable {
     events.close();
     missedStarts.close();
     waiting.close();
-    comparing.interrupt();
+    comparing.close();
   }
 }

@@ -8,7 +8,7 @@ import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.EngineAnswer;
 import io.meshd.dataplane.sys.thread.AlignedSleep;
-import io.meshd.dataplane.sys.thread.Supervisor;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
@@ -29,7 +29,6 @@ import org.slf4j.LoggerFactory;
 public final class ManagedPlugin implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ManagedPlugin.class);
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(500);
-  private static final Duration RETRY_INTERVAL = Duration.ofSeconds(2);
 
   /** Time limit for enabling the plugin: the Engine starts a process and tries for nine seconds. */
   private static final Duration ENABLE = Duration.ofSeconds(60);
@@ -42,10 +41,13 @@ public final class ManagedPlugin implements AutoCloseable {
   private final Path folder;
   private final Path file;
   private final Supplier<PluginServer> servers;
-  private final Thread thread =
-      Thread.ofVirtual().name("managed-plugin").unstarted(Supervisor.restarting(this::checkSocket));
-  private final Thread enableAgain =
-      Thread.ofVirtual().name("plugin-again").unstarted(Supervisor.restarting(this::enableAgain));
+  private final ControlLoop socketCheck =
+      new ControlLoop(
+          "managed-plugin", "serve the network plugin for Docker Swarm", this::checkSocket);
+  private final ControlLoop enabling =
+      new ControlLoop("plugin-again", "enable the managed plugin", this::enableAgain)
+          .untilSuccess()
+          .quiet();
 
   /** Changed only under this object's lock. */
   private volatile @Nullable String id;
@@ -53,7 +55,6 @@ public final class ManagedPlugin implements AutoCloseable {
   // Guarded by this.
   private @Nullable PluginServer server;
   private boolean closed;
-  private String lastError = "";
 
   /** The file's content; {@code id}: the Engine's ID of the plugin. */
   private record Stored(@JsonProperty("id") String id) {}
@@ -81,32 +82,18 @@ public final class ManagedPlugin implements AutoCloseable {
   }
 
   void start() {
-    thread.start();
+    socketCheck.start();
     if (Files.exists(file)) {
-      enableAgain.start();
+      enabling.start();
     }
   }
 
   /** Enables the plugin again: an Engine that starts while meshd is away disables it. */
-  private void enableAgain() {
-    String lastEnableError = "";
-    while (true) {
-      try {
-        install();
-        return;
-      } catch (IOException | ApiException e) {
-        // Most often there is no Engine yet.
-        if (!e.toString().equals(lastEnableError)) {
-          lastEnableError = e.toString();
-          LOG.info("the managed plugin is not enabled yet: {}", e.getMessage());
-        }
-      }
-      try {
-        Thread.sleep(RETRY_INTERVAL);
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt(); // closed
-        return;
-      }
+  private void enableAgain() throws IOException {
+    try {
+      install();
+    } catch (ApiException e) {
+      throw new IOException(e.getMessage(), e);
     }
   }
 
@@ -142,7 +129,7 @@ public final class ManagedPlugin implements AutoCloseable {
         closeServer();
         DurableFiles.write(file, Json.bytes(new Stored(made)));
         id = made;
-        notifyAll();
+        socketCheck.wake();
       }
       openWhereMissing();
     }
@@ -191,27 +178,10 @@ public final class ManagedPlugin implements AutoCloseable {
     }
   }
 
-  private void checkSocket() {
-    try {
-      while (true) {
-        synchronized (this) {
-          while (id == null) {
-            wait();
-          }
-          try {
-            openWhereMissing();
-            lastError = "";
-          } catch (IOException e) {
-            if (!e.toString().equals(lastError)) {
-              lastError = e.toString();
-              LOG.warn("cannot serve the network plugin for Docker Swarm: {}", e.getMessage());
-            }
-          }
-        }
-        AlignedSleep.await(CHECK_INTERVAL);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // closed
+  private void checkSocket() throws IOException {
+    if (id != null) {
+      socketCheck.repeatIn(AlignedSleep.untilTick(CHECK_INTERVAL));
+      openWhereMissing();
     }
   }
 
@@ -242,8 +212,8 @@ public final class ManagedPlugin implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.interrupt();
-    enableAgain.interrupt();
+    socketCheck.close();
+    enabling.close();
     synchronized (this) {
       closed = true;
       closeServer();

@@ -4,13 +4,15 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.EngineAnswer;
-import io.meshd.dataplane.sys.thread.Supervisor;
+import io.meshd.daemon.tasks.engine.NoEngineException;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -47,12 +49,14 @@ final class MissedStarts implements AutoCloseable {
   private final OverlayLookup overlays;
   private final ClusterCalls cluster;
 
-  // Guarded by this.
-  private Thread thread = Thread.ofVirtual().unstarted(() -> {});
-  private boolean wanted;
-  private boolean refused;
-  private boolean running;
-  private boolean closed;
+  private final AtomicBoolean refused = new AtomicBoolean();
+  private final ControlLoop loop =
+      new ControlLoop(
+              "missed-starts",
+              "start the containers that were waiting for a meshd network",
+              this::startMissed)
+          .neverStuck()
+          .quiet();
 
   MissedStarts(Engine engine, OverlayLookup overlays, ClusterCalls cluster) {
     this.engine = engine;
@@ -61,12 +65,9 @@ final class MissedStarts implements AutoCloseable {
   }
 
   /** To be called when the Engine answers: then it has tried to start all its containers. */
-  synchronized void repeat() {
-    wanted = true;
-    if (!running && !closed) {
-      running = true;
-      thread = Thread.ofVirtual().name("missed-starts").start(Supervisor.restarting(this::run));
-    }
+  void repeat() {
+    loop.wake();
+    loop.start();
   }
 
   /**
@@ -74,50 +75,27 @@ final class MissedStarts implements AutoCloseable {
    *
    * @param reason the error that dockerd gets
    */
-  synchronized void refused(String reason) {
+  void refused(String reason) {
     if (reason.contains(NOT_READY)) {
-      refused = true;
+      refused.set(true);
       repeat();
     }
   }
 
-  /**
-   * Takes the request for another round. False if there is none: the thread must end then, because
-   * {@link #repeat} starts a new one.
-   */
-  private synchronized boolean isWanted() {
-    running = wanted;
-    wanted = false;
-    return running;
-  }
-
-  private synchronized boolean wasRefused() {
-    boolean was = refused;
-    refused = false;
-    return was;
-  }
-
-  private void run() {
-    try {
-      while (isWanted()) {
-        try {
-          startMissed();
-        } catch (IOException | RuntimeException e) {
-          LOG.info(
-              "cannot start the containers that were waiting for a meshd network: {}",
-              e.getMessage());
-        }
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // closed
-    }
-  }
-
   private void startMissed() throws IOException, InterruptedException {
-    // After a refusal, dockerd may not have recorded the error with the container yet.
-    if (!wasRefused() && missed().isEmpty()) {
-      return;
+    try {
+      // After a refusal, dockerd may not have recorded the error with the container yet.
+      if (refused.getAndSet(false) || !missed().isEmpty()) {
+        startOnceReady();
+      }
+    } catch (NoEngineException _) {
+      // Its return repeats this.
+    } catch (ApiException e) {
+      throw new IOException(e.getMessage(), e);
     }
+  }
+
+  private void startOnceReady() throws IOException, InterruptedException {
     overlays.awaitState();
     while (!cluster.answers()) {
       Thread.sleep(RETRY_INTERVAL);
@@ -195,8 +173,7 @@ final class MissedStarts implements AutoCloseable {
   }
 
   @Override
-  public synchronized void close() {
-    closed = true;
-    thread.interrupt();
+  public void close() {
+    loop.close();
   }
 }

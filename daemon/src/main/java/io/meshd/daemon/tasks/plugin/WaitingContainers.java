@@ -1,20 +1,21 @@
 package io.meshd.daemon.tasks.plugin;
 
+import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.view.StateHolder;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.UserContainer;
-import io.meshd.dataplane.sys.thread.Supervisor;
+import io.meshd.dataplane.sys.thread.Backoff;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Prepares the stopped containers that wait for a network, when the cluster gets one of that name:
@@ -25,21 +26,27 @@ import org.slf4j.LoggerFactory;
  * starts itself, and keeps the error with the container.
  */
 final class WaitingContainers implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(WaitingContainers.class);
   private static final Pattern NO_NETWORK = Pattern.compile("network \\S+ not found");
 
   /** An import creates its networks one by one, and a container may need several. */
   private static final Duration SETTLE_TIME = Duration.ofSeconds(1);
 
-  private static final Duration RETRY_INTERVAL = Duration.ofSeconds(30);
-
   private final Engine engine;
   private final StateHolder states;
   private final ClusterCalls cluster;
 
-  // Guarded by this.
-  private Thread thread = Thread.ofVirtual().unstarted(() -> {});
-  private boolean closed;
+  private final ControlLoop loop =
+      new ControlLoop(
+              "waiting-containers", "attach waiting containers to their networks", this::prepareNew)
+          .when(this::networksChanged)
+          .retryWith(Backoff.slow());
+  private volatile boolean enginePresent;
+
+  /** The state of the last pass. */
+  private volatile ClusterState seen = ClusterState.empty();
+
+  /** The networks whose containers were prepared since the Engine came. */
+  private final Map<String, String> handled = new ConcurrentHashMap<>();
 
   WaitingContainers(Engine engine, StateHolder states, ClusterCalls cluster) {
     this.engine = engine;
@@ -48,34 +55,38 @@ final class WaitingContainers implements AutoCloseable {
   }
 
   /** To be called when the Engine has come or gone. */
-  synchronized void enginePresent(boolean present) {
-    thread.interrupt();
-    if (present && !closed) {
-      thread =
-          Thread.ofVirtual().name("waiting-containers").start(Supervisor.restarting(this::run));
-    }
+  void enginePresent(boolean present) {
+    enginePresent = present;
+    handled.clear();
+    loop.wake();
+    loop.start();
   }
 
-  private void run() {
+  @SuppressWarnings("ReferenceEquality") // versions share unchanged maps
+  private boolean networksChanged() {
+    ClusterState state = states.get();
+    return state != null
+        && (state.networks() != seen.networks()
+            || state.nodeLocalNetworks() != seen.nodeLocalNetworks());
+  }
+
+  private void prepareNew() throws IOException, InterruptedException {
+    seen = Objects.requireNonNullElse(states.get(), seen);
+    Map<String, String> networks = attachable(seen);
+    if (!enginePresent || networks.equals(handled)) {
+      return;
+    }
+    if (states.await(state -> !attachable(state).equals(networks), SETTLE_TIME)) {
+      loop.wake();
+      return;
+    }
     try {
-      Map<String, String> handled = Map.of();
-      while (true) {
-        ClusterState state = changes(handled, RETRY_INTERVAL) ? states.get() : null;
-        if (state != null) {
-          Map<String, String> networks = attachable(state);
-          if (!changes(networks, SETTLE_TIME) && prepareAll(networks)) {
-            handled = networks;
-          }
-        }
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // closed
+      prepareAll(networks);
+    } catch (ApiException e) {
+      throw new IOException(e.getMessage(), e);
     }
-  }
-
-  private boolean changes(Map<String, String> networks, Duration within)
-      throws InterruptedException {
-    return states.await(state -> !attachable(state).equals(networks), within);
+    handled.keySet().retainAll(networks.keySet());
+    handled.putAll(networks);
   }
 
   /** The IDs of the attachable networks, by name. */
@@ -90,31 +101,14 @@ final class WaitingContainers implements AutoCloseable {
     return ids;
   }
 
-  /** Returns false, after a pause, if it has to be repeated. */
-  private boolean prepareAll(Map<String, String> networks) throws InterruptedException {
-    try {
-      // Fixed addresses go first, so that they are not assigned to other containers.
-      List<UserContainer> waiting =
-          UserContainer.on(engine, networks.keySet()).stream()
-              .filter(one -> one.unboundNetworks().stream().anyMatch(networks::containsKey))
-              .sorted(Comparator.comparing(one -> !hasFixedAddress(one)))
-              .toList();
-      boolean done = true;
-      for (UserContainer container : waiting) {
-        done &= prepare(container);
-      }
-      if (done) {
-        return true;
-      }
-    } catch (IOException | ApiException e) {
-      LOG.info(
-          "cannot look for containers that wait for a network, will retry: {}", e.getMessage());
-    }
-    var _ = changes(networks, RETRY_INTERVAL);
-    if (Thread.interrupted()) {
-      throw new InterruptedException();
-    }
-    return false;
+  private void prepareAll(Map<String, String> networks) throws IOException {
+    ErrorList errors = new ErrorList();
+    // Fixed addresses go first, so that they are not assigned to other containers.
+    UserContainer.on(engine, networks.keySet()).stream()
+        .filter(one -> one.unboundNetworks().stream().anyMatch(networks::containsKey))
+        .sorted(Comparator.comparing(one -> !hasFixedAddress(one)))
+        .forEachOrdered(container -> errors.attempt(() -> prepare(container)));
+    errors.throwIfAny();
   }
 
   private static boolean hasFixedAddress(UserContainer container) {
@@ -123,25 +117,19 @@ final class WaitingContainers implements AutoCloseable {
             name -> !container.settings(name).at("/IPAMConfig/IPv4Address").asText().isEmpty());
   }
 
-  private boolean prepare(UserContainer container) {
+  private void prepare(UserContainer container) throws IOException {
     try {
       cluster.prepare(container.id());
       if (MissedStarts.failedWith(container.inspected(), NO_NETWORK.asPredicate())) {
         MissedStarts.start(engine, container.inspected());
       }
-      return true;
     } catch (IOException e) {
-      LOG.warn(
-          "cannot attach container {} to its networks, will retry: {}",
-          container.name(),
-          e.getMessage());
-      return false;
+      throw new IOException(container.name() + ": " + e.getMessage(), e);
     }
   }
 
   @Override
-  public synchronized void close() {
-    closed = true;
-    thread.interrupt();
+  public void close() {
+    loop.close();
   }
 }

@@ -1,6 +1,6 @@
 package io.meshd.daemon.tasks.process;
 
-import io.meshd.dataplane.sys.thread.Supervisor;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
 import java.nio.file.ClosedWatchServiceException;
 import java.nio.file.FileSystems;
@@ -24,10 +24,11 @@ final class FolderWatch implements AutoCloseable {
 
   FolderWatch(Consumer<String> appeared, Consumer<String> written) throws IOException {
     service = FileSystems.getDefault().newWatchService();
-    Thread.ofPlatform()
-        .daemon()
-        .name("task-watch")
-        .start(Supervisor.restarting(() -> run(appeared, written)));
+    new ControlLoop("task-watch", "watch the tasks' directories", () -> run(appeared, written))
+        .untilSuccess()
+        .neverStuck()
+        .onPlatformThread()
+        .start();
   }
 
   void add(String taskId, Path folder) throws IOException {
@@ -57,7 +58,8 @@ final class FolderWatch implements AutoCloseable {
             && String.valueOf(event.context()).endsWith(".log"));
   }
 
-  private void run(Consumer<String> appeared, Consumer<String> written) {
+  private void run(Consumer<String> appeared, Consumer<String> written)
+      throws InterruptedException {
     try {
       for (; ; ) {
         WatchKey key = service.take();
@@ -75,8 +77,6 @@ final class FolderWatch implements AutoCloseable {
       }
     } catch (ClosedWatchServiceException e) {
       // closed
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
     }
   }
 

@@ -12,9 +12,8 @@ import io.meshd.daemon.tasks.runtime.StoredTask;
 import io.meshd.daemon.tasks.runtime.TaskSpecFiles;
 import io.meshd.daemon.tasks.runtime.TaskStatus;
 import io.meshd.daemon.tasks.runtime.TaskStatus.Phase;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import io.meshd.dataplane.sys.thread.Failures;
-import io.meshd.dataplane.sys.thread.PeriodicCheck;
-import io.meshd.dataplane.sys.thread.Supervisor;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,7 +43,9 @@ public final class TaskSupervisor extends AbstractTaskRuntime<ProcessTask> imple
   private final TaskStatus.Listener listener;
   private final FolderWatch watch;
   private final LogClock logClock = new LogClock();
-  private final Thread ticker;
+  private final ControlLoop ticker =
+      new ControlLoop("task-ticker", "check the tasks' processes", this::tick)
+          .when(this::isCheckDue);
 
   /** Seconds in which there were tasks. */
   private int ticks;
@@ -81,7 +82,7 @@ public final class TaskSupervisor extends AbstractTaskRuntime<ProcessTask> imple
     this.listener = listener;
     this.watch = new FolderWatch(this::look, this::followOutput);
     load();
-    this.ticker = Thread.ofVirtual().name("task-ticker").start(Supervisor.restarting(this::tick));
+    ticker.start();
   }
 
   private void load() throws IOException {
@@ -248,17 +249,10 @@ public final class TaskSupervisor extends AbstractTaskRuntime<ProcessTask> imple
   }
 
   private void tick() {
-    try {
-      while (true) {
-        PeriodicCheck.awaitTrue(this::isCheckDue);
-        for (ProcessTask task : all()) {
-          if (whole || task.needsCheck()) {
-            Failures.isolate("task " + task.task().name(), task::check);
-          }
-        }
+    for (ProcessTask task : all()) {
+      if (whole || task.needsCheck()) {
+        Failures.isolate("task " + task.task().name(), task::check);
       }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // closed
     }
   }
 
@@ -338,7 +332,7 @@ public final class TaskSupervisor extends AbstractTaskRuntime<ProcessTask> imple
   /** Stops watching the tasks, which run on. */
   @Override
   public void close() {
-    ticker.interrupt();
+    ticker.close();
     logClock.close();
     try {
       watch.close();

@@ -4,14 +4,16 @@ import io.meshd.daemon.host.NodePlumbing;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.LinuxException;
 import io.meshd.daemon.network.forwarding.ForwardingLoop;
-import io.meshd.daemon.network.forwarding.PassLoop;
 import io.meshd.daemon.network.forwarding.PreservedPorts;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.tasks.runtime.TaskRuntime;
 import io.meshd.dataplane.Dataplane;
+import io.meshd.dataplane.sys.thread.Backoff;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -49,7 +51,12 @@ public final class Reconciler implements StateListener, AutoCloseable {
   private final TaskPass taskPass;
   private final EndpointTaps endpointTaps;
   private final SeenVersion seen;
-  private final PassLoop passes = new PassLoop("reconcile", this::countedPass);
+  private final ControlLoop passes =
+      new ControlLoop(
+              "reconcile", "apply the cluster state to this node's tasks", this::countedPass)
+          .every(Duration.ofSeconds(5))
+          .retryWith(Backoff.slow())
+          .onPlatformThread();
 
   // Used by the passes only.
   private final PreservedPorts preservedPorts = new PreservedPorts();
@@ -122,8 +129,8 @@ public final class Reconciler implements StateListener, AutoCloseable {
     }
   }
 
-  /** Why this node does not match the state; empty if it does, or has failed only briefly. */
-  public String problem() {
+  /** Why this node deliberately starts no task, or empty. */
+  public String hold() {
     if (shuttingDown) {
       return "this node's tasks were stopped for a shutdown; it starts none until meshd restarts";
     }
@@ -131,8 +138,7 @@ public final class Reconciler implements StateListener, AutoCloseable {
       return "this node has not received the cluster state from a manager since boot, and will"
           + " not start tasks until it does";
     }
-    String problem = passes.problem();
-    return problem.isEmpty() ? forwarding.passes().problem() : problem;
+    return "";
   }
 
   /** Does not block. One thread at a time. */
@@ -252,7 +258,7 @@ public final class Reconciler implements StateListener, AutoCloseable {
   /** Stops the passes; removes nothing. */
   @Override
   public void close() {
-    passes.close();
+    passes.finish();
   }
 
   /**

@@ -7,7 +7,8 @@ import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.tasks.runtime.HostPort;
 import io.meshd.daemon.tasks.runtime.TaskStatus;
-import io.meshd.dataplane.sys.thread.Supervisor;
+import io.meshd.dataplane.sys.thread.Backoff;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,8 +19,7 @@ import java.util.Map;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reports the tasks' status to the leader: the newest status of each task, in batches, repeated
@@ -32,8 +32,6 @@ import org.slf4j.LoggerFactory;
  * nodes learn from gossip that a task runs.
  */
 public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(TaskReports.class);
-  private static final long RETRY_MILLIS = 1000;
 
   /** How long a step before RUNNING waits for the next one. */
   private static final Duration STEP = Duration.ofMillis(250);
@@ -61,7 +59,9 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
   private final Sink sink;
   private final Duration step;
   private final Duration tick;
-  private final Thread thread;
+  private final ControlLoop loop =
+      new ControlLoop("task-reports", "report task status to the leader", this::send)
+          .retryWith(Backoff.everySecond());
 
   // Guarded by this.
   private final SequencedMap<String, TaskRecord.Status> waiting = new LinkedHashMap<>();
@@ -79,7 +79,7 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
     this.sink = sink;
     this.step = step;
     this.tick = tick;
-    this.thread = Thread.ofVirtual().name("task-reports").start(Supervisor.restarting(this::run));
+    loop.start();
   }
 
   @Override
@@ -92,7 +92,7 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
         starting.remove(taskId);
       }
       waiting.put(taskId, stateOf(status));
-      notifyAll();
+      wake();
       tell = changed;
     }
     if (status.phase() != TaskStatus.Phase.PREPARING) {
@@ -108,7 +108,7 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
   /** Reports a status again, unless a report of the task is waiting. */
   synchronized void repeat(String taskId, TaskStatus status) {
     if (waiting.putIfAbsent(taskId, stateOf(status)) == null) {
-      notifyAll();
+      wake();
     }
   }
 
@@ -166,35 +166,47 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
         null, port.protocol(), port.target(), port.published(), "host", port.hostIp(), null);
   }
 
-  private void run() {
-    try {
-      for (; ; ) {
-        List<Command.Report> batch = take();
-        try {
-          sink.report(batch);
-          failing(false);
-        } catch (IOException | RuntimeException e) {
-          if (failing(true)) {
-            LOG.warn("cannot report task status to the leader, will retry: {}", e.toString());
-          }
-          putBack(batch).run();
-          Thread.sleep(RETRY_MILLIS);
-        }
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // closed
+  private synchronized void wake() {
+    if (anyUrgent()) {
+      loop.wakeUrgently();
+    } else if (!waiting.isEmpty()) {
+      loop.wake();
     }
   }
 
-  private synchronized List<Command.Report> take() throws InterruptedException {
-    while (waiting.isEmpty()) {
-      wait();
+  private void send() throws IOException, InterruptedException {
+    Duration delay = delay();
+    if (delay == null) {
+      return;
     }
-    long pause = starting.size() < MANY ? step.toNanos() : untilTick().toNanos();
-    long until = System.nanoTime() + pause;
-    for (long left = pause; left > 0 && !anyUrgent(); left = until - System.nanoTime()) {
-      TimeUnit.NANOSECONDS.timedWait(this, left);
+    loop.pause(delay);
+    List<Command.Report> batch = take();
+    if (batch.isEmpty()) {
+      return;
     }
+    try {
+      sink.report(batch);
+    } catch (IOException | RuntimeException e) {
+      failing(true);
+      putBack(batch).run();
+      throw e;
+    }
+    failing(false);
+    wake();
+  }
+
+  /** How long the waiting reports wait for others; null if there are none. */
+  private synchronized @Nullable Duration delay() {
+    if (waiting.isEmpty()) {
+      return null;
+    }
+    if (anyUrgent()) {
+      return Duration.ZERO;
+    }
+    return starting.size() < MANY ? step : untilTick();
+  }
+
+  private synchronized List<Command.Report> take() {
     List<Command.Report> batch = new ArrayList<>();
     long bytes = 0;
     while (!waiting.isEmpty() && bytes < BATCH_BYTES) {
@@ -202,7 +214,7 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
       batch.add(new Command.Report(next.getKey(), next.getValue()));
       bytes += Json.bytes(batch.getLast()).length;
     }
-    sending = true;
+    sending = !batch.isEmpty();
     return batch;
   }
 
@@ -222,15 +234,12 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
     return false;
   }
 
-  /** Returns whether the value changed. */
-  private synchronized boolean failing(boolean now) {
+  private synchronized void failing(boolean now) {
     sending = false;
-    boolean news = failing != now;
-    if (news) {
+    if (failing != now) {
       failing = now;
       failingSince = System.nanoTime();
     }
-    return news;
   }
 
   /**
@@ -245,6 +254,6 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
 
   @Override
   public void close() {
-    thread.interrupt();
+    loop.close();
   }
 }

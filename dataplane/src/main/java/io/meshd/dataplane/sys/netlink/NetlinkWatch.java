@@ -6,7 +6,7 @@ import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
-import io.meshd.dataplane.sys.thread.Supervisor;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -45,10 +45,11 @@ public final class NetlinkWatch implements AutoCloseable {
       Errno.check(Libc.bind(socket, address, (int) address.byteSize()), what);
       NetlinkWatch watch =
           new NetlinkWatch(socket, Errno.check(Libc.eventfd(0, Libc.O_CLOEXEC), what));
-      Thread.ofPlatform()
-          .daemon()
-          .name("meshd-netlink")
-          .start(Supervisor.restarting(() -> watch.run(listener)));
+      new ControlLoop("meshd-netlink", "follow netlink notifications", () -> watch.run(listener))
+          .untilSuccess()
+          .neverStuck()
+          .onPlatformThread()
+          .start();
       return watch;
     } catch (IOException e) {
       Libc.close(socket);

@@ -5,8 +5,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.CountDownLatch;
-import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -17,7 +15,7 @@ import org.slf4j.LoggerFactory;
  * much.
  *
  * <p>A check must not wait for the network or for the Docker Engine, because all other checks would
- * wait too. What may wait belongs on a thread of its own, which {@link #awaitTrue} holds until
+ * wait too. What may wait belongs in a loop of its own, which {@link ControlLoop#when} holds until
  * there is something to do.
  */
 public final class PeriodicCheck implements AutoCloseable {
@@ -25,8 +23,15 @@ public final class PeriodicCheck implements AutoCloseable {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
   private static final List<PeriodicCheck> ALL = new CopyOnWriteArrayList<>();
 
+  /** Used on the thread only. */
+  private static boolean inOwnNamespace;
+
   static {
-    Thread.ofPlatform().daemon().name("periodic-checks").start(PeriodicCheck::runAll);
+    new ControlLoop("periodic-checks", "run its periodic checks", PeriodicCheck::runAll)
+        .every(INTERVAL)
+        .stuckAfter(Duration.ofSeconds(30))
+        .onPlatformThread()
+        .start();
   }
 
   private final Runnable check;
@@ -52,24 +57,16 @@ public final class PeriodicCheck implements AutoCloseable {
     return started;
   }
 
-  /**
-   * Waits until a condition holds, which is checked every second. The condition may use what
-   * belongs to the calling thread. After an interrupt it may be checked once more.
-   */
-  public static void awaitTrue(BooleanSupplier condition) throws InterruptedException {
-    CountDownLatch met = new CountDownLatch(1);
-    Runnable check =
-        () -> {
-          if (met.getCount() > 0 && condition.getAsBoolean()) {
-            met.countDown();
-          }
-        };
-    try (PeriodicCheck _ = start(check)) {
-      met.await();
+  private static void runAll() {
+    if (!inOwnNamespace) {
+      inOwnNamespace = true;
+      enterOwnNamespace();
+      return; // the first checks are for the first tick
     }
+    ALL.forEach(PeriodicCheck::run);
   }
 
-  private static void runAll() {
+  private static void enterOwnNamespace() {
     try {
       Netns.enterOwn();
     } catch (IOException e) {
@@ -78,14 +75,6 @@ public final class PeriodicCheck implements AutoCloseable {
           "periodic checks cannot enter meshd's network namespace and stay in the inherited"
               + " one: {}",
           e.getMessage());
-    }
-    while (true) {
-      try {
-        AlignedSleep.await(INTERVAL);
-      } catch (InterruptedException e) {
-        LOG.debug("a periodic check interrupted its own thread", e);
-      }
-      ALL.forEach(PeriodicCheck::run);
     }
   }
 

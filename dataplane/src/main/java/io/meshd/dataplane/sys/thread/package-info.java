@@ -1,6 +1,6 @@
 /**
- * How threads run: their CPUs and priorities, periodic checks, and the supervision that restarts a
- * failed loop. Knows nothing of their work.
+ * How threads run: their CPUs and priorities, periodic checks, and the loops of background jobs.
+ * Knows nothing of their work.
  */
 @NullMarked
 package io.meshd.dataplane.sys.thread;

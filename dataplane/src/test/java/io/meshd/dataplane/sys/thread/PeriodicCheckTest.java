@@ -44,11 +44,4 @@ class PeriodicCheckTest {
       later.forEach(PeriodicCheck::close);
     }
   }
-
-  @Test
-  void conditionIsCheckedUntilItHolds() throws InterruptedException {
-    AtomicInteger checks = new AtomicInteger();
-    PeriodicCheck.awaitTrue(() -> checks.incrementAndGet() == 2);
-    assertEquals(2, checks.get());
-  }
 }
