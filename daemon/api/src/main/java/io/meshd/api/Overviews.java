@@ -127,6 +127,7 @@ public final class Overviews {
    * @param refusedBy hostnames of nodes where another program holds the port
    * @param heldBy hostnames of the nodes that hold the port's floating address; null for other
    *     ports, and while that is unknown
+   * @param problems of the nodes that have bound the port; null if there is none
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Port(
@@ -135,7 +136,12 @@ public final class Overviews {
       @JsonProperty("Mode") String mode,
       @JsonProperty("Load") Load load,
       @JsonProperty("RefusedBy") List<String> refusedBy,
-      @JsonProperty("HeldBy") @Nullable List<String> heldBy) {}
+      @JsonProperty("HeldBy") @Nullable List<String> heldBy,
+      @JsonProperty("Problems") @Nullable List<PortFault> problems) {}
+
+  /** Why connections to a port reach no task, and the hostnames of the nodes that say so. */
+  public record PortFault(
+      @JsonProperty("Text") String text, @JsonProperty("Nodes") List<String> nodes) {}
 
   /**
    * A task of the service, or an endpoint attached to it.
@@ -242,11 +248,17 @@ public final class Overviews {
       @JsonProperty("RoundTripMicros") @Nullable Long roundTripMicros,
       @JsonProperty("Loss") @Nullable Double loss) {}
 
-  /** {@code bound}: false when another program holds the port. */
+  /**
+   * @param bound false when another program holds the port
+   * @param problem why a bound port with backends reaches no task; null if it does, and up to
+   *     version 0.4
+   */
+  @JsonInclude(JsonInclude.Include.NON_NULL)
   public record PortReading(
       @JsonProperty("Port") String port,
       @JsonProperty("Bound") boolean bound,
-      @JsonProperty("Load") Load load) {}
+      @JsonProperty("Load") Load load,
+      @JsonProperty("Problem") @Nullable String problem) {}
 
   /**
    * @param id of a task or endpoint

@@ -139,8 +139,7 @@ final class NodeApi implements AutoCloseable {
   void prepare() {
     addRoutes(server.routes());
     metrics.addToSocket(server.routes());
-    HealthRoutes health =
-        new HealthRoutes(() -> node.forwarding().map(NodeForwarding::served).orElse(null));
+    HealthRoutes health = new HealthRoutes(() -> node.forwarding().flatMap(NodeForwarding::served));
     plainServers.open(config.healthAddr(), health::addTo);
   }
 

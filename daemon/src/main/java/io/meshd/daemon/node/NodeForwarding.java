@@ -13,6 +13,7 @@ import io.meshd.daemon.host.socket.SocketKeeper;
 import io.meshd.daemon.host.systemd.Watchdog;
 import io.meshd.daemon.network.dns.NodeNames;
 import io.meshd.daemon.network.floating.FloatingAddresses;
+import io.meshd.daemon.network.forwarding.CutOffTasks;
 import io.meshd.daemon.network.forwarding.ForwardingCompiler;
 import io.meshd.daemon.network.forwarding.ForwardingLoop;
 import io.meshd.daemon.network.forwarding.OwnAssignments;
@@ -20,7 +21,6 @@ import io.meshd.daemon.network.forwarding.OwnPresences;
 import io.meshd.daemon.network.forwarding.StoredView;
 import io.meshd.daemon.network.forwarding.TaskFacts;
 import io.meshd.daemon.network.forwarding.ViewFile;
-import io.meshd.daemon.network.ingress.BindError;
 import io.meshd.daemon.network.ingress.Ingress;
 import io.meshd.daemon.network.ingress.PortStatus;
 import io.meshd.daemon.network.peers.PeerView;
@@ -46,6 +46,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -92,6 +93,7 @@ final class NodeForwarding implements AutoCloseable {
   private final OwnPresences presences;
   private final FloatingAddresses floating;
   private volatile @Nullable PeerView view;
+  private volatile @Nullable ClusterState whole;
   private volatile StateListener tasks = _ -> {};
   private volatile boolean successorFollows;
 
@@ -151,6 +153,8 @@ final class NodeForwarding implements AutoCloseable {
       ingress.reportPortsTo(firewall::filter);
       peers = opened.add(openPeers(config, identity, this::onView));
       loop = opened.add(new ForwardingLoop(nodeId, plumbing, dataplane, ingress, this::onTables));
+      ingress.judgePathsBy(
+          () -> CutOffTasks.in(loop.served().get(), dataplane.watchPaths(DEAD_PROBES)));
       assignments = opened.add(new OwnAssignments(nodeId, loop::repeat));
       presences = new OwnPresences(nodeId, assignments);
       floating =
@@ -224,6 +228,7 @@ final class NodeForwarding implements AutoCloseable {
 
   private void onView(PeerView next) {
     view = next;
+    whole = peers.wholeState();
     names.onState(next.live());
     loop.onState(next.live());
     floating.onState(next.live());
@@ -283,23 +288,13 @@ final class NodeForwarding implements AutoCloseable {
     return peers;
   }
 
-  /** The state that this node has applied, or null before the first pass. */
-  HealthRoutes.@Nullable Served served() {
+  /** What this node has applied; empty before the first pass. Waits for nothing. */
+  Optional<HealthRoutes.Served> served() {
     ClusterState state = loop.served().get();
-    ClusterState whole = peers.wholeState();
-    if (state == null || whole == null) {
-      return null;
-    }
-    Map<String, List<String>> unanswered = new TreeMap<>();
-    for (BindError error : ingress.bindErrors()) {
-      if (!error.clients().mainAnswers()) {
-        unanswered
-            .computeIfAbsent(error.serviceName(), name -> new ArrayList<>())
-            .add(error.message());
-      }
-    }
-    return new HealthRoutes.Served(
-        state, whole, nodeId, unanswered, dataplane.watchPaths(DEAD_PROBES));
+    ClusterState all = whole;
+    return state == null || all == null
+        ? Optional.empty()
+        : Optional.of(new HealthRoutes.Served(state, all, nodeId, ingress));
   }
 
   /** Threads that the watchdog checks. */

@@ -18,8 +18,6 @@ public record Candidate(
     boolean local,
     long readySinceMillis) {
 
-  private static final double FIRST_SHARE = 0.1;
-
   boolean takesFlows() {
     return !draining && weight > 0;
   }
@@ -29,12 +27,8 @@ public record Candidate(
     return 1L << number;
   }
 
-  /** The weight that slow start allows now: from a tenth, growing linearly. */
+  /** The weight that slow start allows now. */
   double weightAt(long nowMillis, long slowStartMillis) {
-    long age = nowMillis - readySinceMillis;
-    if (age >= slowStartMillis || age < -slowStartMillis) {
-      return weight; // also if two nodes' clocks differ too much for slow start
-    }
-    return weight * Math.max(FIRST_SHARE, (double) age / slowStartMillis);
+    return weight * SlowStart.share(nowMillis - readySinceMillis, slowStartMillis);
   }
 }

@@ -1,44 +1,39 @@
 package io.meshd.dataplane.lb;
 
 /**
- * Back-off for one port of a backend that refuses connections. New flows avoid it for 1 s after the
- * first failure, and twice as long after each further one, up to 30 s. A successful connection
- * resets it. Failures during the back-off, of connections begun before, do not count. Thread-safe.
+ * Back-off for one port of a backend that fails, behind a virtual IP or a published port. New
+ * connections avoid it for 1 s after the first failure, and twice as long after each further one,
+ * up to 8 s. A successful connection resets it. Failures during the back-off, of connections begun
+ * before, do not add up. Times are of a monotonic clock. Thread-safe.
  */
-final class Ejection {
+public final class Ejection {
   private static final long FIRST_MILLIS = 1000;
-  private static final long LONGEST_MILLIS = 30_000;
+  private static final int DOUBLINGS = 3;
 
-  /** Protocol and port, as in {@link Ejections#port}. */
-  final int port;
+  /** Longer than an ejection, so that the attempt after each renews it. */
+  private static final long MEMORY_MILLIS = 10_000;
 
   private volatile int failures;
   private volatile long untilMillis;
-
-  Ejection(int port) {
-    this.port = port;
-  }
-
-  static long backOffMillis(int failures) {
-    return Math.min(LONGEST_MILLIS, FIRST_MILLIS << Math.min(failures - 1, 10));
-  }
+  private volatile long lastFailureMillis;
 
   /**
    * Records a failed connection.
    *
-   * @return whether the port is ejected from now on
+   * @return whether the port is ejected from now on, and was not before
    */
-  synchronized boolean failed(long nowMillis) {
+  public synchronized boolean failed(long nowMillis) {
+    lastFailureMillis = nowMillis;
     if (isEjected(nowMillis)) {
       return false;
     }
+    untilMillis = nowMillis + (FIRST_MILLIS << Math.min(failures, DOUBLINGS));
     failures = failures + 1;
-    untilMillis = nowMillis + backOffMillis(failures);
     return true;
   }
 
   /** Records a successful connection. */
-  void connected() {
+  public void connected() {
     if (failures != 0) {
       reset();
     }
@@ -53,7 +48,12 @@ final class Ejection {
     return untilMillis;
   }
 
-  boolean isEjected(long nowMillis) {
+  public boolean isEjected(long nowMillis) {
     return failures != 0 && nowMillis < untilMillis;
+  }
+
+  /** Whether all connections have failed for 7 s or more, the last one within the last 10 s. */
+  public boolean keepsFailing(long nowMillis) {
+    return failures > DOUBLINGS && nowMillis - lastFailureMillis < MEMORY_MILLIS;
   }
 }

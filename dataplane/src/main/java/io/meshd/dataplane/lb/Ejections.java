@@ -8,12 +8,15 @@ package io.meshd.dataplane.lb;
 final class Ejections {
   static final int MOST = 16;
 
-  private static final Ejection[] NONE = {};
+  private static final Entry[] NONE = {};
 
-  private volatile Ejection[] all = NONE;
+  private volatile Entry[] all = NONE;
+
+  /** {@code port}: by {@link #port}. */
+  private record Entry(int port, Ejection ejection) {}
 
   /**
-   * Combines protocol and port to the key of {@link Ejection#port}.
+   * Combines protocol and port to one key.
    *
    * @param protocol protocol number as in flows, which differs between IPv4 and IPv6
    */
@@ -22,9 +25,9 @@ final class Ejections {
   }
 
   boolean isEjected(int port, long nowMillis) {
-    for (Ejection ejection : all) {
-      if (ejection.port == port) {
-        return ejection.isEjected(nowMillis);
+    for (Entry entry : all) {
+      if (entry.port == port) {
+        return entry.ejection.isEjected(nowMillis);
       }
     }
     return false;
@@ -32,8 +35,8 @@ final class Ejections {
 
   /** Whether any port is ejected. */
   boolean isAnyEjected(long nowMillis) {
-    for (Ejection ejection : all) {
-      if (ejection.isEjected(nowMillis)) {
+    for (Entry entry : all) {
+      if (entry.ejection.isEjected(nowMillis)) {
         return true;
       }
     }
@@ -46,26 +49,26 @@ final class Ejections {
    * @return whether the port is ejected from now on
    */
   synchronized boolean failed(int port, long nowMillis) {
-    Ejection[] now = all;
-    for (Ejection ejection : now) {
-      if (ejection.port == port) {
-        return ejection.failed(nowMillis);
+    Entry[] now = all;
+    for (Entry entry : now) {
+      if (entry.port == port) {
+        return entry.ejection.failed(nowMillis);
       }
     }
-    Ejection added = new Ejection(port);
-    boolean out = added.failed(nowMillis);
+    Entry added = new Entry(port, new Ejection());
+    boolean out = added.ejection.failed(nowMillis);
     int place = now.length < MOST ? now.length : firstToEnd(now);
-    Ejection[] next = new Ejection[Math.min(MOST, now.length + 1)];
+    Entry[] next = new Entry[Math.min(MOST, now.length + 1)];
     System.arraycopy(now, 0, next, 0, now.length);
     next[place] = added;
     all = next;
     return out;
   }
 
-  private static int firstToEnd(Ejection[] ejections) {
+  private static int firstToEnd(Entry[] ejections) {
     int first = 0;
     for (int i = 1; i < ejections.length; i++) {
-      if (ejections[i].untilMillis() - ejections[first].untilMillis() < 0) {
+      if (ejections[i].ejection.untilMillis() - ejections[first].ejection.untilMillis() < 0) {
         first = i;
       }
     }
@@ -74,9 +77,9 @@ final class Ejections {
 
   /** Records a successful connection to a port. */
   void connected(int port) {
-    for (Ejection ejection : all) {
-      if (ejection.port == port) {
-        ejection.connected();
+    for (Entry entry : all) {
+      if (entry.port == port) {
+        entry.ejection.connected();
       }
     }
   }

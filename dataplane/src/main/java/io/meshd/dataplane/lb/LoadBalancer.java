@@ -49,9 +49,6 @@ public final class LoadBalancer implements AutoCloseable {
     CONFLICT
   }
 
-  /** A Maglev table; the weak reference frees it with the last service that uses it. */
-  private record Cached(List<MaglevTable.Member> members, WeakReference<MaglevTable> table) {}
-
   private final FlowTable flows;
   private final LongSupplier nanos;
   private final boolean trial;
@@ -65,7 +62,6 @@ public final class LoadBalancer implements AutoCloseable {
   private final Consumer<BalancedFlow> onEvicted = this::evicted;
   private final BalancedFlow swept = new BalancedFlow();
   private final BalancedFlow evicting = new BalancedFlow();
-  private final Map<String, Cached> maglevs = new HashMap<>();
 
   /** Waits by network and service. The weak reference frees one with the service's last table. */
   private final Map<String, WeakReference<SuccessorWait>> waits = new HashMap<>();
@@ -243,7 +239,6 @@ public final class LoadBalancer implements AutoCloseable {
   /** Starts a new spec; {@link #service} and {@link #keep} follow on the same thread. */
   public void beginSpec() {
     backends.beginSpec();
-    maglevs.values().removeIf(cached -> cached.table().refersTo(null));
     waits.values().removeIf(wait -> wait.refersTo(null));
   }
 
@@ -275,8 +270,8 @@ public final class LoadBalancer implements AutoCloseable {
     MaglevTable everywhere = null;
     MaglevTable here = null;
     if (spec.balancing().choice() == Choice.CLIENT_ADDRESS) {
-      everywhere = maglev(key, candidates, false);
-      here = spec.balancing().preferLocal() ? maglev(key + "/local", candidates, true) : null;
+      everywhere = maglev(candidates, false);
+      here = spec.balancing().preferLocal() ? maglev(candidates, true) : null;
     }
     SuccessorWait wait = successorWait(key);
     wait.use(candidates.stream().anyMatch(Candidate::takesFlows), monotonicMillis());
@@ -299,8 +294,7 @@ public final class LoadBalancer implements AutoCloseable {
     backends.keep(service.candidates());
   }
 
-  /** Reuses the last Maglev table if its members are the same: few specs change a service. */
-  private MaglevTable maglev(String key, List<Candidate> candidates, boolean onlyLocal) {
+  private static MaglevTable maglev(List<Candidate> candidates, boolean onlyLocal) {
     List<MaglevTable.Member> members =
         candidates.stream()
             .map(
@@ -309,14 +303,7 @@ public final class LoadBalancer implements AutoCloseable {
                   return new MaglevTable.Member(c.load().id, takes ? c.weight() : 0);
                 })
             .toList();
-    Cached cached = maglevs.get(key);
-    MaglevTable table =
-        cached != null && cached.members().equals(members) ? cached.table().get() : null;
-    if (table == null) {
-      table = new MaglevTable(members);
-      maglevs.put(key, new Cached(members, new WeakReference<>(table)));
-    }
-    return table;
+    return MaglevTable.of(members);
   }
 
   /** Assigns a backend to a new flow and inserts the flow into the table. */

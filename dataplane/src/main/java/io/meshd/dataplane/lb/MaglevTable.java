@@ -1,9 +1,12 @@
 package io.meshd.dataplane.lb;
 
+import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.WeakHashMap;
 
 /**
  * Maglev hashing (Eisenbud and others, NSDI 2016, section 3.4). Nodes with the same members build
@@ -21,6 +24,13 @@ public final class MaglevTable {
 
   private static final char EMPTY = '\uffff';
 
+  /** Places that are tried for a client whose backend fails, by {@link #rehash}. */
+  public static final int MOST_LOOKUPS = 32;
+
+  /** The tables that are in use; each keeps its own key alive. Guarded by the class. */
+  private static final Map<List<Member>, WeakReference<MaglevTable>> IN_USE = new WeakHashMap<>();
+
+  private final List<Member> members;
   private final char[] places = new char[SIZE];
 
   /**
@@ -48,11 +58,24 @@ public final class MaglevTable {
   }
 
   /**
-   * Builds the table.
+   * The table of these members. It takes 256 KiB and some milliseconds to build, so all ports and
+   * virtual IPs with the same members share one.
    *
    * @param members at most 65,535
    */
-  public MaglevTable(List<Member> members) {
+  public static synchronized MaglevTable of(List<Member> members) {
+    WeakReference<MaglevTable> known = IN_USE.get(members);
+    MaglevTable table = known == null ? null : known.get();
+    if (table == null) {
+      table = new MaglevTable(members);
+      IN_USE.remove(members); // or the map would keep the old key
+      IN_USE.put(table.members, new WeakReference<>(table));
+    }
+    return table;
+  }
+
+  private MaglevTable(List<Member> members) {
+    this.members = new ArrayList<>(members); // never a list that others keep alive
     if (members.size() > EMPTY) {
       throw new IllegalArgumentException("too many members: " + members.size());
     }
@@ -107,6 +130,11 @@ public final class MaglevTable {
   /** The hash of a client's IPv4 address, the same on every node. */
   public static long hash(int address) {
     return mix(address & 0xffffffffL);
+  }
+
+  /** The hash of a client's next place, the same on every node. */
+  public static long rehash(long hash) {
+    return hash((int) (hash >>> 32));
   }
 
   /** Hashes an ID with FNV-1a and mixes the result. */

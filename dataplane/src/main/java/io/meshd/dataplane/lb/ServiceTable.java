@@ -14,7 +14,6 @@ import org.jspecify.annotations.Nullable;
  * A new backend's share grows by slow start. Immutable except for the backends' loads.
  */
 public final class ServiceTable {
-  private static final int REHASHES = 32;
 
   /** Attempts to draw a backend that may serve, before all backends are compared. */
   private static final int DRAWS = 16;
@@ -233,7 +232,7 @@ public final class ServiceTable {
       return null;
     }
     long hash = MaglevTable.hash(client);
-    for (int i = 0; i < REHASHES; i++) {
+    for (int i = 0; i < MaglevTable.MOST_LOOKUPS; i++) {
       int index = table.lookup(hash);
       if (index < 0) {
         return null;
@@ -241,7 +240,7 @@ public final class ServiceTable {
       if (mayServe(candidates[index], onlyHealthy, port, tried, nowMonotonic)) {
         return candidates[index];
       }
-      hash = MaglevTable.hash((int) (hash >>> 32));
+      hash = MaglevTable.rehash(hash);
     }
     for (Candidate candidate : candidates) {
       if ((table == everywhere || candidate.local())

@@ -107,7 +107,7 @@ public final class PathProber {
   private volatile Runnable offloadsChanged = () -> {};
   private int answers;
   private long answersSince;
-  private long watchedUntil = System.nanoTime();
+  private volatile long watchedUntil = System.nanoTime();
 
   /** Sends an {@link OffloadProbe} by the eBPF fast path. */
   @FunctionalInterface
@@ -317,8 +317,11 @@ public final class PathProber {
     send(path.vtep, PathProbe.QUESTION, qualityProbeSize, nonce, PathProbe.LENGTH);
   }
 
-  /** Returns the VTEPs whose last probes were lost, and probes all paths often for a while. */
-  public synchronized Set<IpAddress> watch(long now, int probes) {
+  /**
+   * Returns the VTEPs whose last probes were lost, and probes all paths often for a while. Takes no
+   * lock.
+   */
+  public Set<IpAddress> watch(long now, int probes) {
     watchedUntil = now + WATCH_TIME;
     return Arrays.stream(paths)
         .filter(path -> path.meter.isSilent(probes))

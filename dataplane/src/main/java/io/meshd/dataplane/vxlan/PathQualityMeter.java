@@ -32,7 +32,7 @@ public final class PathQualityMeter {
 
   private int counted;
   private int early;
-  private int unanswered;
+  private volatile int unanswered;
   private boolean waiting;
   private long nonce;
   private long sent;
@@ -70,7 +70,8 @@ public final class PathQualityMeter {
     } else if (waiting && ++early == MAX_EARLY) {
       quality = new PathQuality(null, 1.0);
     }
-    unanswered += waiting ? 1 : 0;
+    int before = unanswered; // only one thread writes it
+    unanswered = waiting ? before + 1 : before;
     waiting = true;
     nonce = probe;
     sent = now;

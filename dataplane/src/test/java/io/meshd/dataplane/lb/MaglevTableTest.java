@@ -16,7 +16,7 @@ class MaglevTableTest {
   @Test
   void everyMemberGetsItsShare() {
     int[] counts = new int[4];
-    MaglevTable table = new MaglevTable(members(100, 100, 50, 0));
+    MaglevTable table = MaglevTable.of(members(100, 100, 50, 0));
     for (int client = 0; client < CLIENTS; client++) {
       counts[table.lookup(MaglevTable.hash(0x0a000000 + client))]++;
     }
@@ -35,11 +35,11 @@ class MaglevTableTest {
   }
 
   private static void assertFewMove(List<MaglevTable.Member> all) {
-    MaglevTable before = new MaglevTable(all);
+    MaglevTable before = MaglevTable.of(all);
     for (int gone = 0; gone < all.size(); gone++) {
       List<MaglevTable.Member> rest = new ArrayList<>(all);
       rest.set(gone, new MaglevTable.Member(all.get(gone).id(), 0));
-      MaglevTable after = new MaglevTable(rest);
+      MaglevTable after = MaglevTable.of(rest);
       int others = 0;
       int moved = 0;
       for (int client = 0; client < CLIENTS; client++) {
@@ -57,10 +57,10 @@ class MaglevTableTest {
   @Test
   void tableDoesNotDependOnMemberOrder() {
     List<MaglevTable.Member> members = members(100, 7, 100, 60, 1000);
-    MaglevTable one = new MaglevTable(members);
+    MaglevTable one = MaglevTable.of(members);
     List<MaglevTable.Member> shuffled = new ArrayList<>(members);
     Collections.shuffle(shuffled, new Random(1));
-    MaglevTable other = new MaglevTable(shuffled);
+    MaglevTable other = MaglevTable.of(shuffled);
     for (int client = 0; client < CLIENTS; client++) {
       long hash = MaglevTable.hash(client);
       assertEquals(members.get(one.lookup(hash)), shuffled.get(other.lookup(hash)));
@@ -69,8 +69,8 @@ class MaglevTableTest {
 
   @Test
   void emptyTableFindsNoMember() {
-    assertEquals(-1, new MaglevTable(List.of()).lookup(5));
-    assertEquals(-1, new MaglevTable(members(0)).lookup(-5));
+    assertEquals(-1, MaglevTable.of(List.of()).lookup(5));
+    assertEquals(-1, MaglevTable.of(members(0)).lookup(-5));
   }
 
   private static List<MaglevTable.Member> members(int... weights) {

@@ -62,7 +62,7 @@ class ServiceTableTest {
       balancer.beginSpec();
       balancer.service(
           1,
-          new VirtualService("s" + i, "s" + i, VIP, byClient, List.of(one(1), one(2)), false),
+          new VirtualService("s" + i, "s" + i, VIP, byClient, List.of(one(1), one(2 + i)), false),
           ip -> true,
           ip -> false);
     }
@@ -110,7 +110,7 @@ class ServiceTableTest {
   @Test
   void refusingBackendsAreEjectedWithBackOffButNeverAll() {
     ServiceTable service = service(Balancing.DEFAULT, one(1), one(2));
-    for (int backOff : new int[] {1000, 2000, 4000, 8000, 16_000, 30_000, 30_000}) {
+    for (int backOff : new int[] {1000, 2000, 4000, 8000, 8000}) {
       fail(service, 1);
       assertEquals(Map.of(2, 50), open(service, 50));
       millis += backOff - 1;

@@ -53,12 +53,12 @@ public final class BalancingBench {
     for (int i = 0; i < BACKENDS; i++) {
       all.add(new MaglevTable.Member("task" + i, 100));
     }
-    MaglevTable before = new MaglevTable(all);
+    MaglevTable before = MaglevTable.of(all);
     double worst = 0;
     for (int removed = 0; removed < BACKENDS; removed++) {
       List<MaglevTable.Member> rest = new ArrayList<>(all);
       rest.set(removed, new MaglevTable.Member("task" + removed, 0));
-      MaglevTable after = new MaglevTable(rest);
+      MaglevTable after = MaglevTable.of(rest);
       int others = 0;
       int moved = 0;
       for (int client = 0; client < FLOWS; client++) {

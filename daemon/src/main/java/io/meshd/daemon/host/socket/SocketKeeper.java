@@ -261,6 +261,11 @@ public final class SocketKeeper implements DescriptorKeeper {
     return OptionalInt.of(socket);
   }
 
+  /** Whether {@link #take} would return a socket. */
+  public synchronized boolean inherits(String name) {
+    return inherited.containsKey(name);
+  }
+
   /** Opens a new descriptor. */
   @FunctionalInterface
   public interface Opener {

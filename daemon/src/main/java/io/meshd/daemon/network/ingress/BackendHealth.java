@@ -1,6 +1,8 @@
 package io.meshd.daemon.network.ingress;
 
 import io.meshd.daemon.network.ingress.IngressPort.Backend;
+import io.meshd.dataplane.lb.Ejection;
+import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.socket.SocketAddress;
 import java.net.Inet6Address;
 import java.net.InetAddress;
@@ -12,34 +14,26 @@ import org.jspecify.annotations.Nullable;
 /**
  * The balancer's view of one backend: open connections and recent failures.
  *
- * <p>A failed backend is ejected while another one can take the connection: for 0.5 s after the
- * first failure, doubling to 8 s. A success ends this at once. Failures while the backend is
- * ejected, from connections that began earlier, do not add up. The last backend left is always
- * tried.
+ * <p>A failed backend is {@linkplain Ejection ejected} while another one can take the connection.
+ * The last backend left is always tried.
  */
 final class BackendHealth {
-  private static final long FIRST_EJECTION_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-  private static final int MAX_DOUBLINGS = 4;
 
   private static final long IPV4_ONLY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  /** Slow start gives a backend that has just become ready this part of its full share. */
-  private static final double INITIAL_SHARE = 0.1;
-
   private final SocketAddress address;
   private final @Nullable SocketAddress ipv6;
-  private final long knownSinceNanos;
   private final AtomicInteger openConnections = new AtomicInteger();
   private final LongAdder begun = new LongAdder();
   private final LongAdder failed = new LongAdder();
   private final ByteCounter traffic = new ByteCounter();
   private volatile Backend backend;
-  private volatile int failuresInRow;
-  private volatile long ejectedUntilNanos;
+  private final Ejection ejection = new Ejection();
+  private volatile int lastErrno;
   private volatile long ipv4OnlyUntilNanos = System.nanoTime();
   private volatile boolean hasAcceptedIpv6;
 
-  BackendHealth(Backend backend, long nowNanos) {
+  BackendHealth(Backend backend) {
     this.backend = backend;
     this.address = new SocketAddress(InetAddress.ofLiteral(backend.address()), backend.port());
     String ipv6Address = backend.ipv6();
@@ -47,7 +41,6 @@ final class BackendHealth {
         ipv6Address == null
             ? null
             : new SocketAddress(InetAddress.ofLiteral(ipv6Address), backend.port());
-    this.knownSinceNanos = nowNanos;
   }
 
   /** Fields that identify a backend; weight and locality may change. */
@@ -122,46 +115,40 @@ final class BackendHealth {
   }
 
   void answered() {
-    if (failuresInRow != 0) {
-      reset();
-    }
-  }
-
-  private synchronized void reset() {
-    failuresInRow = 0;
+    ejection.connected();
   }
 
   /**
-   * Counts a failure.
+   * Counts an attempt that has failed.
    *
    * @return whether the backend is ejected from now on, and was not before
    */
-  synchronized boolean failed(long nowNanos) {
+  boolean failed(int errno, long nowNanos) {
     failed.increment();
-    if (ejected(nowNanos)) {
-      return false;
-    }
-    int failures = failuresInRow;
-    ejectedUntilNanos = nowNanos + (FIRST_EJECTION_NANOS << Math.min(failures, MAX_DOUBLINGS));
-    failuresInRow = failures + 1;
-    return true;
+    lastErrno = errno;
+    return ejection.failed(millis(nowNanos));
+  }
+
+  /** Notes an attempt that goes on, but has had no response for long. */
+  void hangs(long nowNanos) {
+    lastErrno = Errno.ETIMEDOUT;
+    var _ = ejection.failed(millis(nowNanos));
   }
 
   boolean ejected(long nowNanos) {
-    return failuresInRow != 0 && nowNanos - ejectedUntilNanos < 0;
+    return ejection.isEjected(millis(nowNanos));
   }
 
-  /**
-   * The part of its full share that slow start gives this backend; grows linearly from 0.1 to 1.
-   * The age is what the backend's node reports or how long this node knows the backend, whichever
-   * is more, so a clock that runs fast costs at most one slow start.
-   */
-  double slowStartShare(long slowStartNanos, long nowNanos, long nowMillis) {
-    if (slowStartNanos <= 0) {
-      return 1;
-    }
-    long byClock = TimeUnit.MILLISECONDS.toNanos(nowMillis - backend.readySinceMillis());
-    long age = Math.max(byClock, nowNanos - knownSinceNanos);
-    return Math.clamp((double) age / slowStartNanos, INITIAL_SHARE, 1);
+  /** The errno with which all attempts have been failing for some seconds, or 0. */
+  int persistentError(long nowNanos) {
+    return ejection.keepsFailing(millis(nowNanos)) ? lastErrno : 0;
+  }
+
+  static boolean isRefusal(int errno) {
+    return errno == Errno.ECONNREFUSED || errno == Errno.ECONNRESET;
+  }
+
+  private static long millis(long nanos) {
+    return TimeUnit.NANOSECONDS.toMillis(nanos);
   }
 }

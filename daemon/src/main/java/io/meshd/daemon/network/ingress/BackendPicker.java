@@ -2,10 +2,12 @@ package io.meshd.daemon.network.ingress;
 
 import io.meshd.daemon.network.ingress.IngressPort.Balancing;
 import io.meshd.dataplane.lb.MaglevTable;
+import io.meshd.dataplane.lb.SlowStart;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -25,9 +27,6 @@ final class BackendPicker {
   /** Limit for the turns of a round; weights are rounded to fit. */
   private static final int MAX_TURNS = 2048;
 
-  /** Places in the Maglev table that are tried for a client before load decides. */
-  private static final int MAX_LOOKUPS = 16;
-
   private final List<BackendHealth> backends;
   private final int[] weights;
   private final Balancing balancing;
@@ -41,8 +40,8 @@ final class BackendPicker {
     weights = backends.stream().mapToInt(load -> load.backend().weight()).toArray();
     turns = dealTurns(weights);
     table =
-        balancing.byClientAddress()
-            ? new MaglevTable(
+        balancing.byClientAddress() && !backends.isEmpty()
+            ? MaglevTable.of(
                 backends.stream()
                     .map(BackendHealth::backend)
                     .map(backend -> new MaglevTable.Member(backend.taskId(), backend.weight()))
@@ -78,16 +77,17 @@ final class BackendPicker {
       return null;
     }
     if (table != null) {
-      for (int i = 0; i < MAX_LOOKUPS; i++) {
-        // The golden ratio spreads a client's places over the table.
-        BackendHealth backend = backends.get(table.lookup(client + i * 0x9e3779b97f4a7c15L));
+      long hash = client;
+      for (int i = 0; i < MaglevTable.MOST_LOOKUPS; i++) {
+        BackendHealth backend = backends.get(table.lookup(hash));
+        hash = MaglevTable.rehash(hash);
         if (usable(backend, tried, nowNanos)) {
           return backend;
         }
       }
       return leastLoaded(tried, nowNanos, false);
     }
-    int first = nextStarted(nowNanos);
+    int first = nextStarted();
     int other = turns[ThreadLocalRandom.current().nextInt(turns.length)];
     BackendHealth a = backends.get(first);
     BackendHealth b = backends.get(other);
@@ -96,7 +96,7 @@ final class BackendPicker {
     }
     boolean lessLoaded =
         (long) b.openConnections() * weights[first] < (long) a.openConnections() * weights[other];
-    return lessLoaded && passesSlowStart(b, nowNanos) ? b : a;
+    return lessLoaded && passesSlowStart(b) ? b : a;
   }
 
   /**
@@ -108,9 +108,9 @@ final class BackendPicker {
   }
 
   /** The next backend in turn; slow start skips some turns of a new backend. */
-  private int nextStarted(long nowNanos) {
+  private int nextStarted() {
     int index = nextTurn();
-    for (int i = 1; i < turns.length && !passesSlowStart(backends.get(index), nowNanos); i++) {
+    for (int i = 1; i < turns.length && !passesSlowStart(backends.get(index)); i++) {
       index = nextTurn();
     }
     return index;
@@ -120,12 +120,13 @@ final class BackendPicker {
     return turns[Math.floorMod(turn.getAndIncrement(), turns.length)];
   }
 
-  private boolean passesSlowStart(BackendHealth backend, long nowNanos) {
+  private boolean passesSlowStart(BackendHealth backend) {
     long slowStart = balancing.slowStartNanos();
     if (slowStart <= 0) {
       return true;
     }
-    double share = backend.slowStartShare(slowStart, nowNanos, System.currentTimeMillis());
+    long age = System.currentTimeMillis() - backend.backend().readySinceMillis();
+    double share = SlowStart.share(age, TimeUnit.NANOSECONDS.toMillis(slowStart));
     return share >= 1 || ThreadLocalRandom.current().nextDouble() < share;
   }
 

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class BackendPool {
   private final Map<BackendHealth.Key, BackendHealth> known = new HashMap<>();
-  private volatile boolean ejects = Balancing.DEFAULT.ejectOutliers();
+  private List<Backend> given = List.of();
+  private volatile Balancing balancing = Balancing.DEFAULT;
   private volatile BackendPicker all = new BackendPicker(List.of(), Balancing.DEFAULT);
 
   private final AtomicInteger version = new AtomicInteger();
@@ -27,10 +28,13 @@ final class BackendPool {
 
   /** Sets the list. A backend that stays keeps its load and history; weight 0 excludes one. */
   void replace(List<Backend> backends, Balancing balancing) {
+    if (backends.equals(given) && balancing.equals(this.balancing)) {
+      return;
+    }
+    given = backends;
     Map<BackendHealth.Key, BackendHealth> next = new HashMap<>();
     List<BackendHealth> ready = new ArrayList<>();
     List<BackendHealth> onThisNode = new ArrayList<>();
-    long now = System.nanoTime();
     for (Backend backend : backends) {
       if (backend.weight() <= 0) {
         continue;
@@ -38,7 +42,7 @@ final class BackendPool {
       BackendHealth.Key key = BackendHealth.Key.of(backend);
       BackendHealth health = known.get(key);
       if (health == null) {
-        health = new BackendHealth(backend, now);
+        health = new BackendHealth(backend);
       } else {
         health.update(backend);
       }
@@ -50,7 +54,7 @@ final class BackendPool {
     }
     known.clear();
     known.putAll(next);
-    ejects = balancing.ejectOutliers();
+    this.balancing = balancing;
     local = new BackendPicker(onThisNode, balancing);
     all = new BackendPicker(ready, balancing);
     version.incrementAndGet();
@@ -62,14 +66,19 @@ final class BackendPool {
    */
   BackendHealth healthOf(Backend backend) {
     BackendHealth health = known.get(BackendHealth.Key.of(backend));
-    return health == null ? new BackendHealth(backend, System.nanoTime()) : health;
+    return health == null ? new BackendHealth(backend) : health;
+  }
+
+  /** Whether a backend that refuses connections is avoided. */
+  boolean ejects() {
+    return balancing.ejectOutliers();
   }
 
   int size() {
     return all.size();
   }
 
-  /** Grows with each {@link #replace}. */
+  /** Grows with each change of the list. */
   int version() {
     return version.get();
   }
@@ -100,7 +109,7 @@ final class BackendPool {
 
   List<PortStatus.BackendStats> statuses() {
     long now = System.nanoTime();
-    return all.backends().stream().map(load -> load.status(ejects && load.ejected(now))).toList();
+    return all.backends().stream().map(load -> load.status(ejects() && load.ejected(now))).toList();
   }
 
   /** Backends that may be chosen. */

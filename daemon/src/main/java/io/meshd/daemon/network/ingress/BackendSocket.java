@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 record BackendSocket(int fd, int errno, @Nullable InetAddress source, @Nullable Fallback fallback) {
   enum Kind {
     TCP,
-    /** The client's first bytes are waiting, and go out with the handshake's last packet. */
+    /** The handshake's last packet waits for the first bytes, or for the reset of a probe. */
     TCP_WITH_DATA,
     UDP
   }

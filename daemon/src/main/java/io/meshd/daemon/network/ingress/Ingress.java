@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
@@ -26,6 +27,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,6 +51,9 @@ public final class Ingress implements AutoCloseable {
   /** How long connections of the last process wait for the first {@link #apply}. */
   private static final long RESUME_NANOS = TimeUnit.MINUTES.toNanos(2);
 
+  /** How long a port that is about to open waits to learn whether its tasks refuse. */
+  private static final long PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
   /** Name of a gauge among {@link #counters}: connections and sessions open now. */
   public static final String CARRIED_NOW = "ingress.carried.now";
 
@@ -65,10 +70,19 @@ public final class Ingress implements AutoCloseable {
   /** Host thread only. */
   private final Map<IngressPort.Key, PublishedPort> ports = new HashMap<>();
 
+  /** By service name. Host thread only. */
+  private final Map<String, ServerWatch> watches = new HashMap<>();
+
+  /** By service name; replaced as a whole. */
+  private volatile Map<String, List<PortHealth>> health = Map.of();
+
+  private volatile Supplier<Predicate<String>> cutOff = () -> _ -> false;
+
   /** Set by the first {@link #apply}; until then the kept sockets are those of the last process. */
   private boolean applied;
 
   private boolean handedOver;
+  private boolean stopping;
 
   private Consumer<Set<ListeningPort>> firewall = _ -> {};
   private Set<ListeningPort> reported = Set.of();
@@ -128,6 +142,14 @@ public final class Ingress implements AutoCloseable {
    */
   public void reportPortsTo(Consumer<Set<ListeningPort>> listener) {
     runOnHost(() -> firewall = listener);
+  }
+
+  /**
+   * Sets the source of a test for whether a task, by its ID, is on a node that the data path does
+   * not reach. Neither may block.
+   */
+  public void judgePathsBy(Supplier<Predicate<String>> source) {
+    cutOff = source;
   }
 
   private void reportPorts(List<IngressPort> coming) {
@@ -202,17 +224,92 @@ public final class Ingress implements AutoCloseable {
     if (closed && applied && !ports.keySet().containsAll(byKey.keySet())) {
       keeper.settle(); // frees the closed ports first: a new port may need the same number
     }
+    stopping = false;
+    watchServers(wanted);
     reportPorts(wanted);
     try (HandoverReader handover = new HandoverReader(keeper)) { // empty after the first time
       byKey.forEach(
           (key, port) -> ports.computeIfAbsent(key, _ -> open(port, handover)).apply(port));
       ports.values().forEach(port -> port.addresses().reportLateBindsTo(this::reportLateBind));
       applied = true;
+      publishHealth();
       keeper.settle();
       handover.resumeConnections(ports.values(), loops, limiter);
     }
     reportPorts(List.of());
     planRetry();
+  }
+
+  /**
+   * A port that is about to open waits a moment for the result, so that it accepts nobody in vain.
+   */
+  private void watchServers(List<IngressPort> wanted) {
+    Map<String, List<IngressPort>> byService =
+        wanted.stream().collect(Collectors.groupingBy(IngressPort::serviceName));
+    byService.keySet().forEach(service -> watches.computeIfAbsent(service, this::newWatch));
+    watches.forEach((service, watch) -> watch.use(byService.getOrDefault(service, List.of())));
+    watches.keySet().retainAll(byService.keySet());
+    if (!applied && wanted.stream().anyMatch(port -> TcpPort.isHandedOver(port, keeper))) {
+      return; // clients are waiting
+    }
+    long until = System.nanoTime() + PROBE_NANOS;
+    for (IngressPort port : wanted) {
+      if (!(ports.get(port.key()) instanceof TcpPort tcp && tcp.isListening())) {
+        watchOf(port.serviceName()).awaitSearch(until);
+      }
+    }
+  }
+
+  private ServerWatch newWatch(String service) {
+    return new ServerWatch(
+        loops, host, () -> Failures.isolate("service " + service, () -> followServer(service)));
+  }
+
+  private ServerWatch watchOf(String service) {
+    return Objects.requireNonNull(watches.get(service));
+  }
+
+  private void followServer(String service) {
+    if (stopping || handedOver) {
+      return;
+    }
+    for (PublishedPort port : ports.values()) {
+      if (port instanceof TcpPort tcp && port.desired.serviceName().equals(service)) {
+        tcp.followServer();
+      }
+    }
+    keeper.settle();
+  }
+
+  private void publishHealth() {
+    health =
+        ports.values().stream()
+            .sorted(Comparator.comparingInt(port -> port.desired.publishedPort()))
+            .collect(
+                Collectors.groupingBy(
+                    port -> port.desired.serviceName(),
+                    Collectors.mapping(port -> port.health, Collectors.toList())));
+  }
+
+  /** Whether each port of a service would reach a task now. Waits for nothing. */
+  public List<PortHealth.Verdict> health(String service) {
+    Predicate<String> unreachable = cutOff.get();
+    long now = System.nanoTime();
+    return health.getOrDefault(service, List.of()).stream()
+        .map(port -> port.verdict(unreachable, now))
+        .toList();
+  }
+
+  /** By service name, why ordinary clients find some of its ports unbound. Waits for nothing. */
+  public Map<String, List<String>> unbound() {
+    Map<String, List<String>> all = new TreeMap<>();
+    health.forEach(
+        (service, own) ->
+            own.stream()
+                .map(PortHealth::unbound)
+                .filter(Objects::nonNull)
+                .forEach(text -> all.computeIfAbsent(service, _ -> new ArrayList<>()).add(text)));
+    return all;
   }
 
   private void planRetry() {
@@ -241,7 +338,7 @@ public final class Ingress implements AutoCloseable {
 
   private PublishedPort open(IngressPort port, HandoverReader handover) {
     return switch (port.protocol()) {
-      case TCP -> new TcpPort(port, loops, limiter, keeper, main);
+      case TCP -> new TcpPort(port, loops, limiter, keeper, main, this::watchOf);
       case UDP -> new UdpPort(port, loops, limiter, keeper, main, handover);
     };
   }
@@ -277,16 +374,17 @@ public final class Ingress implements AutoCloseable {
           PublishedPort bound = ports.get(new IngressPort.Key(protocol, address, publishedPort));
           PublishedPort port =
               bound != null ? bound : ports.get(new IngressPort.Key(protocol, null, publishedPort));
-          return port == null ? null : port.tryConnection(client, asked);
+          return port == null ? null : port.tryConnection(client, asked, cutOff.get());
         });
   }
 
   /** Every port of the last {@link #apply}, sorted by name. */
   public List<PortStatus> ports() {
+    Predicate<String> unreachable = cutOff.get();
     return callOnHost(
         () ->
             ports.values().stream()
-                .map(PublishedPort::status)
+                .map(port -> port.status(unreachable))
                 .sorted(Comparator.comparing(PortStatus::port))
                 .toList());
   }
@@ -354,7 +452,9 @@ public final class Ingress implements AutoCloseable {
     runOnHost(
         () -> {
           next.cancel(false); // it might listen again
+          stopping = true;
           ports.values().forEach(PublishedPort::stopListening);
+          ports.values().forEach(port -> port.health.stopping());
           keeper.settle();
         });
   }

@@ -107,6 +107,7 @@ final class Listener {
         case Errno.EINTR, Errno.ECONNABORTED -> true;
         default -> {
           loop.counters().count(IngressCounter.ACCEPT_FAILED);
+          port.allFailed(-fd);
           loop.poller().remove(listening);
           var _ = loop.executor().schedule(this::watch, ACCEPT_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
           yield false;

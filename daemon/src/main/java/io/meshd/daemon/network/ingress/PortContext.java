@@ -22,6 +22,8 @@ final class PortContext {
   private final ByteCounter traffic = new ByteCounter();
   private final ConnectionShares limiter;
   private final BackendLimits limits;
+  private final Shortage shortage;
+  private volatile Runnable onRefused = () -> {};
   private volatile ClientAddress clientAddress = ClientAddress.SNAT;
   private volatile String name = "";
   private volatile String service = "";
@@ -37,7 +39,9 @@ final class PortContext {
       BackendPool pool,
       AllowList allowList,
       Preservation preservation,
-      BackendLimits limits) {
+      BackendLimits limits,
+      Shortage shortage) {
+    this.shortage = shortage;
     this.pool = pool;
     this.allowList = allowList;
     this.limiter = limiter;
@@ -50,7 +54,13 @@ final class PortContext {
   static PortContext unpublished(
       ConnectionShares limiter, BackendLimits limits, String name, String service) {
     PortContext port =
-        new PortContext(limiter, new BackendPool(), new AllowList(), new Preservation(), limits);
+        new PortContext(
+            limiter,
+            new BackendPool(),
+            new AllowList(),
+            new Preservation(),
+            limits,
+            new Shortage());
     port.name = name;
     port.service = service;
     return port;
@@ -60,7 +70,9 @@ final class PortContext {
     return limits;
   }
 
-  void use(IngressPort port) {
+  /** {@code refused}: run when all backends have refused a client. */
+  void use(IngressPort port, Runnable refused) {
+    onRefused = refused;
     name = BindError.portLabel(port);
     service = port.serviceName();
     clientAddress = port.clientAddress();
@@ -71,6 +83,21 @@ final class PortContext {
     if (hadBackend && pool.size() == 0) {
       seeBackend();
     }
+  }
+
+  /** Notes that no backend has taken a connection; {@code errno}: of its last attempt. */
+  void allFailed(int errno) {
+    if (BackendHealth.isRefusal(errno)) {
+      onRefused.run();
+    } else {
+      shortage.failed(Shortage.resourceOf(errno), System.nanoTime());
+    }
+  }
+
+  /** Notes that a backend has accepted a connection. */
+  void connected() {
+    seeBackend();
+    shortage.succeeded();
   }
 
   /** Notes a sign of a backend: it accepted a connection, or it was there until now. */
@@ -126,6 +153,8 @@ final class PortContext {
     if (refusal == null) {
       open.incrementAndGet();
       total.increment();
+    } else if (refusal == IngressCounter.FAILED_LIMIT) {
+      shortage.failed(Shortage.CAPACITY, System.nanoTime());
     }
     return refusal;
   }

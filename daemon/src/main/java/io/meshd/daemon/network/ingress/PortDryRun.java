@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param port such as 8080/tcp, or 10.0.0.1:8080/tcp
  * @param service the port's service
  * @param problem why this node does not answer the port, in words; null if it does
+ * @param failure why connections fail although the port is bound and has backends, or null
  * @param clientAddress the port's setting
  * @param fallback label of the {@link Fallback} for which the task would see another address; null
  *     if it sees the client's, or the port does not preserve addresses
@@ -27,6 +28,7 @@ public record PortDryRun(
     String port,
     String service,
     @Nullable String problem,
+    @Nullable PortProblem failure,
     ClientAddress clientAddress,
     @Nullable String fallback,
     int preservedFrom,
@@ -58,6 +60,7 @@ public record PortDryRun(
   static PortDryRun of(
       IngressPort port,
       @Nullable BindError error,
+      @Nullable PortProblem problem,
       BackendPool pool,
       Preservation preservation,
       InetAddress client,
@@ -91,6 +94,9 @@ public record PortDryRun(
         BindError.portLabel(port),
         port.serviceName(),
         error == null ? null : error.message(),
+        chosen == null || problem == null || problem.cause() == PortProblem.Cause.NOT_BOUND
+            ? null
+            : problem,
         port.clientAddress(),
         fallback == null ? null : fallback.label(),
         source != null && fallback == null ? source.firstPort() : 0,

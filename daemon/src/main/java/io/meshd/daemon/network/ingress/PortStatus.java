@@ -1,6 +1,7 @@
 package io.meshd.daemon.network.ingress;
 
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Snapshot of a published port of this node.
@@ -12,6 +13,7 @@ import java.util.List;
  * @param bound false where another process holds the port, at least on the address that the node
  *     advertises
  * @param wantsTasks whether the service is to have tasks; false when it was scaled to 0
+ * @param problem null if a new connection would reach a task
  */
 public record PortStatus(
     String port,
@@ -19,7 +21,14 @@ public record PortStatus(
     Usage carried,
     List<BackendStats> backends,
     boolean bound,
-    boolean wantsTasks) {
+    boolean wantsTasks,
+    @Nullable PortProblem problem) {
+  /** The {@link #problem} of a port that is bound and has backends, or null. */
+  public @Nullable PortProblem failure() {
+    return problem == null || backends.isEmpty() || problem.cause() == PortProblem.Cause.NOT_BOUND
+        ? null
+        : problem;
+  }
 
   /**
    * @param open connections, or UDP sessions

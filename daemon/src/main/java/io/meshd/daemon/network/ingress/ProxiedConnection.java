@@ -47,6 +47,9 @@ final class ProxiedConnection implements Poller.Ready {
    */
   static final long LAST_CONNECT_NANOS = 30_000_000_000L;
 
+  /** From then on a backend that has not accepted counts as failing; a restart is over sooner. */
+  private static final long HANG_NANOS = 5_000_000_000L;
+
   private static final int MAX_ATTEMPTS = 5;
 
   /** Limit for {@link State#DRAINING} without an acknowledgement. */
@@ -81,6 +84,11 @@ final class ProxiedConnection implements Poller.Ready {
   private @Nullable Side backendSide;
   private long deadlineNanos;
   private int attempts;
+
+  /** Of the last attempt that failed; 0 once it has been reported to the port. */
+  private int lastErrno;
+
+  private boolean hanging;
 
   /** Version of the pool whose backends were all tried, while {@link State#WAITING}. */
   private int triedPool;
@@ -259,6 +267,7 @@ final class ProxiedConnection implements Poller.Ready {
     fallback = socket.fallback();
     int fd = socket.fd();
     if (fd < 0) {
+      port.allFailed(socket.errno());
       loop.counters().count(IngressCounter.ATTEMPT_ERROR);
       failed(IngressCounter.FAILED_ALL_BACKENDS);
       return true;
@@ -277,6 +286,8 @@ final class ProxiedConnection implements Poller.Ready {
 
   /** Waits for another backend if one is to be expected, else resets the client. */
   private void awaitOther(int seenPool) {
+    port.allFailed(lastErrno);
+    lastErrno = 0;
     if (!port.expectsBackend()) {
       noBackend();
       return;
@@ -352,7 +363,7 @@ final class ProxiedConnection implements Poller.Ready {
 
   private void opened() {
     state = State.OPEN;
-    port.seeBackend();
+    port.connected();
     if (backendHealth != null) {
       backendHealth.answered();
     }
@@ -413,8 +424,11 @@ final class ProxiedConnection implements Poller.Ready {
     if (lacksIpv6 && port.preservation().retriesOverIpv4(failing)) {
       return;
     }
-    if (!lacksIpv6 && failing.failed(System.nanoTime())) {
-      loop.counters().count(IngressCounter.BACKEND_EJECTED);
+    if (!lacksIpv6) {
+      lastErrno = errno;
+      if (failing.failed(errno, System.nanoTime())) {
+        loop.counters().count(IngressCounter.BACKEND_EJECTED);
+      }
     }
     if (tried.isEmpty()) {
       tried = new ArrayList<>(2);
@@ -502,6 +516,8 @@ final class ProxiedConnection implements Poller.Ready {
     if (state == State.CONNECTING && (nowNanos - deadlineNanos >= 0 || hasBackendLeft())) {
       attemptFailed(Errno.ETIMEDOUT);
       tryNext();
+    } else if (state == State.CONNECTING) {
+      noteHang(nowNanos);
     } else if (state == State.WAITING) {
       if (port.pool().version() != triedPool) {
         tried = List.of();
@@ -515,6 +531,14 @@ final class ProxiedConnection implements Poller.Ready {
       SocketTuning.keepAlive(side.fd);
     } else if (state == State.DRAINING && drainTarget != null) {
       checkDrain(drainTarget, nowNanos);
+    }
+  }
+
+  /** Most clients give up long before the last backend's time-out. */
+  private void noteHang(long nowNanos) {
+    if (!hanging && backendHealth != null && nowNanos - begunNanos >= HANG_NANOS && !isOverIpv6()) {
+      hanging = true;
+      backendHealth.hangs(nowNanos);
     }
   }
 

@@ -79,6 +79,10 @@ final class ProxyLoops {
     return group.next();
   }
 
+  ProxyLoop first() {
+    return loops.getFirst();
+  }
+
   List<Executor> executors() {
     return loops.stream().<Executor>map(ProxyLoop::executor).toList();
   }

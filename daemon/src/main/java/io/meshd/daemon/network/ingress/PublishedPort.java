@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,6 +23,7 @@ abstract sealed class PublishedPort permits TcpPort, UdpPort {
   final SocketKeeper keeper;
   final InetAddress main;
   final BackendPool pool = new BackendPool();
+  final PortHealth health = new PortHealth(pool);
   final AllowList allowList = new AllowList();
   final Preservation preservation;
   IngressPort desired;
@@ -64,6 +66,7 @@ abstract sealed class PublishedPort permits TcpPort, UdpPort {
       log.warn("service {}: {}", wanted.serviceName(), next.message());
     }
     error = next;
+    health.set(BindError.portLabel(wanted), next, lacksServer());
   }
 
   /** Names the holders of single addresses; looks for them only when something has changed. */
@@ -101,6 +104,11 @@ abstract sealed class PublishedPort permits TcpPort, UdpPort {
     }
   }
 
+  /** Whether every task refuses on all TCP ports of the service. */
+  boolean lacksServer() {
+    return false;
+  }
+
   /** Whether {@link #update} has left something for later. */
   boolean isWaiting() {
     return false;
@@ -128,21 +136,24 @@ abstract sealed class PublishedPort permits TcpPort, UdpPort {
     return answered ? null : last;
   }
 
-  final PortStatus status() {
+  final PortStatus status(Predicate<String> cutOff) {
     return new PortStatus(
         BindError.portLabel(desired),
         desired.serviceName(),
         usage(),
         pool.statuses(),
         isBound(),
-        desired.wantsTasks());
+        desired.wantsTasks(),
+        health.verdict(cutOff, System.nanoTime()).problem());
   }
 
   abstract PortStatus.Usage usage();
 
   /** What would happen to a new connection. */
-  final PortDryRun tryConnection(InetAddress client, InetAddress asked) {
-    return PortDryRun.of(desired, errorOn(asked), pool, preservation, client, hash(client), asked);
+  final PortDryRun tryConnection(InetAddress client, InetAddress asked, Predicate<String> cutOff) {
+    PortProblem problem = health.verdict(cutOff, System.nanoTime()).problem();
+    return PortDryRun.of(
+        desired, errorOn(asked), problem, pool, preservation, client, hash(client), asked);
   }
 
   /** The client's hash, which picks its backend. */

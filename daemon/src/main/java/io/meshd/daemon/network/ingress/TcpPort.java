@@ -4,11 +4,13 @@ import io.meshd.daemon.host.socket.SocketKeeper;
 import io.meshd.dataplane.sys.Libc;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A published TCP port. Without a ready backend it does not listen, so the kernel refuses. After
- * the last backend has left it listens a little longer, because another one may be on its way.
+ * the last backend has left it listens a little longer, because another one may be on its way. Nor
+ * does it listen while the {@link ServerWatch} finds no server in the tasks.
  */
 final class TcpPort extends PublishedPort {
   // Suffixes of the names under which the keeper holds the port's sockets.
@@ -16,6 +18,11 @@ final class TcpPort extends PublishedPort {
   private static final String LISTENING = " listening";
 
   private final PortContext context;
+
+  /** By service name: another service may take the port over. */
+  private final Function<String, ServerWatch> watches;
+
+  private boolean lacksServer;
   private final PortAddresses<Held> addresses =
       new PortAddresses<>(
           Held::new, (address, port) -> HostSockets.reserve(address, port, desired.floating()));
@@ -25,9 +32,12 @@ final class TcpPort extends PublishedPort {
       ProxyLoops loops,
       ConnectionShares limiter,
       SocketKeeper keeper,
-      InetAddress main) {
+      InetAddress main,
+      Function<String, ServerWatch> watches) {
     super(desired, loops, keeper, main);
-    context = new PortContext(limiter, pool, allowList, preservation, loops.limits());
+    this.watches = watches;
+    context =
+        new PortContext(limiter, pool, allowList, preservation, loops.limits(), health.shortage());
   }
 
   /** The port on one address of this node, or on all. */
@@ -110,12 +120,16 @@ final class TcpPort extends PublishedPort {
   @Override
   void update() throws IOException {
     boolean preserved = preservation.isEnabled();
-    context.use(desired);
+    ServerWatch watch = watches.apply(desired.serviceName());
+    lacksServer = watch.findsNoServer(isListening());
+    context.use(desired, watch::doubt);
     if (preserved && !preservation.isEnabled()) {
       resetPreserved();
     }
     addresses.hold(desired, main);
-    if (pool.size() > 0) {
+    if (lacksServer && watch.mayClose()) {
+      stopListening();
+    } else if (pool.size() > 0) {
       for (Held held : addresses.sockets()) {
         held.listen();
       }
@@ -134,7 +148,28 @@ final class TcpPort extends PublishedPort {
 
   @Override
   boolean isWaiting() {
-    return pool.size() == 0 && addresses.sockets().stream().anyMatch(held -> held.listener != null);
+    return pool.size() == 0 && isListening();
+  }
+
+  boolean isListening() {
+    return addresses.sockets().stream().anyMatch(held -> held.listener != null);
+  }
+
+  /** Whether the previous daemon has left this port listening, so that clients may be waiting. */
+  static boolean isHandedOver(IngressPort port, SocketKeeper keeper) {
+    return keeper.inherits(BindError.portLabel(port) + LISTENING);
+  }
+
+  @Override
+  boolean lacksServer() {
+    return lacksServer;
+  }
+
+  /** Opens or closes the port if its {@link ServerWatch} has another result by now. */
+  void followServer() {
+    if (lacksServer != watches.apply(desired.serviceName()).findsNoServer(isListening())) {
+      apply(desired);
+    }
   }
 
   @Override

@@ -51,6 +51,7 @@ final class UdpPort extends PublishedPort {
                 loops.nextForHandles(),
                 socket,
                 pool,
+                health.shortage(),
                 allowList,
                 loops.counters(),
                 preservation,

@@ -82,6 +82,7 @@ final class UdpServer implements EpollIoHandle {
   private final DualUdpSocket socket;
   private final FileDescriptor descriptor;
   private final BackendPool pool;
+  private final Shortage shortage;
   private final AllowList allowList;
   private final IngressCounters counters;
   private final Preservation preservation;
@@ -108,6 +109,7 @@ final class UdpServer implements EpollIoHandle {
       IoEventLoop loop,
       DualUdpSocket socket,
       BackendPool pool,
+      Shortage shortage,
       AllowList allowList,
       IngressCounters counters,
       Preservation preservation,
@@ -118,6 +120,7 @@ final class UdpServer implements EpollIoHandle {
     this.socket = socket;
     this.descriptor = new FileDescriptor(socket.fd());
     this.pool = pool;
+    this.shortage = shortage;
     this.allowList = allowList;
     this.counters = counters;
     this.preservation = preservation;
@@ -135,6 +138,7 @@ final class UdpServer implements EpollIoHandle {
       IoEventLoop loop,
       DualUdpSocket socket,
       BackendPool pool,
+      Shortage shortage,
       AllowList allowList,
       IngressCounters counters,
       Preservation preservation,
@@ -142,7 +146,7 @@ final class UdpServer implements EpollIoHandle {
       SourcePorts sourcePorts) {
     socket.receiveBuffer(RECEIVE_BUFFER_BYTES);
     return new UdpServer(
-        loop, socket, pool, allowList, counters, preservation, limiter, sourcePorts);
+        loop, socket, pool, shortage, allowList, counters, preservation, limiter, sourcePorts);
   }
 
   // 0. Calls from other threads than the loop's. Each waits until the loop has run its task.
@@ -292,6 +296,7 @@ final class UdpServer implements EpollIoHandle {
     try {
       session = open(peer, backend);
     } catch (IOException | RuntimeException e) {
+      shortage.failed("sockets for UDP sessions", now);
       refusal = IngressCounter.UDP_DROPPED_NO_SOCKET;
       return null;
     }
@@ -306,12 +311,14 @@ final class UdpServer implements EpollIoHandle {
     if (sessions.size() >= sourcePorts.free() || limiter.enter(client) != null) {
       if (!evict()) {
         session.end();
+        shortage.failed(Shortage.CAPACITY, now);
         refusal = IngressCounter.UDP_DROPPED_LIMIT;
         return null;
       }
       limiter.replace(client);
     }
     add(client, session);
+    shortage.succeeded();
     counters.count(IngressCounter.UDP_SESSION_OPENED);
     return session;
   }
@@ -423,7 +430,7 @@ final class UdpServer implements EpollIoHandle {
         counters.count(IngressCounter.UDP_DROPPED_TO_BACKEND);
         next++;
       } else if (sent != -Errno.EINTR) {
-        if (!unreachable(session, now)) {
+        if (!unreachable(session, -sent, now)) {
           tried = with(tried, session.backend());
         }
         refusal = IngressCounter.UDP_DROPPED_NO_BACKEND;
@@ -445,10 +452,10 @@ final class UdpServer implements EpollIoHandle {
   }
 
   /** Ends a session. Returns whether its backend is worth another attempt, over IPv4. */
-  private boolean unreachable(UdpSession session, long now) {
+  private boolean unreachable(UdpSession session, int errno, long now) {
     counters.count(IngressCounter.UDP_BACKEND_UNREACHABLE);
     if (!session.overIpv6()) {
-      session.backend().failed(now);
+      session.backend().failed(errno, now);
     }
     sessions.remove(session.peer(), session);
     retired.remove(session);
@@ -464,7 +471,7 @@ final class UdpServer implements EpollIoHandle {
     long now = System.nanoTime();
     if (count < 0) {
       if (count != -Errno.EAGAIN && count != -Errno.EINTR) {
-        unreachable(session, now);
+        unreachable(session, -count, now);
       }
       return;
     }

@@ -255,6 +255,13 @@ final class NodeCollector implements MultiCollector {
           ports,
           labels,
           port -> port.bound() ? 1 : 0);
+      gauges(
+          "meshd_port_healthy",
+          "1 if a new connection to a published port of this node would reach a task, otherwise 0."
+              + " Absent if the service is scaled to 0.",
+          ports.stream().filter(port -> port.wantsTasks() || !port.backends().isEmpty()).toList(),
+          labels,
+          port -> port.problem() == null ? 1 : 0);
     }
 
     private void gossip(Mesh.Gossip gossip) {

@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.overview;
 
+import io.meshd.api.Overviews;
 import io.meshd.api.Overviews.BackendReading;
 import io.meshd.api.Overviews.BackendSummary;
 import io.meshd.api.Overviews.Event;
@@ -35,6 +36,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -62,6 +65,9 @@ final class ClusterSummary {
   private final Map<String, Integer> ejected = new HashMap<>();
   private final Map<String, Load> ports = new HashMap<>();
   private final Map<String, List<String>> refused = new HashMap<>();
+
+  /** Hostnames by port, and by the problem that they report. */
+  private final Map<String, Map<String, Set<String>>> failing = new HashMap<>();
 
   /** By floating address, the IDs of the nodes that any current reading names as holders. */
   private final Map<String, Set<String>> holders = new HashMap<>();
@@ -141,6 +147,12 @@ final class ClusterSummary {
       ports.merge(port.port(), down ? totals(port.load()) : port.load(), Load::plus);
       if (!port.bound() && !down) {
         refused.computeIfAbsent(port.port(), p -> new ArrayList<>()).add(hostname(nodeId));
+      }
+      if (port.problem() != null && !down) {
+        failing
+            .computeIfAbsent(port.port(), _ -> new TreeMap<>())
+            .computeIfAbsent(port.problem(), _ -> new TreeSet<>())
+            .add(hostname(nodeId));
       }
     }
   }
@@ -303,13 +315,19 @@ final class ClusterSummary {
 
   private Port port(Services.PortConfig port, String name, @Nullable Set<String> heldBy) {
     boolean host = ServiceSpecs.host(port);
+    Map<String, Set<String>> problems = host ? null : failing.get(name);
     return new Port(
         name,
         port.targetPort(),
         host ? "host" : "ingress",
         host ? Load.NONE : ports.getOrDefault(name, Load.NONE),
         host ? List.of() : refused.getOrDefault(name, List.of()).stream().sorted().toList(),
-        heldBy == null ? null : heldBy.stream().map(id -> hostname(id)).sorted().toList());
+        heldBy == null ? null : heldBy.stream().map(id -> hostname(id)).sorted().toList(),
+        problems == null
+            ? null
+            : problems.entrySet().stream()
+                .map(each -> new Overviews.PortFault(each.getKey(), List.copyOf(each.getValue())))
+                .toList());
   }
 
   private BackendSummary backend(TaskRecord task, Services.Balancing balancing) {

@@ -3,53 +3,57 @@ package io.meshd.daemon.observe.overview;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
+import io.meshd.daemon.network.ingress.Ingress;
+import io.meshd.daemon.network.ingress.IngressPort;
+import io.meshd.daemon.network.ingress.PortHealth;
+import io.meshd.daemon.network.ingress.PortProblem;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.dataplane.IpAddress;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * {@code /healthz}: tells a load balancer whether to send to this node. Answered from this node's
- * own data, without a manager, so it is right even when there is none.
+ * own data, without a manager, so it is right even when there is none. It reads snapshots, and
+ * waits for no other thread.
  *
  * <ul>
  *   <li>{@code GET /healthz}: 200 when the node is in a cluster and not drained, else 503
- *   <li>{@code GET /healthz/SERVICE}: 200 when the node also answers the service's ports and the
- *       service has a ready task that the node reaches. The task must be on this node with {@code
- *       ?local=1}, or when the service has no port in ingress mode. Else 503, and 404 for an
+ *   <li>{@code GET /healthz/SERVICE}: 200 when the node has also bound all of the service's ports,
+ *       and one of them would reach a task ({@link PortHealth}). The task must be on this node with
+ *       {@code ?local=1}, or when the service has no port in ingress mode. Else 503, and 404 for an
  *       unknown service
  * </ul>
  */
 public final class HealthRoutes {
-  private final Supplier<@Nullable Served> node;
+  /** A service may have thousands of ports, and balancers ask every second. */
+  private static final int MOST_PROBLEMS = 10;
+
+  private final Supplier<Optional<Served>> node;
 
   /**
    * What a node serves.
    *
    * @param state the node's part of the state, as its tables and ports have it
    * @param whole for services that the node has nothing to do with
-   * @param unanswered by service name, why the node cannot bind some of its ports
-   * @param silent the VTEPs that do not respond to the data plane's probes
    */
-  public record Served(
-      ClusterState state,
-      ClusterState whole,
-      String nodeId,
-      Map<String, List<String>> unanswered,
-      Set<IpAddress> silent) {}
+  public record Served(ClusterState state, ClusterState whole, String nodeId, Ingress ingress) {}
 
   /**
-   * @param node null while the node is in no cluster, or its first forwarding pass is not complete
+   * @param node empty while the node is in no cluster, or its first forwarding pass is not complete
    */
-  public HealthRoutes(Supplier<@Nullable Served> node) {
+  public HealthRoutes(Supplier<Optional<Served>> node) {
     this.node = node;
   }
 
@@ -61,11 +65,11 @@ public final class HealthRoutes {
   }
 
   private void ofNode(Exchange exchange) {
-    Served served = node.get();
+    Served served = node.get().orElse(null);
     Map<String, Object> answer = new LinkedHashMap<>();
     boolean ready = served != null && isActive(served);
     answer.put("ready", ready);
-    answer.put("unanswered", served == null ? Map.of() : served.unanswered);
+    answer.put("unanswered", served == null ? Map.of() : served.ingress.unbound());
     exchange.respond(ready ? 200 : 503, answer);
   }
 
@@ -79,7 +83,7 @@ public final class HealthRoutes {
     String reference = exchange.param("service");
     Map<String, Object> answer = new LinkedHashMap<>();
     answer.put("service", reference);
-    Served served = node.get();
+    Served served = node.get().orElse(null);
     if (served == null) {
       exchange.respond(503, answer);
       return;
@@ -90,18 +94,58 @@ public final class HealthRoutes {
       exchange.respond(404, answer);
       return;
     }
-    List<TaskRecord> ready =
-        state.tasks().values().stream()
-            .filter(task -> task.serviceId().equals(service.id()) && task.serving())
-            .filter(task -> takesConnections(task, state, served))
-            .toList();
-    long local = ready.stream().filter(task -> task.nodeId().equals(served.nodeId)).count();
-    boolean localOnly = exchange.flag("local") || !ServiceSpecs.publishesIngress(service.ports());
-    boolean answered = !served.unanswered.containsKey(service.name());
-    boolean healthy = isActive(served) && answered && (localOnly ? local : ready.size()) > 0;
+    boolean works =
+        ServiceSpecs.publishesIngress(service.ports())
+            ? judgePorts(service, served, exchange.flag("local"), answer)
+            : judgeTasks(service, state, served.nodeId, answer);
+    exchange.respond(isActive(served) && works ? 200 : 503, answer);
+  }
+
+  private static boolean judgePorts(
+      ServiceRecord service, Served served, boolean localOnly, Map<String, Object> answer) {
+    Map<String, Boolean> isLocal = new HashMap<>();
+    List<PortProblem> problems = new ArrayList<>();
+    boolean reaches = false;
+    for (PortHealth.Verdict port : served.ingress.health(service.name())) {
+      port.usable().forEach(backend -> isLocal.put(backend.taskId(), backend.local()));
+      if (port.problem() != null) {
+        problems.add(port.problem());
+      } else {
+        reaches |= !localOnly || port.usable().stream().anyMatch(IngressPort.Backend::local);
+      }
+    }
+    answer.put("localTasks", Collections.frequency(isLocal.values(), true));
+    answer.put("readyTasks", isLocal.size());
+    if (!problems.isEmpty()) {
+      answer.put(
+          "problems", problems.stream().limit(MOST_PROBLEMS).map(PortProblem::text).toList());
+    }
+    boolean inHostMode =
+        service.ports().stream().anyMatch(ServiceSpecs::host)
+            && ready(service, served.state).anyMatch(task -> task.nodeId().equals(served.nodeId));
+    return (reaches || inHostMode)
+        && problems.stream().noneMatch(problem -> problem.cause() == PortProblem.Cause.NOT_BOUND);
+  }
+
+  /** Connections in host mode do not pass through meshd, so only the node's own tasks tell. */
+  private static boolean judgeTasks(
+      ServiceRecord service, ClusterState state, String nodeId, Map<String, Object> answer) {
+    List<TaskRecord> ready = ready(service, state).toList();
+    long local = ready.stream().filter(task -> task.nodeId().equals(nodeId)).count();
     answer.put("localTasks", local);
     answer.put("readyTasks", ready.size());
-    exchange.respond(healthy ? 200 : 503, answer);
+    return local > 0;
+  }
+
+  /** A task counts while its node restarts meshd and is disconnected: the task goes on. */
+  private static Stream<TaskRecord> ready(ServiceRecord service, ClusterState state) {
+    return state.tasks().values().stream()
+        .filter(task -> task.serviceId().equals(service.id()) && task.serving())
+        .filter(
+            task -> {
+              NodeRecord record = state.nodes().get(task.nodeId());
+              return record != null && !record.lost();
+            });
   }
 
   private static @Nullable ServiceRecord find(ClusterState state, String reference) {
@@ -113,17 +157,5 @@ public final class HealthRoutes {
         .filter(service -> service.name().equals(reference))
         .findFirst()
         .orElse(null);
-  }
-
-  /**
-   * Whether published ports connect to the task. They do while its node restarts meshd and is
-   * disconnected: the task goes on.
-   */
-  private static boolean takesConnections(TaskRecord task, ClusterState state, Served served) {
-    NodeRecord record = state.nodes().get(task.nodeId());
-    return record != null
-        && !record.lost()
-        && !task.isAheadOf(state, served.nodeId)
-        && (!record.up() || !served.silent.contains(IpAddress.parse(record.vtep())));
   }
 }

@@ -9,6 +9,7 @@ import io.meshd.api.Overviews.PortReading;
 import io.meshd.api.Overviews.Reading;
 import io.meshd.api.Traffic.Drop;
 import io.meshd.daemon.network.floating.FloatingStatus;
+import io.meshd.daemon.network.ingress.PortProblem;
 import io.meshd.daemon.network.ingress.PortStatus;
 import io.meshd.dataplane.BackendFlows;
 import io.meshd.dataplane.Dataplane;
@@ -87,7 +88,12 @@ public final class NodeReading {
   /** A port's failures are the sum of its backends' failures. */
   static PortReading port(PortStatus port) {
     long failed = port.backends().stream().mapToLong(PortStatus.BackendStats::failed).sum();
-    return new PortReading(port.port(), port.bound(), load(port.carried(), failed));
+    PortProblem failure = port.failure();
+    return new PortReading(
+        port.port(),
+        port.bound(),
+        load(port.carried(), failed),
+        failure == null ? null : failure.text());
   }
 
   private static Load load(PortStatus.Usage carried, long failed) {

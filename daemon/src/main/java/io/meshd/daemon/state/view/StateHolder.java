@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Keeps the newest state, and lets threads wait for a state that meets a condition. */
 public final class StateHolder implements StateListener {
-  private @Nullable ClusterState state;
+  private volatile @Nullable ClusterState state;
 
   @Override
   public synchronized void onState(ClusterState next) {
@@ -17,8 +17,8 @@ public final class StateHolder implements StateListener {
     notifyAll();
   }
 
-  /** Null before the first one. */
-  public synchronized @Nullable ClusterState get() {
+  /** Null before the first one. Takes no lock. */
+  public @Nullable ClusterState get() {
     return state;
   }
 
@@ -26,7 +26,7 @@ public final class StateHolder implements StateListener {
   public synchronized boolean await(Predicate<ClusterState> wanted, Duration limit)
       throws InterruptedException {
     long until = System.nanoTime() + limit.toNanos();
-    while (state == null || !wanted.test(state)) {
+    for (ClusterState now = state; now == null || !wanted.test(now); now = state) {
       long left = until - System.nanoTime();
       if (left <= 0) {
         return false;

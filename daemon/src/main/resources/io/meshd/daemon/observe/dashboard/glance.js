@@ -85,6 +85,17 @@ export function problems(section, overview) {
     ),
     ...few(
       overview.Services.flatMap((service) =>
+        service.Ports.flatMap((port) => port.Problems ?? []).map((problem) => ({ service, problem })),
+      ),
+      'failing ports',
+      ({ service, problem }) => ({
+        grade: 'bad',
+        text: `Service ${service.Name} on ${problem.Nodes.join(', ')}: ${problem.Text}`,
+        at: `service-${service.ID}`,
+      }),
+    ),
+    ...few(
+      overview.Services.flatMap((service) =>
         service.Backends.filter((backend) => backend.AvoidedBy).map((backend) => ({ service, backend })),
       ),
       'backends',

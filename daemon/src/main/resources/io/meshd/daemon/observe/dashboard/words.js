@@ -72,7 +72,7 @@ export const heldBy = (port) => `held by ${port.HeldBy.join(' and ') || 'no node
 
 /** A service of which anything needs attention is not good. */
 export function ofService(service) {
-  if (service.Ports.some(hasHolderProblem)) return 'bad';
+  if (service.Ports.some((port) => hasHolderProblem(port) || port.Problems)) return 'bad';
   if (isShort(service) && service.Running === 0) return 'bad';
   const troubled =
     isShort(service) ||

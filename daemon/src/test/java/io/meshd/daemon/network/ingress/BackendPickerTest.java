@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.meshd.daemon.network.ingress.IngressPort.Backend;
 import io.meshd.daemon.network.ingress.IngressPort.Balancing;
 import io.meshd.dataplane.lb.MaglevTable;
+import io.meshd.dataplane.lb.SlowStart;
+import io.meshd.dataplane.sys.Errno;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -65,7 +67,7 @@ class BackendPickerTest {
     pool.replace(List.of(of("here", 100, true), of("there", 100, false)), LOCAL_FIRST);
     assertEquals(Map.of("here", 20), chosen(20));
     BackendHealth here = Objects.requireNonNull(pool.choose(List.of(), 0, now));
-    here.failed(now);
+    here.failed(Errno.ECONNREFUSED, now);
     assertEquals(Map.of("there", 20), chosen(20));
     here.answered();
     assertEquals(Map.of("here", 20), chosen(20));
@@ -95,7 +97,7 @@ class BackendPickerTest {
   void clientReturnsWhenItsFailedBackendRecovers() {
     pool.replace(List.of(of("a", 100, false), of("b", 100, false)), BY_CLIENT);
     BackendHealth first = Objects.requireNonNull(pool.choose(List.of(), 42, now));
-    first.failed(now);
+    first.failed(Errno.ECONNREFUSED, now);
     BackendHealth second = Objects.requireNonNull(pool.choose(List.of(), 42, now));
     assertTrue(first != second);
     assertEquals(first, pool.choose(List.of(), 42, now + TimeUnit.SECONDS.toNanos(1)));
@@ -105,18 +107,18 @@ class BackendPickerTest {
   void lastBackendIsTriedOnceAlthoughItFailed() {
     pool.replace(List.of(of("a", 100, false)), Balancing.DEFAULT);
     BackendHealth only = Objects.requireNonNull(pool.choose(List.of(), 0, now));
-    assertTrue(only.failed(now));
+    assertTrue(only.failed(Errno.ECONNREFUSED, now));
     assertEquals(only, pool.choose(List.of(), 0, now));
     assertNull(pool.choose(List.of(only), 0, now));
   }
 
   @Test
   void simultaneousFailuresCountOnceAndLaterOnesDoubleTheDelay() {
-    BackendHealth load = new BackendHealth(of("a", 100, false), now);
+    BackendHealth load = new BackendHealth(of("a", 100, false));
     long at = now;
-    for (long millis : new long[] {500, 1000, 2000, 4000, 8000, 8000}) {
-      assertTrue(load.failed(at));
-      assertEquals(false, load.failed(at));
+    for (long millis : new long[] {1000, 2000, 4000, 8000, 8000}) {
+      assertTrue(load.failed(Errno.ECONNREFUSED, at));
+      assertEquals(false, load.failed(Errno.ECONNREFUSED, at));
       assertTrue(load.ejected(at + TimeUnit.MILLISECONDS.toNanos(millis - 1)));
       at += TimeUnit.MILLISECONDS.toNanos(millis);
       assertEquals(false, load.ejected(at));
@@ -127,13 +129,10 @@ class BackendPickerTest {
   void slowStartGrowsShareLinearly() {
     long slowStart = TimeUnit.SECONDS.toNanos(100);
     long readySince = System.currentTimeMillis();
-    BackendHealth fresh =
-        new BackendHealth(TestPorts.backend("n", "10.0.0.2", 80, 100, false, readySince), now);
-    assertEquals(0.1, fresh.slowStartShare(slowStart, now, readySince), 1e-9);
-    assertEquals(0.5, fresh.slowStartShare(slowStart, now, readySince + 50_000), 1e-9);
-    assertEquals(1, fresh.slowStartShare(slowStart, now, readySince + 200_000), 1e-9);
-    assertEquals(1, fresh.slowStartShare(slowStart, now + slowStart, readySince - 1_000_000), 1e-9);
-
+    assertEquals(0.1, SlowStart.share(0, 100_000), 1e-9);
+    assertEquals(0.5, SlowStart.share(50_000, 100_000), 1e-9);
+    assertEquals(1, SlowStart.share(200_000, 100_000), 1e-9);
+    assertEquals(1, SlowStart.share(-1_000_000, 100_000), 1e-9);
     Backend old = TestPorts.backend("old", "10.0.0.3", 80, 100, false, 0);
     Backend begun = TestPorts.backend("new", "10.0.0.2", 80, 100, false, readySince);
     pool.replace(List.of(old, begun), new Balancing(false, false, slowStart, true));

@@ -290,18 +290,17 @@ class IngressTest {
     long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun);
     long attempts = counter(IngressCounter.ATTEMPT_TIMEOUT);
     assertTrue(attempts >= 1);
-    // Between attempts the silent one is ejected for 0.5 s, then for 1 s, and so on up to 8 s.
+    // Between attempts the silent one is ejected for 1 s, then for 2 s, and so on up to 8 s.
     long ejected =
-        LongStream.iterate(500, last -> Math.min(2 * last, 8000)).limit(attempts - 1).sum();
+        LongStream.iterate(1000, last -> Math.min(2 * last, 8000)).limit(attempts - 1).sum();
     assertTrue(ejected <= millis, attempts + " attempts in " + millis + " ms");
   }
 
   @Test
   void resetsClientWhenAllBackendsRefuse() throws Exception {
     TestBackend gone = named("gone");
-    Backend backend = gone.backend();
+    publish(gone.backend());
     gone.close();
-    publish(backend);
     // The reset may come before the connect has returned, or after it.
     assertThrows(IOException.class, () -> ask("127.0.0.1"));
     assertEquals(1, counter(IngressCounter.FAILED_ALL_BACKENDS));

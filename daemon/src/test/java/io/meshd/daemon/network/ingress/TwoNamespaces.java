@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * A host namespace for clients and a node namespace for backends; only the proxy under test
  * connects them.
  */
-final class TwoNamespaces implements AutoCloseable {
+public final class TwoNamespaces implements AutoCloseable {
   /** The address that the host advertises; {@link #addHostAddress} adds it. */
   static final InetAddress MAIN = InetAddress.ofLiteral("10.78.0.1");
 
@@ -30,7 +30,7 @@ final class TwoNamespaces implements AutoCloseable {
   private final String name =
       "mt" + Long.toHexString(ProcessHandle.current().pid()) + "i" + COUNT.incrementAndGet();
 
-  TwoNamespaces() throws IOException {
+  public TwoNamespaces() throws IOException {
     for (String side : new String[] {"h", "n"}) {
       ip("netns", "add", name + side);
       ip("-n", name + side, "link", "set", "lo", "up");
@@ -62,7 +62,7 @@ final class TwoNamespaces implements AutoCloseable {
     ip("-n", name + "h", "addr", "add", address, "dev", "lo");
   }
 
-  Ingress open() throws Exception {
+  public Ingress open() throws Exception {
     return open(PATIENT);
   }
 
@@ -115,7 +115,7 @@ final class TwoNamespaces implements AutoCloseable {
         MAIN);
   }
 
-  <T> T inHost(Callable<T> task) throws Exception {
+  public <T> T inHost(Callable<T> task) throws Exception {
     return Netns.call(host(), task);
   }
 
@@ -126,11 +126,15 @@ final class TwoNamespaces implements AutoCloseable {
 
   /** A listening socket on 127.0.0.1 of the node namespace, at a port of the kernel's choice. */
   ServerSocketChannel listenInNode() throws Exception {
+    return listenInNode(0);
+  }
+
+  ServerSocketChannel listenInNode(int port) throws Exception {
     return Netns.call(
         node(),
         () ->
             ServerSocketChannel.open()
-                .bind(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 1024));
+                .bind(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), port), 1024));
   }
 
   @Override

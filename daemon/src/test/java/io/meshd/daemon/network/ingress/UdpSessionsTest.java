@@ -125,6 +125,7 @@ class UdpSessionsTest extends PublishedUdpPort {
             loop,
             socket,
             pool,
+            new Shortage(),
             new AllowList(),
             counters,
             new Preservation(),

@@ -98,7 +98,8 @@ class NodeCollectorTest {
   }
 
   private static PortStatus port(String service, boolean wantsTasks) {
-    return new PortStatus("80/tcp", service, new Usage(0, 0, 0, 0), List.of(), true, wantsTasks);
+    return new PortStatus(
+        "80/tcp", service, new Usage(0, 0, 0, 0), List.of(), true, wantsTasks, null);
   }
 
   private static List<String> services(NodeCollector collector, String metric) {

@@ -6,15 +6,22 @@ import static io.meshd.daemon.state.TestCluster.port;
 import static io.meshd.daemon.state.TestCluster.spec;
 import static io.meshd.daemon.state.TestCluster.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Nodes;
 import io.meshd.daemon.host.linux.Sysctls;
 import io.meshd.daemon.http.ApiServer;
+import io.meshd.daemon.network.forwarding.CutOffTasks;
+import io.meshd.daemon.network.forwarding.TestForwarding;
+import io.meshd.daemon.network.ingress.Ingress;
+import io.meshd.daemon.network.ingress.TwoNamespaces;
 import io.meshd.daemon.rest.RestApi;
 import io.meshd.daemon.rest.system.HostFacts;
+import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.NodeRecord.NodeState;
+import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.dataplane.IpAddress;
@@ -25,15 +32,17 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.channels.ServerSocketChannel;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a load balancer learns from n1, one of three nodes. */
+@Tag("root")
 class HealthRoutesTest {
   private final TestCluster cluster = TestCluster.of(3);
   private final ApiServer server =
@@ -42,10 +51,14 @@ class HealthRoutesTest {
   private int port;
   private volatile Set<IpAddress> silent = Set.of();
   private boolean started = true;
-  private Map<String, List<String>> unanswered = Map.of();
+  private TwoNamespaces namespaces;
+  private Ingress ingress;
 
   @BeforeEach
-  void open() throws IOException {
+  void open() throws Exception {
+    namespaces = new TwoNamespaces();
+    ingress = namespaces.open();
+    ingress.judgePathsBy(() -> CutOffTasks.in(cluster.state(), silent));
     new HealthRoutes(this::served).addTo(server.routes());
     port = server.openPlain(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0)).getPort();
     cluster.done(createService("web", with(spec("web", 2), null, port(8080, 80))));
@@ -55,18 +68,22 @@ class HealthRoutesTest {
   void close() throws IOException {
     client.close();
     server.close();
+    ingress.close();
+    namespaces.close();
   }
 
-  private HealthRoutes.@Nullable Served served() {
-    return started
-        ? new HealthRoutes.Served(cluster.state(), cluster.state(), "n1", unanswered, silent)
-        : null;
+  private Optional<HealthRoutes.Served> served() {
+    ClusterState state = cluster.state();
+    ingress.apply(TestForwarding.ports(state, "n1"));
+    return Optional.of(new HealthRoutes.Served(state, state, "n1", ingress)).filter(_ -> started);
   }
 
   @Test
   void ingressPortIsHealthyWithATaskOnAnyNode() throws Exception {
     assertEquals(
-        "503 {\"service\":\"web\",\"localTasks\":0,\"readyTasks\":0}", get("/healthz/web"));
+        "503 {\"service\":\"web\",\"localTasks\":0,\"readyTasks\":0,"
+            + "\"problems\":[\"port 8080/tcp has no ready task\"]}",
+        get("/healthz/web"));
     cluster.tasks("web", "n2", "t1");
     assertEquals(503, status("/healthz/web"));
     cluster.report(TaskState.RUNNING, "t1");
@@ -130,12 +147,43 @@ class HealthRoutesTest {
   void reportsPortThatNodeCannotBind() throws Exception {
     cluster.tasks("web", "n2", "t1");
     cluster.report(TaskState.RUNNING, "t1");
-    unanswered = Map.of("web", List.of("port 8080/tcp is already in use by nginx (PID 812)"));
-    assertEquals(503, status("/healthz/web"));
+    InetSocketAddress taken = new InetSocketAddress(8080);
+    try (ServerSocketChannel _ = namespaces.inHost(() -> ServerSocketChannel.open().bind(taken))) {
+      assertEquals(503, status("/healthz/web"));
+      String bare = get("/healthz");
+      assertTrue(
+          bare.startsWith(
+              "200 {\"ready\":true,\"unanswered\":{\"web\":[\"port 8080/tcp is already in use"),
+          bare);
+    }
+  }
+
+  @Test
+  void serviceIsHealthyWhileOneOfItsPortsReachesTask() throws Exception {
+    cluster.done(createService("two", with(spec("two", 1), null, port(81, 81), port(82, 82))));
+    cluster.tasks("two", "n2", "t1");
+    cluster.done(
+        new Command.ReportTasks(
+            TestCluster.AT,
+            List.of(
+                new Command.Report(
+                    "t1",
+                    new TaskRecord.Status(
+                        TaskState.STARTING,
+                        TestCluster.AT,
+                        "",
+                        null,
+                        null,
+                        null,
+                        null,
+                        null,
+                        null,
+                        List.of("81/tcp"))))));
+
     assertEquals(
-        "200 {\"ready\":true,\"unanswered\":{\"web\":[\"port 8080/tcp is already in use by nginx (PID"
-            + " 812)\"]}}",
-        get("/healthz"));
+        "200 {\"service\":\"two\",\"localTasks\":0,\"readyTasks\":1,"
+            + "\"problems\":[\"port 82/tcp has no ready task\"]}",
+        get("/healthz/two"));
   }
 
   @Test

@@ -21,8 +21,10 @@ class NodeReadingTest {
             new Usage(2, 9, 100, 200),
             List.of(new BackendStats("t1", none, 3, true), new BackendStats("t2", none, 1, false)),
             true,
-            true);
+            true,
+            null);
     assertEquals(
-        new PortReading("8080/tcp", true, new Load(2, 9, 4, 100, 200)), NodeReading.port(port));
+        new PortReading("8080/tcp", true, new Load(2, 9, 4, 100, 200), null),
+        NodeReading.port(port));
   }
 }

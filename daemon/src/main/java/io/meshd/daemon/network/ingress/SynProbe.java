@@ -1,0 +1,99 @@
+package io.meshd.daemon.network.ingress;
+
+import io.meshd.daemon.host.epoll.Poller;
+import io.meshd.dataplane.sys.EpollEvents;
+import io.meshd.dataplane.sys.Libc;
+import io.meshd.dataplane.sys.socket.SocketAddress;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Looks for the first of some TCP ports that does not refuse a connection. No server notices that:
+ * the kernel holds back the handshake's last ACK (TCP_QUICKACK in tcp(7)) and sends a reset in its
+ * place, so accept(2) returns nothing. Lives on one loop.
+ */
+final class SynProbe implements Poller.Ready {
+  private static final long TIMEOUT_MILLIS = 1000;
+
+  private final ProxyLoop loop;
+  private final List<InetSocketAddress> targets;
+  private final CompletableFuture<@Nullable InetSocketAddress> result = new CompletableFuture<>();
+  private int next;
+
+  /** A field, because the collector must not free its memory during the call. */
+  @SuppressWarnings("FieldCanBeLocal")
+  private @Nullable SocketAddress address;
+
+  private int fd = -1;
+  private int slot;
+  private @Nullable Future<?> timeout;
+
+  private SynProbe(ProxyLoop loop, List<InetSocketAddress> targets) {
+    this.loop = loop;
+    this.targets = targets;
+  }
+
+  /**
+   * Tries the targets in turn. The result is the first that accepts, does not respond or cannot be
+   * tried, and null if all refuse.
+   */
+  static CompletableFuture<@Nullable InetSocketAddress> start(
+      ProxyLoop loop, List<InetSocketAddress> targets) {
+    SynProbe probe = new SynProbe(loop, targets);
+    loop.executor().execute(() -> Poller.guard(probe, probe::connect));
+    return probe.result;
+  }
+
+  private void connect() {
+    while (next < targets.size()) {
+      InetSocketAddress target = targets.get(next);
+      address = new SocketAddress(target.getAddress(), target.getPort());
+      BackendSocket socket = BackendSocket.connect(BackendSocket.Kind.TCP_WITH_DATA, address);
+      fd = socket.fd();
+      slot = loop.poller().slot(this);
+      if (socket.errno() == 0 && loop.poller().add(fd, EpollEvents.OUT, slot, 0) >= 0) {
+        timeout = loop.executor().schedule(this::broken, TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+        return;
+      }
+      if (!endAttempt(socket.errno())) {
+        return;
+      }
+    }
+    result.complete(null);
+  }
+
+  @Override
+  public void ready(int side, int events) {
+    if (endAttempt(SocketTuning.takeError(fd))) {
+      connect();
+    }
+  }
+
+  @Override
+  public void broken() {
+    var _ = endAttempt(0);
+  }
+
+  /** Returns whether the target has refused, so that the search goes on. */
+  private boolean endAttempt(int errno) {
+    if (timeout != null) {
+      timeout.cancel(false);
+    }
+    if (fd >= 0) {
+      SocketTuning.resetOnClose(fd, true);
+      Libc.close(fd);
+      fd = -1;
+    }
+    loop.poller().release(slot);
+    if (BackendHealth.isRefusal(errno)) {
+      next++;
+      return true;
+    }
+    result.complete(targets.get(next));
+    return false;
+  }
+}
