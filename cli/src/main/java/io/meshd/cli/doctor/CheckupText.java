@@ -3,6 +3,8 @@ package io.meshd.cli.doctor;
 import io.meshd.api.Checkups.Checkup;
 import io.meshd.api.Checkups.Finding;
 import io.meshd.api.Checkups.Result;
+import io.meshd.api.FindingCode;
+import io.meshd.api.FindingGroups;
 import io.meshd.cli.format.HumanText;
 import io.meshd.cli.format.Listing;
 import io.meshd.cli.format.Row;
@@ -12,9 +14,13 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.stream.Stream;
 
-/** Formats doctor results: findings by severity, each with its fix, then a summary line. */
+/**
+ * Formats doctor results: groups of findings by severity, each with its fix, then a summary line.
+ */
 final class CheckupText {
+  private static final int NODES_SHOWN = 3;
   private static final Listing LISTING =
       new Listing(
           "{{.Node}}\t{{.Check}}\t{{.Result}}\t{{.Text}}", "Node, Check, Result, Text=WHAT");
@@ -23,20 +29,50 @@ final class CheckupText {
 
   /** Returns the text; {@code all} includes checks that found nothing wrong. */
   static String of(Checkup checkup, boolean all) {
+    List<List<Finding>> groups =
+        FindingGroups.of(
+            checkup.findings().stream()
+                .filter(finding -> all || finding.result() != Result.OK)
+                .sorted(Comparator.comparing(Finding::result).reversed())
+                .toList());
     List<Row> rows = new ArrayList<>();
-    checkup.findings().stream()
-        .filter(finding -> all || finding.result() != Result.OK)
-        .sorted(Comparator.comparing(Finding::result).reversed())
-        .forEach(
-            finding -> {
-              String result = finding.result().name().toLowerCase(Locale.ROOT);
-              rows.add(row(finding.node(), finding.check(), result, finding.text()));
-              if (finding.mend() != null) {
-                rows.add(row("", "", "", "fix: " + finding.mend()));
-              }
-            });
+    for (List<Finding> group : groups) {
+      Finding first = group.getFirst();
+      String result = first.result().name().toLowerCase(Locale.ROOT);
+      rows.add(row(nodes(group), first.check(), result, text(group)));
+      if (first.mend() != null) {
+        rows.add(row("", "", "", "fix: " + first.mend()));
+      }
+    }
     String table = rows.isEmpty() ? "" : LISTING.print(null, false, rows) + "\n";
-    return table + summary(checkup) + "\n";
+    return table + summary(checkup, groups) + "\n";
+  }
+
+  /** Returns the table of all codes. */
+  static String codes() {
+    return new Listing("{{.Code}}\t{{.Meaning}}", "Code, Meaning")
+        .print(
+            null,
+            false,
+            Stream.of(FindingCode.values())
+                .map(code -> Map.of("Code", code.word(), "Meaning", code.meaning()))
+                .map(fields -> new Row("*doctor.codeContext", Map.copyOf(fields)))
+                .toList());
+  }
+
+  private static String nodes(List<Finding> group) {
+    List<String> nodes = group.stream().map(Finding::node).distinct().toList();
+    return nodes.size() <= NODES_SHOWN
+        ? String.join(",", nodes)
+        : nodes.getFirst() + " +" + (nodes.size() - 1);
+  }
+
+  /** The same text from another node is not counted: the first column shows it. */
+  private static String text(List<Finding> group) {
+    String text = group.getFirst().text();
+    boolean same = group.stream().allMatch(one -> one.count() == 1 && one.text().equals(text));
+    int more = group.stream().mapToInt(Finding::count).sum() - 1;
+    return same ? text : text + " (and " + more + " more like it)";
   }
 
   private static Row row(String node, String check, String result, String text) {
@@ -45,9 +81,9 @@ final class CheckupText {
         Map.of("Node", node, "Check", check, "Result", result, "Text", text));
   }
 
-  private static String summary(Checkup checkup) {
+  private static String summary(Checkup checkup, List<List<Finding>> groups) {
     Map<Result, Integer> counts = new EnumMap<>(Result.class);
-    checkup.findings().forEach(finding -> counts.merge(finding.result(), 1, Integer::sum));
+    groups.forEach(group -> counts.merge(group.getFirst().result(), 1, Integer::sum));
     int errors = counts.getOrDefault(Result.ERROR, 0);
     int warnings = counts.getOrDefault(Result.WARNING, 0);
     int notes = counts.getOrDefault(Result.NOTE, 0);

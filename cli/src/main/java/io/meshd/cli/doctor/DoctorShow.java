@@ -33,6 +33,9 @@ public final class DoctorShow extends CliCommand {
   @Option(names = "--local", description = "Check only this node (works without a manager)")
   boolean local;
 
+  @Option(names = "--codes", description = "List the codes that findings have in --format json")
+  boolean codes;
+
   @Override
   public Arguments rule() {
     return Arguments.ONLY_OPTIONS;
@@ -40,6 +43,10 @@ public final class DoctorShow extends CliCommand {
 
   @Override
   public int run() {
+    if (codes) {
+      out().print(CheckupText.codes());
+      return 0;
+    }
     JsonNode answer = api().getTree(local ? Paths.LOCAL_DOCTOR : Paths.DOCTOR);
     Checkup checkup = ApiClient.convert(answer, Checkup.class);
     if (flags.hasFormat()) {

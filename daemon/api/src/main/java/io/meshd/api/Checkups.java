@@ -3,6 +3,7 @@ package io.meshd.api;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** JSON types of {@code GET /mesh/v1/doctor}. */
@@ -32,9 +33,12 @@ public final class Checkups {
    * Result of a check.
    *
    * @param node hostname of the node that is healthy or needs the action
-   * @param check one word: vxlan, gossip, control, bulk, address, certificate, subnets, ports,
-   *     firewall, egress, dns, fastpath, drops, disk, limits, kernel; for all nodes together, by
-   *     the leader: nodes, clock, images, policy, scheduler
+   * @param check one word, such as vxlan; docs/TROUBLESHOOTING.md lists them
+   * @param code the word of a {@link FindingCode}, perhaps of a later version's
+   * @param subject kind and name of what the finding is about, such as service/web or node/n2;
+   *     empty from a node with 0.4
+   * @param ports the published ports that are concerned, such as 8080/tcp; mostly empty
+   * @param count the number of equal findings for which this one stands; its text is the first's
    * @param mend what to do about it; null when there is nothing to do
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -42,8 +46,42 @@ public final class Checkups {
       @JsonProperty("Node") String node,
       @JsonProperty("Check") String check,
       @JsonProperty("Result") Result result,
+      @JsonProperty("Code") String code,
+      @JsonProperty("Subject") String subject,
+      @JsonProperty("Ports") @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> ports,
+      @JsonProperty("Count") int count,
       @JsonProperty("Text") String text,
       @JsonProperty("Mend") @Nullable String mend) {
+
+    /** For reading JSON; it fills in the fields that 0.4 lacks. Checks use {@link #of}. */
+    public Finding {
+      code = Objects.requireNonNullElse(code, FindingCode.UNKNOWN.word());
+      subject = Objects.requireNonNullElse(subject, "");
+      ports = Objects.requireNonNullElse(ports, List.of());
+      count = Math.max(count, 1);
+    }
+
+    public static Finding of(
+        String node,
+        String check,
+        Result result,
+        FindingCode code,
+        String subject,
+        List<String> ports,
+        String text,
+        @Nullable String fix) {
+      return new Finding(node, check, result, code.word(), subject, ports, 1, text, fix);
+    }
+
+    /** The subject of a finding about that node. */
+    public static String subjectOf(String hostname) {
+      return "node/" + hostname;
+    }
+
+    public boolean is(FindingCode other) {
+      return code.equals(other.word());
+    }
+
     /** The same text under the name that other tools use. */
     @JsonProperty(value = "Fix", access = JsonProperty.Access.READ_ONLY)
     public @Nullable String fix() {

@@ -1,6 +1,7 @@
 package io.meshd.daemon.node;
 
 import io.meshd.api.Checkups;
+import io.meshd.api.FindingCode;
 import io.meshd.daemon.cluster.control.SwarmControl;
 import io.meshd.daemon.node.config.AdvertiseAddress;
 import io.meshd.daemon.node.config.LocalAddress;
@@ -112,7 +113,15 @@ record AddressWait(NodeIdentity identity, String reason, String advice) {
   }
 
   Checkups.Finding finding(String hostname) {
-    return new Checkups.Finding(hostname, "address", Checkups.Result.ERROR, reason, advice);
+    return Checkups.Finding.of(
+        hostname,
+        "address",
+        Checkups.Result.ERROR,
+        FindingCode.ADDRESS_MISSING,
+        Checkups.Finding.subjectOf(hostname),
+        List.of(),
+        reason,
+        advice);
   }
 
   /** The identity with a data path on loopback, which opens without the missing address. */

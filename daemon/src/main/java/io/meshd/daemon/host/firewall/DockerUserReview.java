@@ -1,5 +1,6 @@
 package io.meshd.daemon.host.firewall;
 
+import io.meshd.api.FindingCode;
 import io.meshd.daemon.host.link.HostSubnets;
 import io.meshd.daemon.host.socket.ListeningPort;
 import java.io.IOException;
@@ -97,6 +98,7 @@ public final class DockerUserReview {
     List<String> names = sorted.stream().map(String::valueOf).distinct().toList();
     findings.add(
         new FirewallFinding(
+            FindingCode.DOCKER_USER_INEFFECTIVE,
             error,
             "%s for ingress port %s%s: %s"
                 .formatted(

@@ -3,6 +3,7 @@ package io.meshd.daemon.host.firewall;
 import static io.meshd.daemon.host.firewall.FilterTable.FORWARD;
 
 import com.google.common.collect.Sets;
+import io.meshd.api.FindingCode;
 import io.meshd.daemon.host.firewall.OwnedRules.Chain;
 import io.meshd.dataplane.sys.netlink.NftTable;
 import java.io.IOException;
@@ -90,6 +91,7 @@ record EngineBridges(Set<String> nftables, Set<String> otherIptables) {
         String program = table.iptables().program();
         findings.add(
             new FirewallFinding(
+                FindingCode.DOCKER_USER_INEFFECTIVE,
                 false,
                 "DOCKER-USER of "
                     + program

@@ -2,6 +2,7 @@ package io.meshd.daemon.host.firewall;
 
 import static io.meshd.daemon.host.firewall.FilterTable.FORWARD;
 
+import io.meshd.api.FindingCode;
 import io.meshd.daemon.host.firewall.IpForwarding.Origin;
 import io.meshd.daemon.host.firewall.OwnedRules.Table;
 import io.meshd.daemon.host.link.NodeBridges;
@@ -117,6 +118,7 @@ final class ForwardPolicy {
         };
     return List.of(
         new FirewallFinding(
+            FindingCode.FORWARDING_OPEN,
             false,
             "this host forwards any packet for its neighbours (FORWARD policy ACCEPT): " + cause,
             "run `iptables -P FORWARD DROP`; if the host is meant to be a router, set"

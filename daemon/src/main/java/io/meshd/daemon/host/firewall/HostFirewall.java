@@ -1,5 +1,6 @@
 package io.meshd.daemon.host.firewall;
 
+import io.meshd.api.FindingCode;
 import io.meshd.daemon.host.firewall.OwnedRules.Table;
 import io.meshd.daemon.host.link.NodeBridges;
 import io.meshd.daemon.host.linux.ErrorList;
@@ -326,6 +327,7 @@ public final class HostFirewall implements AutoCloseable {
     if (needsBridgeFilter && lacksBridgeFilter()) {
       findings.add(
           new FirewallFinding(
+              FindingCode.BRIDGE_UNFILTERED,
               true,
               "containers on this node can bypass allow-from over docker_gwbridge, because the"
                   + " kernel does not filter bridged packets",

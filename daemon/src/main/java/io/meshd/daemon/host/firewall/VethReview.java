@@ -1,5 +1,6 @@
 package io.meshd.daemon.host.firewall;
 
+import io.meshd.api.FindingCode;
 import io.meshd.dataplane.sys.netlink.Link;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -33,7 +34,11 @@ public final class VethReview {
     Link bridge =
         links.values().stream().filter(link -> link.name().equals(name)).findAny().orElse(null);
     if (bridge == null) {
-      return new FirewallFinding(true, "the bridge " + name + " does not exist", unknownFix(name));
+      return new FirewallFinding(
+          FindingCode.EGRESS_BROKEN,
+          true,
+          "the bridge " + name + " does not exist",
+          unknownFix(name));
     }
     return bridge.up() ? null : broken("the bridge " + name + " is down", bridge);
   }
@@ -57,6 +62,7 @@ public final class VethReview {
       Manager manager = veth.name().startsWith("veth") ? null : managerOf(veth);
       if (manager != null) { // meshd has put it back, or it has not been taken off yet
         return new FirewallFinding(
+            FindingCode.VETH_MANAGED,
             false,
             "%s manages the veth %s, and may take it off its bridge"
                 .formatted(manager.name, veth.name()),
@@ -71,13 +77,18 @@ public final class VethReview {
     // systemd 252 forgets a device when it leaves its bridge. It always knows the loopback device.
     if (manager == null && networkdState(link.index()).isEmpty() && !networkdState(1).isEmpty()) {
       return new FirewallFinding(
+          FindingCode.EGRESS_BROKEN,
           true,
           text + ", probably by systemd-networkd",
           networkdFix(link.name(), "the .network file that its journal names for " + link.name()));
     }
     return manager == null
-        ? new FirewallFinding(true, text, unknownFix(link.name()))
-        : new FirewallFinding(true, text + "; " + manager.name + " manages it", manager.fix);
+        ? new FirewallFinding(FindingCode.EGRESS_BROKEN, true, text, unknownFix(link.name()))
+        : new FirewallFinding(
+            FindingCode.EGRESS_BROKEN,
+            true,
+            text + "; " + manager.name + " manages it",
+            manager.fix);
   }
 
   private static String unknownFix(String device) {

@@ -2,6 +2,7 @@ package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.Access;
 import io.meshd.api.Checkups.Finding;
+import io.meshd.api.FindingCode;
 import io.meshd.daemon.observe.access.AccessReport;
 import io.meshd.daemon.state.ClusterState;
 import java.util.List;
@@ -16,7 +17,12 @@ final class AccessFindings {
     List<Access.Way> ways = AccessReport.of(state, state.services().values()).ways();
     for (Access.Way way : ways) {
       for (Access.Flag flag : way.flags()) {
-        notes.warning("service " + way.service() + ": " + flag.text(), flag.fix());
+        notes
+            .about("service", way.service())
+            .warning(
+                FindingCode.ACCESS_BYPASS,
+                "service " + way.service() + ": " + flag.text(),
+                flag.fix());
       }
     }
     ResolverFindings.report(state, ways, notes);

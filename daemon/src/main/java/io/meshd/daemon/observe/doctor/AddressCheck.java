@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
+import io.meshd.api.FindingCode;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.dataplane.Underlay;
 import java.io.IOException;
@@ -13,6 +14,7 @@ final class AddressCheck implements Check {
     NodeRecord self = context.self();
     if (self == null) {
       notes.warning(
+          FindingCode.NODE_MISSING,
           "this node is missing from its own copy of the cluster state",
           "run `meshctl node ls` on a manager to check whether this node was removed");
       return;
@@ -22,6 +24,7 @@ final class AddressCheck implements Check {
     NetworkInterface device = NetworkInterface.getByInetAddress(InetAddress.ofLiteral(own));
     if (device == null) {
       notes.error(
+          FindingCode.ADDRESS_MISSING,
           "no interface has this node's VXLAN address %s".formatted(own),
           "restore the address on its interface, or leave the swarm and rejoin with the new"
               + " address");
@@ -31,6 +34,7 @@ final class AddressCheck implements Check {
     int known = underlay.mtu();
     if (!device.isLoopback() && mtu != known) {
       notes.warning(
+          FindingCode.MTU_CHANGED,
           "the MTU of %s is %d, but was %d when meshd started"
               .formatted(device.getName(), mtu, known),
           "set it back to %d, or restart meshd so that the networks use the new MTU"

@@ -1,6 +1,7 @@
 package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.Checkups;
+import io.meshd.api.FindingCode;
 import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.state.NodeRecord;
 import java.io.IOException;
@@ -32,20 +33,26 @@ final class BulkCheck implements Check {
         NodeRequests.ask(answering, LIMIT, node -> context.clocks().ask(node, BYTES))) {
       Checkups.Time time = answer.answer();
       if (time == null && context.lostProbesTo(answer.target())) {
-        notes.warning(
-            "a %d KiB response from %s did not arrive in time, and small probes were lost too"
-                .formatted(BYTES >> 10, answer.target().hostname()),
-            GossipCheck.LOSS_FIX);
+        notes
+            .about(answer.target())
+            .warning(
+                FindingCode.PACKET_LOSS,
+                "a %d KiB response from %s did not arrive in time, and small probes were lost too"
+                    .formatted(BYTES >> 10, answer.target().hostname()),
+                GossipCheck.LOSS_FIX);
       } else if (time == null || time.padding().length() != BYTES) {
-        notes.error(
-            "small responses from %s arrive, but a %d KiB response does not: %s"
-                .formatted(
-                    answer.target().hostname(),
-                    BYTES >> 10,
-                    Objects.requireNonNullElse(answer.failure(), "the response is incomplete")),
-            "allow ICMP `fragmentation needed`, or use the same MTU on all links between"
-                + " the nodes; if that does not help, disable NIC offloads one at a time"
-                + " (`ethtool -K DEVICE tso off gso off gro off tx off`)");
+        notes
+            .about(answer.target())
+            .error(
+                FindingCode.LARGE_PACKETS_LOST,
+                "small responses from %s arrive, but a %d KiB response does not: %s"
+                    .formatted(
+                        answer.target().hostname(),
+                        BYTES >> 10,
+                        Objects.requireNonNullElse(answer.failure(), "the response is incomplete")),
+                "allow ICMP `fragmentation needed`, or use the same MTU on all links between"
+                    + " the nodes; if that does not help, disable NIC offloads one at a time"
+                    + " (`ethtool -K DEVICE tso off gso off gro off tx off`)");
       }
     }
     if (notes.isEmpty()) {

@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
+import io.meshd.api.FindingCode;
 import io.meshd.daemon.cluster.certs.CertificateRenewal;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -30,12 +31,17 @@ final class CertificateCheck implements Check {
             + " can reach the leader (TCP 2377)";
     if (now.isBefore(begin)) {
       notes.error(
+          FindingCode.CERTIFICATE_INVALID,
           "this node's certificate is not valid before %s".formatted(begin),
           "correct this node's clock; if it is right, the certificate was issued while a clock was ahead: unless meshd replaces it within a minute, leave the swarm and join again");
     } else if (left.isNegative()) {
-      notes.error("this node's certificate expired at %s".formatted(end), fix);
+      notes.error(
+          FindingCode.CERTIFICATE_INVALID,
+          "this node's certificate expired at %s".formatted(end),
+          fix);
     } else if (now.isAfter(due.plus(Duration.between(due, end).dividedBy(TOLERATED_PART)))) {
       notes.warning(
+          FindingCode.CERTIFICATE_NOT_RENEWED,
           "this node's certificate expires in %s and has not been renewed".formatted(words(left)),
           fix);
     } else {

@@ -4,6 +4,7 @@ import io.meshd.api.Checkups;
 import io.meshd.api.Checkups.Checkup;
 import io.meshd.api.Checkups.Finding;
 import io.meshd.api.Checkups.Result;
+import io.meshd.api.FindingCode;
 import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.cluster.control.NodeRequests.Question;
 import io.meshd.daemon.network.forwarding.PolicyCompiler;
@@ -24,7 +25,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Examines all nodes, from the leader. A node that does not answer is a finding. The clocks are
@@ -57,7 +57,7 @@ final class ClusterCheckup {
   private final Question<NodeRecord, Checkup> examined;
   private final PortProbe ports;
   private final Clock clock;
-  private final List<Finding> findings = new ArrayList<>();
+  private final Notes notes;
 
   /** The nodes that did not answer in time, and why. */
   private final Map<NodeRecord, String> late = new LinkedHashMap<>();
@@ -83,6 +83,7 @@ final class ClusterCheckup {
     this.examined = examined;
     this.ports = ports;
     this.clock = clock;
+    notes = new Notes(self, "nodes");
   }
 
   Checkup run() throws InterruptedException {
@@ -107,6 +108,7 @@ final class ClusterCheckup {
     all.stream().filter(node -> node.id().equals(self)).forEach(this::compareImages);
     all.stream().filter(node -> node.id().equals(self)).forEach(this::checkRules);
     RestrictedPortCheck.removeExplained(reported);
+    List<Finding> findings = new ArrayList<>(notes.findings());
     findings.addAll(reported);
     findings.sort(Comparator.comparing(Finding::node)); // each node's in the order of its checks
     return new Checkup(answered, List.copyOf(findings));
@@ -142,14 +144,14 @@ final class ClusterCheckup {
 
   private void addResponding(NodeRecord node) {
     if (isReady(node)) {
-      add(node, "nodes", Result.OK, "answers", null);
+      notes.on(node).ok("answers");
     } else {
-      add(
-          node,
-          "nodes",
-          Result.ERROR,
-          status(node) + ", but its meshd responds",
-          "see the other findings about this node, and its meshd log");
+      notes
+          .on(node)
+          .error(
+              FindingCode.NODE_NOT_READY,
+              status(node) + ", but its meshd responds",
+              "see the other findings about this node, and its meshd log");
     }
   }
 
@@ -170,14 +172,17 @@ final class ClusterCheckup {
   private void addUnchecked(NodeRecord node, String failure, boolean busy) {
     ControlFailure cause = ControlFailure.of(failure, busy);
     boolean perhapsGone = node.status() == NodeState.DOWN && !busy;
-    add(
-        node,
-        "nodes",
-        busy && isReady(node) ? Result.WARNING : Result.ERROR,
-        "%s, and the leader could not check it: %s: %s"
-            .formatted(status(node), cause.observation(node), failure),
-        cause.fix(node, "the managers")
-            + (perhapsGone ? "; if it is permanently gone, run `meshctl node rm --force`" : ""));
+    notes
+        .on(node)
+        .add(
+            busy && isReady(node) ? Result.WARNING : Result.ERROR,
+            busy ? FindingCode.PEER_UNRESPONSIVE : FindingCode.NODE_UNREACHABLE,
+            "%s, and the leader could not check it: %s: %s"
+                .formatted(status(node), cause.observation(node), failure),
+            cause.fix(node, "the managers")
+                + (perhapsGone
+                    ? "; if it is permanently gone, run `meshctl node rm --force`"
+                    : ""));
   }
 
   /** Compares the clocks; returns the nodes that answer. */
@@ -198,22 +203,23 @@ final class ClusterCheckup {
 
   private void clock(NodeRecord node, long ahead, long doubt) {
     if (Math.abs(ahead) - doubt <= APART_MILLIS) {
-      add(
-          node,
-          "clock",
-          Result.OK,
-          "clock is in sync with the other nodes (measured to within %d ms)".formatted(doubt + 1),
-          null);
+      notes
+          .of("clock")
+          .on(node)
+          .ok(
+              "clock is in sync with the other nodes (measured to within %d ms)"
+                  .formatted(doubt + 1));
       return;
     }
-    add(
-        node,
-        "clock",
-        Result.WARNING,
-        "the node's clock is %.1f s %s the other nodes"
-            .formatted(Math.abs(ahead) / 1000.0, ahead > 0 ? "ahead of" : "behind"),
-        "synchronize the node's clock (`timedatectl set-ntp true`, or chrony): certificate"
-            + " validation depends on it");
+    notes
+        .of("clock")
+        .on(node)
+        .warning(
+            FindingCode.CLOCK_SKEW,
+            "the node's clock is %.1f s %s the other nodes"
+                .formatted(Math.abs(ahead) / 1000.0, ahead > 0 ? "ahead of" : "behind"),
+            "synchronize the node's clock (`timedatectl set-ntp true`, or chrony): certificate"
+                + " validation depends on it");
   }
 
   /** The reading with the shortest round trip. */
@@ -264,7 +270,7 @@ final class ClusterCheckup {
     running.values().removeIf(nodes -> nodes.size() == 1);
     running.forEach((image, nodes) -> addImageWarning(leader, image, nodes));
     if (running.isEmpty()) {
-      add(leader, "images", Result.OK, "each service runs the same image on all its nodes", null);
+      notes.of("images").on(leader).ok("each service runs the same image on all its nodes");
     }
   }
 
@@ -274,15 +280,17 @@ final class ClusterCheckup {
   private void addImageWarning(NodeRecord leader, Image image, Map<String, Set<String>> nodes) {
     List<String> parts = new ArrayList<>();
     nodes.forEach((id, those) -> parts.add(id + " on " + String.join(", ", those)));
-    add(
-        leader,
-        "images",
-        Result.WARNING,
-        "image %s of service %s is not the same on all nodes: %s"
-            .formatted(image.name, image.service, String.join("; ", parts)),
-        ("run `meshctl service update --image %1$s@sha256:DIGEST %2$s`, or run `docker"
-                + " pull %1$s` on these nodes and then `meshctl service update --force %2$s`")
-            .formatted(image.name, image.service));
+    notes
+        .of("images")
+        .on(leader)
+        .about("service", image.service)
+        .warning(
+            FindingCode.IMAGES_DIFFER,
+            "image %s of service %s is not the same on all nodes: %s"
+                .formatted(image.name, image.service, String.join("; ", parts)),
+            ("run `meshctl service update --image %1$s@sha256:DIGEST %2$s`, or run `docker"
+                    + " pull %1$s` on these nodes and then `meshctl service update --force %2$s`")
+                .formatted(image.name, image.service));
   }
 
   /** A note only: the client may be deployed later, or be a container that runs now and then. */
@@ -290,17 +298,14 @@ final class ClusterCheckup {
     PolicyCompiler.unmatched(state)
         .forEach(
             (service, rules) ->
-                add(
-                    leader,
-                    "policy",
-                    Result.NOTE,
-                    "allow-from of service %s has rules that match nothing on its networks: %s"
-                        .formatted(service, String.join(", ", rules)),
-                    "correct the name, or attach the client to a network of " + service));
-  }
-
-  private void add(
-      NodeRecord node, String check, Result result, String text, @Nullable String fix) {
-    findings.add(new Finding(node.hostname(), check, result, text, fix));
+                notes
+                    .of("policy")
+                    .on(leader)
+                    .about("service", service)
+                    .note(
+                        FindingCode.RULE_UNMATCHED,
+                        "allow-from of service %s has rules that match nothing on its networks: %s"
+                            .formatted(service, String.join(", ", rules)),
+                        "correct the name, or attach the client to a network of " + service));
   }
 }

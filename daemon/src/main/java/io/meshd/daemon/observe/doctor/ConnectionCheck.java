@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
+import io.meshd.api.FindingCode;
 import io.meshd.daemon.network.ingress.Ingress;
 import io.meshd.daemon.network.ingress.IngressCounter;
 import java.util.Map;
@@ -29,11 +30,16 @@ final class ConnectionCheck implements Check {
     long refused = refused(after);
     long now = refused - refused(before);
     if (now > 0) {
-      notes.warning("%s: %d more were refused in the last second".formatted(carried, now), FIX);
+      notes.warning(
+          FindingCode.CONNECTION_LIMIT,
+          "%s: %d more were refused in the last second".formatted(carried, now),
+          FIX);
     } else if (open * 100 > most * CLOSE_PERCENT) {
-      notes.warning("%s: clients will be refused soon".formatted(carried), FIX);
+      notes.warning(
+          FindingCode.CONNECTION_LIMIT, "%s: clients will be refused soon".formatted(carried), FIX);
     } else if (refused > 0) {
       notes.note(
+          FindingCode.CONNECTION_LIMIT,
           "%s; %d were refused for lack of capacity since meshd started"
               .formatted(carried, refused),
           FIX);

@@ -1,6 +1,7 @@
 package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.Checkups;
+import io.meshd.api.FindingCode;
 import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.state.ControlAddress;
 import io.meshd.daemon.state.NodeRecord;
@@ -40,6 +41,7 @@ final class ControlCheck implements Check {
       throws InterruptedException {
     if (locked) {
       notes.error(
+          FindingCode.MANAGER_LOCKED,
           "this manager is locked and does not count toward the quorum; it keeps the tasks and access rules that it last received",
           "run `meshctl swarm unlock` on this node");
       return false;
@@ -56,6 +58,7 @@ final class ControlCheck implements Check {
         }
       } else if (!own.isEmpty() && !time.seen().equals(own)) {
         notes.note(
+            FindingCode.ADDRESS_TRANSLATED,
             "%s sees this node at %s, but this node advertises %s"
                 .formatted(node.hostname(), time.seen(), own),
             "if the cause is NAT, disable it between the nodes, or leave the swarm and"
@@ -69,9 +72,9 @@ final class ControlCheck implements Check {
           ControlFailure cause = ControlFailure.of(failure, slow.contains(node));
           String text = cause.observation(node) + ": " + failure;
           if (cause == ControlFailure.HUNG) {
-            notes.warning(text, cause.fix(node, own));
+            notes.about(node).warning(FindingCode.PEER_UNRESPONSIVE, text, cause.fix(node, own));
           } else {
-            notes.error(text, cause.fix(node, own));
+            notes.about(node).error(FindingCode.CONTROL_UNREACHABLE, text, cause.fix(node, own));
           }
         });
     return silent.isEmpty();

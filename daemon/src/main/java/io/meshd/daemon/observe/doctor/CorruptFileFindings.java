@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
+import io.meshd.api.FindingCode;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
@@ -22,12 +23,16 @@ final class CorruptFileFindings {
         try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*.corrupt")) {
           files.forEach(file -> names.add(dataDir.relativize(file).toString()));
         } catch (IOException | DirectoryIteratorException e) {
-          notes.note("cannot look for corrupt files in %s: %s".formatted(directory, e), null);
+          notes.note(
+              FindingCode.CHECK_FAILED,
+              "cannot look for corrupt files in %s: %s".formatted(directory, e),
+              null);
         }
       }
     }
     if (!names.isEmpty()) {
       notes.note(
+          FindingCode.CORRUPT_FILES,
           "meshd has set aside corrupt files in %s: %s"
               .formatted(dataDir, String.join(", ", names)),
           "check the disk (`dmesg`); delete the files once this node's tasks and containers reach their networks");

@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
+import io.meshd.api.FindingCode;
 import io.meshd.daemon.host.linux.DescriptorLimit;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -27,11 +28,13 @@ final class DescriptorCheck implements Check {
   static void judge(long limit, long open, Notes notes) {
     if (open > limit / 100 * CLOSE_PERCENT) {
       notes.error(
+          FindingCode.DESCRIPTOR_LIMIT,
           "%d of %d file descriptors are in use: new connections will fail soon"
               .formatted(open, limit),
           FIX);
     } else if (limit < MIN_DESCRIPTORS) {
       notes.warning(
+          FindingCode.DESCRIPTOR_LIMIT,
           ("meshd is limited to %d file descriptors; each connection to a published port"
                   + " needs two or more")
               .formatted(limit),

@@ -1,6 +1,7 @@
 package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.Checkups.Finding;
+import io.meshd.api.FindingCode;
 import io.meshd.daemon.state.NodeRecord;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -45,6 +46,7 @@ final class DiskCheck implements Check {
       notes.addAll(measurement.get(HUNG_SECONDS, TimeUnit.SECONDS));
     } catch (TimeoutException _) {
       notes.error(
+          FindingCode.DISK_HUNG,
           "a write to %s has not finished within %d s".formatted(context.dataDir(), HUNG_SECONDS),
           "check the disk and its file system (`dmesg`); this node starts no tasks meanwhile");
     } catch (ExecutionException e) {
@@ -82,10 +84,14 @@ final class DiskCheck implements Check {
     }
     long free = freeMebibytes(directory);
     if (free < LOW_MEBIBYTES) {
-      notes.warning("only %d MiB are free in %s".formatted(free, directory), FREE_SPACE_FIX);
+      notes.warning(
+          FindingCode.DISK_LOW,
+          "only %d MiB are free in %s".formatted(free, directory),
+          FREE_SPACE_FIX);
     }
     if (median > SLOW_MILLIS && manager) {
       notes.warning(
+          FindingCode.DISK_SLOW,
           "fsync of 4 KiB in %s takes %.1f ms, which delays every change to the swarm"
               .formatted(directory, median),
           "move %s to a faster or dedicated disk".formatted(directory));
@@ -98,12 +104,17 @@ final class DiskCheck implements Check {
   private static void cannotWrite(Path directory, String reason, Notes notes) {
     if (!reason.equals(NO_SPACE)) {
       notes.error(
+          FindingCode.DISK_UNWRITABLE,
           "cannot write to %s: %s".formatted(directory, reason),
           "make the directory writable: until then, this node starts no tasks");
     } else if (freeMebibytes(directory) == 0) {
-      notes.error("the file system of %s is full".formatted(directory), FREE_SPACE_FIX);
+      notes.error(
+          FindingCode.DISK_FULL,
+          "the file system of %s is full".formatted(directory),
+          FREE_SPACE_FIX);
     } else {
       notes.error(
+          FindingCode.DISK_FULL,
           "the file system of %s has free space, but no free inodes".formatted(directory),
           "delete files on that file system, even small ones; `df -i` shows inode usage");
     }

@@ -3,6 +3,7 @@ package io.meshd.daemon.observe.doctor;
 import com.fasterxml.jackson.core.type.TypeReference;
 import io.meshd.api.Checkups;
 import io.meshd.api.Checkups.Checkup;
+import io.meshd.api.FindingGroups;
 import io.meshd.api.Json;
 import io.meshd.api.Paths;
 import io.meshd.daemon.cluster.command.Proposer;
@@ -99,8 +100,9 @@ public final class DoctorRoutes {
   }
 
   private Checkup own(boolean alone) throws InterruptedException {
-    return new Checkup(
-        List.of(hostname), here.require().examine(new SharedClocks(this::timeOf), alone));
+    List<Checkups.Finding> findings = here.require().examine(new SharedClocks(this::timeOf), alone);
+    // The leader merges them later, after it has compared those of different nodes.
+    return new Checkup(List.of(hostname), alone ? FindingGroups.merge(findings) : findings);
   }
 
   private Checkups.Time timeOf(NodeRecord node, int padding)
@@ -138,7 +140,7 @@ public final class DoctorRoutes {
     findings.addAll(RuleFindings.of(hostname, proposer.state()));
     findings.addAll(AccessFindings.of(hostname, proposer.state()));
     findings.sort(Comparator.comparing(Checkups.Finding::node));
-    exchange.respond(200, new Checkup(nodes.nodes(), findings));
+    exchange.respond(200, new Checkup(nodes.nodes(), FindingGroups.merge(findings)));
   }
 
   private Checkup checkupOf(NodeRecord node) throws IOException, InterruptedException {

@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
+import io.meshd.api.FindingCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -125,15 +126,21 @@ final class DropCheck implements Check {
           long now = after.getOrDefault(counter, 0L);
           long growth = now - before.getOrDefault(counter, 0L);
           if (growth > (counter.equals(STRAY_PROBE) ? FEW : 0)) {
-            notes.warning(
-                "%s increased by %d in the last second: %s"
-                    .formatted(counter, growth, meaning.text),
-                meaning.fix);
+            notes
+                .about("counter", counter)
+                .warning(
+                    FindingCode.FRAMES_DROPPED,
+                    "%s increased by %d in the last second: %s"
+                        .formatted(counter, growth, meaning.text),
+                    meaning.fix);
           } else if (now > 0 && !counter.equals(STRAY_PROBE)) {
-            notes.note(
-                "%s has reached %d since meshd started, but is not increasing now: %s"
-                    .formatted(counter, now, meaning.text),
-                null);
+            notes
+                .about("counter", counter)
+                .note(
+                    FindingCode.FRAMES_DROPPED,
+                    "%s has reached %d since meshd started, but is not increasing now: %s"
+                        .formatted(counter, now, meaning.text),
+                    null);
           }
         });
     if (notes.isEmpty()) {

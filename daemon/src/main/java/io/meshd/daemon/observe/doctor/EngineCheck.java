@@ -1,6 +1,7 @@
 package io.meshd.daemon.observe.doctor;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.api.FindingCode;
 import io.meshd.api.settings.LabelKeys;
 import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.host.firewall.SourceNat;
@@ -22,6 +23,7 @@ final class EngineCheck implements Check {
     judge(context.engine(), LIMIT, notes);
     if (namesResolver()) {
       notes.note(
+          FindingCode.ENGINE_DNS_SETTING,
           ("%s names %s as DNS server: containers have no external DNS while meshd is stopped,"
                   + " or on a bridge with a chosen name")
               .formatted(CONFIG, NodeNamespace.RESOLVER),
@@ -62,17 +64,20 @@ final class EngineCheck implements Check {
     Boolean running = response.answer();
     if (running == null) {
       notes.error(
+          FindingCode.ENGINE_UNRESPONSIVE,
           "the Docker Engine does not respond, so containers cannot start or stop on this node: "
               + response.failure(),
           "see `journalctl -u docker`, and restart Docker if it hangs");
     } else if (!running) {
       notes.warning(
+          FindingCode.ENGINE_STOPPED,
           "the Docker Engine's socket exists, but the Engine is not running: containers"
               + " cannot start on this node",
           "start it (`systemctl start docker`), or delete its socket if this node should"
               + " not run Docker");
     } else if (engine.answers() && lacksNat(engine)) {
       notes.error(
+          FindingCode.ENGINE_NAT_MISSING,
           "the Docker Engine's NAT rules are missing, so containers on its bridges have no egress",
           "restart Docker, which restores its rules, and keep the firewall from flushing them");
     } else {
@@ -94,7 +99,9 @@ final class EngineCheck implements Check {
       for (String text : LabelKeys.onContainer(labels)) {
         notes
             .of("rules")
+            .about("container", name)
             .warning(
+                FindingCode.LABEL_IGNORED,
                 "container " + name + ": " + text,
                 "run it as a service with this label, or remove the label");
       }

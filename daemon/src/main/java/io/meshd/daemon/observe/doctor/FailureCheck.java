@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
+import io.meshd.api.FindingCode;
 import io.meshd.dataplane.sys.thread.Failures;
 import java.time.Duration;
 import java.time.Instant;
@@ -13,7 +14,10 @@ final class FailureCheck implements Check {
   @Override
   public void run(CheckContext context, Notes notes) {
     if (!context.hold().isEmpty()) {
-      notes.error(context.hold(), "see `meshctl info` and the meshd log on this node");
+      notes.error(
+          FindingCode.TASKS_HELD,
+          context.hold(),
+          "see `meshctl info` and the meshd log on this node");
     }
     judge(Failures.recent(), Instant.now(), notes);
   }
@@ -21,14 +25,17 @@ final class FailureCheck implements Check {
   static void judge(List<Failures.Failure> failures, Instant now, Notes notes) {
     for (Failures.Failure failure : failures) {
       if (failure.last().plus(SHOWN_FOR).isAfter(now)) {
-        notes.warning(
-            "internal error in %s, %s at %s: %s"
-                .formatted(
-                    failure.subject(),
-                    failure.count() == 1 ? "once" : failure.count() + " times, last",
-                    failure.last().truncatedTo(ChronoUnit.SECONDS),
-                    failure.error()),
-            "this is a bug in meshd: report it with the stack trace from this node's log");
+        notes
+            .about("component", failure.subject())
+            .warning(
+                FindingCode.INTERNAL_ERROR,
+                "internal error in %s, %s at %s: %s"
+                    .formatted(
+                        failure.subject(),
+                        failure.count() == 1 ? "once" : failure.count() + " times, last",
+                        failure.last().truncatedTo(ChronoUnit.SECONDS),
+                        failure.error()),
+                "this is a bug in meshd: report it with the stack trace from this node's log");
       }
     }
     if (notes.isEmpty()) {

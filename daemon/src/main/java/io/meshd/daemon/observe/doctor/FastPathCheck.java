@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
+import io.meshd.api.FindingCode;
 import io.meshd.dataplane.FastPathStatus;
 import io.meshd.dataplane.IpAddress;
 import java.io.IOException;
@@ -19,24 +20,34 @@ final class FastPathCheck implements Check {
   static void judge(FastPathStatus status, Notes notes) {
     for (FastPathStatus.Fault fault : status.faults()) {
       if (fault.port() == null) {
-        notes.warning(fault.text() + ": frames from other nodes take the slower path", FIX);
+        notes.warning(
+            FindingCode.FASTPATH_BROKEN,
+            fault.text() + ": frames from other nodes take the slower path",
+            FIX);
       } else {
-        notes.error(fault.text() + ": " + fault.port() + " loses its frames", FIX);
+        notes.error(
+            FindingCode.FASTPATH_BROKEN,
+            fault.text() + ": " + fault.port() + " loses its frames",
+            FIX);
       }
     }
     if (status.unavailable() != null) {
       notes.warning(
+          FindingCode.FASTPATH_UNAVAILABLE,
           "the eBPF fast path is unavailable, so meshd forwards in userspace: "
               + status.unavailable(),
           "it needs Linux 5.13, root, and an IPv4 node address on an Ethernet interface; without them, set `flow-cache: off`");
     }
     for (IpAddress vtep : status.corruptPaths()) {
-      notes.warning(
-          "TCP packets of the eBPF fast path do not arrive intact at %s: meshd forwards that node's traffic, which is slower"
-              .formatted(vtep),
-          "turn off the interface's tunnel offloads (`ethtool -K DEVICE tx-udp_tnl-segmentation off"
-              + " tx-udp_tnl-csum-segmentation off`, and `tx off` if that is not enough), or allow"
-              + " UDP without a checksum between the nodes; meshd probes again every minute");
+      notes
+          .about("address", vtep.toString())
+          .warning(
+              FindingCode.FASTPATH_CORRUPT,
+              "TCP packets of the eBPF fast path do not arrive intact at %s: meshd forwards that node's traffic, which is slower"
+                  .formatted(vtep),
+              "turn off the interface's tunnel offloads (`ethtool -K DEVICE tx-udp_tnl-segmentation off"
+                  + " tx-udp_tnl-csum-segmentation off`, and `tx off` if that is not enough), or allow"
+                  + " UDP without a checksum between the nodes; meshd probes again every minute");
     }
     if (status.underIpsec()) {
       notes.ok("an IPsec policy covers VXLAN, so meshd forwards the traffic between nodes");
@@ -44,6 +55,7 @@ final class FastPathCheck implements Check {
     String device = status.underlayDevice();
     if (device != null && status.bypassed()) {
       notes.warning(
+          FindingCode.FASTPATH_BYPASSED,
           "VXLAN from other nodes bypasses meshd's tc filter on %s: meshd forwards it, which is slower"
               .formatted(device),
           ("look for a filter that runs first (`tc filter show dev %1$s ingress`, `bpftool net`), and give it a"

@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
+import io.meshd.api.FindingCode;
 import io.meshd.api.Services.PortConfig;
 import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.network.ingress.PortStatus;
@@ -45,20 +46,26 @@ final class FirewallCheck implements Check {
         && answers.stream().allMatch(answer -> answer.answer() == null)
         && TcpProbe.accepting(List.of(next), ControlCheck::portOf).isEmpty()) {
       // ControlCheck reports the link.
-      notes.note(
-          "neither the published ports of %s nor its control port respond"
-              .formatted(next.hostname()),
-          null);
+      notes
+          .about(next)
+          .note(
+              FindingCode.PORTS_UNCHECKED,
+              "neither the published ports of %s nor its control port respond"
+                  .formatted(next.hostname()),
+              null);
       return;
     }
     judge(next, context.hostname(), hostMode(context.state(), next), answers, notes);
     long udp = published.stream().filter(port -> port.endsWith("/udp")).count();
     if (udp > 0) {
-      notes.note(
-          ("published UDP ports of %s were not checked (%d): a blocked UDP port cannot be"
-                  + " told from a silent server")
-              .formatted(next.hostname(), udp),
-          "if clients get no response, allow these UDP ports in the host firewall");
+      notes
+          .about(next)
+          .note(
+              FindingCode.PORTS_UNCHECKED,
+              ("published UDP ports of %s were not checked (%d): a blocked UDP port cannot be"
+                      + " told from a silent server")
+                  .formatted(next.hostname(), udp),
+              "if clients get no response, allow these UDP ports in the host firewall");
     }
   }
 
@@ -111,10 +118,15 @@ final class FirewallCheck implements Check {
     unreachable(hostMode, answers)
         .forEach(
             (port, problem) ->
-                notes.errorOn(
-                    node.hostname(),
-                    unreachableText(port, asker, problem),
-                    hostMode.containsKey(port + TCP) ? HOST_MODE_FIX : ingressFix(port, problem)));
+                notes
+                    .on(node)
+                    .port(port, "tcp")
+                    .error(
+                        FindingCode.PORT_UNREACHABLE,
+                        unreachableText(port, asker, problem),
+                        hostMode.containsKey(port + TCP)
+                            ? HOST_MODE_FIX
+                            : ingressFix(port, problem)));
     if (notes.isEmpty()) {
       long open = answers.stream().filter(answer -> Boolean.TRUE.equals(answer.answer())).count();
       long closed = answers.size() - open;
@@ -126,6 +138,7 @@ final class FirewallCheck implements Check {
     }
   }
 
+  /** A leader with 0.4 compares these texts up to the parenthesis. */
   static String unreachableText(int port, String asker, String cause) {
     return "published port %d/tcp is not reachable from %s (%s)".formatted(port, asker, cause);
   }

@@ -2,6 +2,7 @@ package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.Checkups.Checkup;
 import io.meshd.api.Checkups.Finding;
+import io.meshd.api.FindingCode;
 import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.cluster.control.NodeRequests.Question;
 import io.meshd.daemon.host.firewall.DockerUserReview;
@@ -25,9 +26,9 @@ final class FirewallRulesCheck {
   static void report(List<FirewallFinding> findings, Notes notes) {
     for (FirewallFinding finding : findings) {
       if (finding.error()) {
-        notes.error(finding.text(), finding.fix());
+        notes.error(finding.code(), finding.text(), finding.fix());
       } else {
-        notes.warning(finding.text(), finding.fix());
+        notes.warning(finding.code(), finding.text(), finding.fix());
       }
     }
   }
@@ -43,7 +44,9 @@ final class FirewallRulesCheck {
       report(DockerUserReview.examine(null, parse(ports)), notes);
     } catch (IOException e) {
       notes.error(
-          "cannot read the firewall rules: " + e.getMessage(), "check that `iptables -S` works");
+          FindingCode.CHECK_FAILED,
+          "cannot read the firewall rules: " + e.getMessage(),
+          "check that `iptables -S` works");
     }
     return new Checkup(List.of(hostname), notes.findings());
   }

@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
+import io.meshd.api.FindingCode;
 import io.meshd.daemon.network.floating.FloatingStatus;
 
 /** Names the holder of each floating address, or why it has none. */
@@ -9,9 +10,11 @@ final class FloatingCheck implements Check {
     for (FloatingStatus status : context.floating()) {
       String fix = status.fix();
       if (fix == null) {
-        notes.ok(status.text());
+        notes.about("address", status.address()).ok(status.text());
       } else {
-        notes.error(status.text(), fix);
+        notes
+            .about("address", status.address())
+            .error(FindingCode.FLOATING_ADDRESS_FAILED, status.text(), fix);
       }
     }
   }

@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
+import io.meshd.api.FindingCode;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.dataplane.Ipv4Address;
 import java.util.HashMap;
@@ -57,6 +58,7 @@ final class FlowCheck implements Check {
         (client, flows) -> {
           if (flows >= Math.max(room / MANY_PART, room - active)) {
             notes.warning(
+                FindingCode.FLOW_LIMIT,
                 ("%s uses %d of %d flows to virtual IPs and has reached its share of the"
                         + " flow table: its new connections are dropped")
                     .formatted(client, flows, room),
@@ -64,9 +66,13 @@ final class FlowCheck implements Check {
           }
         });
     if (notes.isEmpty() && active * 100 > room * CLOSE_PERCENT) {
-      notes.warning("%d of %d flows to virtual IPs are in use".formatted(active, room), FIX);
+      notes.warning(
+          FindingCode.FLOW_LIMIT,
+          "%d of %d flows to virtual IPs are in use".formatted(active, room),
+          FIX);
     } else if (notes.isEmpty() && refused > 0) {
       notes.note(
+          FindingCode.FLOW_LIMIT,
           ("dropped.client_share has reached %d since meshd started: a client used up its"
                   + " share of the flow table for virtual IPs, which has free capacity now")
               .formatted(refused),

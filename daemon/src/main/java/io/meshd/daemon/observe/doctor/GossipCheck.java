@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
+import io.meshd.api.FindingCode;
 import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.observe.doctor.CheckContext.Reached;
 import io.meshd.daemon.state.NodeRecord;
@@ -68,16 +69,27 @@ final class GossipCheck implements Check {
         (node, reach) -> {
           String label = CheckContext.label(node);
           if (slow.contains(node)) {
-            notes.warning(
-                "TCP %d of %s is open, but its meshd does not respond".formatted(port, label),
-                CheckContext.SLOW_FIX);
+            notes
+                .about(node)
+                .warning(
+                    FindingCode.PEER_UNRESPONSIVE,
+                    "TCP %d of %s is open, but its meshd does not respond".formatted(port, label),
+                    CheckContext.SLOW_FIX);
           } else if (reach.udp() || reach.tcp()) {
-            notes.error(
-                "%s does not respond on %s %d, but does on the other protocol"
-                    .formatted(label, reach.udp() ? "TCP" : "UDP", port),
-                fix(port));
+            notes
+                .about(node)
+                .error(
+                    FindingCode.GOSSIP_UNREACHABLE,
+                    "%s does not respond on %s %d, but does on the other protocol"
+                        .formatted(label, reach.udp() ? "TCP" : "UDP", port),
+                    fix(port));
           } else {
-            notes.error("%s does not respond on UDP or TCP %d".formatted(label, port), fix(port));
+            notes
+                .about(node)
+                .error(
+                    FindingCode.GOSSIP_UNREACHABLE,
+                    "%s does not respond on UDP or TCP %d".formatted(label, port),
+                    fix(port));
           }
         });
   }
@@ -90,10 +102,13 @@ final class GossipCheck implements Check {
   private static void judgeLoss(NodeRecord node, List<Reached> pings, Notes notes) {
     long lost = pings.stream().filter(ping -> ping.tcp() && !ping.udp()).count();
     if (lost > 1) {
-      notes.warning(
-          "%d of %d UDP pings to %s were lost"
-              .formatted(lost, pings.size(), CheckContext.label(node)),
-          LOSS_FIX);
+      notes
+          .about(node)
+          .warning(
+              FindingCode.PACKET_LOSS,
+              "%d of %d UDP pings to %s were lost"
+                  .formatted(lost, pings.size(), CheckContext.label(node)),
+              LOSS_FIX);
     }
   }
 

@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
+import io.meshd.api.FindingCode;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -18,6 +19,7 @@ final class KernelCheck implements Check {
   static void judge(String release, Notes notes) {
     if (corruptsGso(release)) {
       notes.warning(
+          FindingCode.KERNEL_BUG,
           "Linux %s corrupts segmented UDP datagrams (UDP GSO), which meshd uses to send VXLAN"
               .formatted(release),
           "upgrade to Linux 7.1.5 or later");

@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
+import io.meshd.api.FindingCode;
 import io.meshd.daemon.host.link.NeighbourTable;
 import io.meshd.daemon.host.linux.Sysctls;
 import java.io.IOException;
@@ -138,17 +139,28 @@ final class KernelLimitsCheck implements Check {
               : "%d of %d %s are in use".formatted(limit.used, limit.limit, limit.what);
       String fix = fix(limit.setting + "=" + limit.raised);
       if (limit.overflows > earlier) {
-        notes.warning(
-            "%s; the limit was exceeded %d times in the last second: %s"
-                .formatted(usage, limit.overflows - earlier, limit.effect),
-            fix);
+        notes
+            .about("sysctl", limit.setting)
+            .warning(
+                FindingCode.KERNEL_LIMIT,
+                "%s; the limit was exceeded %d times in the last second: %s"
+                    .formatted(usage, limit.overflows - earlier, limit.effect),
+                fix);
       } else if (limit.used != null && limit.used * 100 > limit.limit * CLOSE_PERCENT) {
-        notes.warning("%s: at the limit, %s".formatted(usage, limit.effect), fix);
+        notes
+            .about("sysctl", limit.setting)
+            .warning(
+                FindingCode.KERNEL_LIMIT,
+                "%s: at the limit, %s".formatted(usage, limit.effect),
+                fix);
       } else if (limit.overflows > 0) {
-        notes.note(
-            "%s; the limit was exceeded %d times since boot, but not now"
-                .formatted(usage, limit.overflows),
-            fix);
+        notes
+            .about("sysctl", limit.setting)
+            .note(
+                FindingCode.KERNEL_LIMIT,
+                "%s; the limit was exceeded %d times since boot, but not now"
+                    .formatted(usage, limit.overflows),
+                fix);
       } else {
         notes.ok(usage);
       }
@@ -161,22 +173,29 @@ final class KernelLimitsCheck implements Check {
     List<Integer> wanted = NeighbourTable.THRESHOLDS;
     for (NeighbourTable table : neighbours) {
       if (table.limit() < wanted.getLast()) {
-        notes.note(
-            ("net.%s.neigh.default.gc_thresh3 is %d, enough for about %d tasks that all talk to"
-                    + " each other: meshd could not raise it, or it was lowered later")
-                .formatted(table.family(), table.limit(), (int) Math.sqrt((double) table.limit())),
-            fix(
-                "net.%1$s.neigh.default.gc_thresh2=%2$d net.%1$s.neigh.default.gc_thresh3=%3$d"
-                    .formatted(table.family(), wanted.get(1), wanted.get(2))));
+        notes
+            .about("sysctl", "net." + table.family() + ".neigh.default.gc_thresh3")
+            .note(
+                FindingCode.KERNEL_SETTING_LOW,
+                ("net.%s.neigh.default.gc_thresh3 is %d, enough for about %d tasks that all talk to"
+                        + " each other: meshd could not raise it, or it was lowered later")
+                    .formatted(
+                        table.family(), table.limit(), (int) Math.sqrt((double) table.limit())),
+                fix(
+                    "net.%1$s.neigh.default.gc_thresh2=%2$d net.%1$s.neigh.default.gc_thresh3=%3$d"
+                        .formatted(table.family(), wanted.get(1), wanted.get(2))));
       }
     }
     long backlog = Sysctls.number(proc.resolve("sys/net/core/somaxconn"), LISTEN_BACKLOG);
     if (backlog < LISTEN_BACKLOG) {
-      notes.note(
-          "net.core.somaxconn is %d: a published port drops a larger burst of new connections"
-              .formatted(backlog),
-          "run `sysctl -w net.core.somaxconn=%d`, add it to /etc/sysctl.d, and stop and start meshd"
-              .formatted(LISTEN_BACKLOG));
+      notes
+          .about("sysctl", "net.core.somaxconn")
+          .note(
+              FindingCode.KERNEL_SETTING_LOW,
+              "net.core.somaxconn is %d: a published port drops a larger burst of new connections"
+                  .formatted(backlog),
+              "run `sysctl -w net.core.somaxconn=%d`, add it to /etc/sysctl.d, and stop and start meshd"
+                  .formatted(LISTEN_BACKLOG));
     }
   }
 
@@ -186,14 +205,21 @@ final class KernelLimitsCheck implements Check {
       try {
         directory.register(instance, StandardWatchEventKinds.ENTRY_CREATE);
       } catch (IOException e) {
-        notes.warning(
-            "no inotify watch is left (%s): new process tasks fail".formatted(e.getMessage()),
-            fix("fs.inotify.max_user_watches=1048576"));
+        notes
+            .about("sysctl", "fs.inotify.max_user_watches")
+            .warning(
+                FindingCode.KERNEL_LIMIT,
+                "no inotify watch is left (%s): new process tasks fail".formatted(e.getMessage()),
+                fix("fs.inotify.max_user_watches=1048576"));
       }
     } catch (IOException e) {
-      notes.warning(
-          "no inotify instance is left (%s): meshd needs one to start".formatted(e.getMessage()),
-          fix("fs.inotify.max_user_instances=8192"));
+      notes
+          .about("sysctl", "fs.inotify.max_user_instances")
+          .warning(
+              FindingCode.KERNEL_LIMIT,
+              "no inotify instance is left (%s): meshd needs one to start"
+                  .formatted(e.getMessage()),
+              fix("fs.inotify.max_user_instances=8192"));
     }
   }
 

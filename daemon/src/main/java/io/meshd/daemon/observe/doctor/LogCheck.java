@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
+import io.meshd.api.FindingCode;
 import io.meshd.daemon.host.log.Logging;
 import java.time.Duration;
 
@@ -12,6 +13,7 @@ final class LogCheck implements Check {
   public void run(CheckContext context, Notes notes) throws InterruptedException {
     if (staysBlocked()) {
       notes.warning(
+          FindingCode.LOG_BLOCKED,
           "writes to meshd's standard error are blocked: log lines are queued, and then lost",
           "check the program that reads the log, such as systemd-journald, and its disk");
     } else {

@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
+import io.meshd.api.FindingCode;
 import io.meshd.dataplane.sys.thread.ControlLoop;
 import io.meshd.dataplane.sys.thread.LoopStatus;
 import java.time.Instant;
@@ -17,12 +18,16 @@ final class LoopCheck implements Check {
     for (LoopStatus loop : loops) {
       switch (loop.state()) {
         case OK -> {}
-        case FAILING -> notes.error(text(loop), fix(loop));
+        case FAILING ->
+            notes.about("loop", loop.name()).error(FindingCode.LOOP_FAILING, text(loop), fix(loop));
         case STUCK ->
-            notes.error(
-                text(loop),
-                "check this node's disk and Docker Engine; if they respond, restart meshd and"
-                    + " report it as a bug");
+            notes
+                .about("loop", loop.name())
+                .error(
+                    FindingCode.LOOP_STUCK,
+                    text(loop),
+                    "check this node's disk and Docker Engine; if they respond, restart meshd and"
+                        + " report it as a bug");
       }
     }
     if (notes.isEmpty()) {

@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
+import io.meshd.api.FindingCode;
 import java.time.Duration;
 import java.util.List;
 
@@ -18,12 +19,15 @@ final class NamesCheck implements Check {
           "%s has too many concurrent external DNS queries: %d were refused, most recently %s ago"
               .formatted(held.client(), held.refusedQueries(), words(held.sinceLast()));
       if (held.sinceLast().compareTo(NOW) < 0) {
-        notes.warning(
-            text,
-            "check which names it queries (those with unresponsive DNS servers stay pending"
-                + " longest); reduce its query rate, or spread the queries over more tasks");
+        notes
+            .about("client", held.client())
+            .warning(
+                FindingCode.DNS_QUERY_LIMIT,
+                text,
+                "check which names it queries (those with unresponsive DNS servers stay pending"
+                    + " longest); reduce its query rate, or spread the queries over more tasks");
       } else {
-        notes.note(text, null);
+        notes.about("client", held.client()).note(FindingCode.DNS_QUERY_LIMIT, text, null);
       }
     }
     if (notes.isEmpty()) {

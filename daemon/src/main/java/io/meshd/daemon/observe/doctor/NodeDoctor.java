@@ -1,6 +1,7 @@
 package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.Checkups.Finding;
+import io.meshd.api.FindingCode;
 import io.meshd.daemon.cluster.control.NodeRequests;
 import java.io.IOException;
 import java.time.Duration;
@@ -59,9 +60,12 @@ public final class NodeDoctor {
       Notes notes = result.answer();
       if (notes == null) {
         notes = new Notes(context.hostname(), result.target().name());
-        notes.warning(
-            "the check failed: " + result.failure(),
-            "see this node's log, and run `meshctl doctor` again");
+        notes
+            .about("check", result.target().name())
+            .warning(
+                FindingCode.CHECK_FAILED,
+                "the check failed: " + result.failure(),
+                "see this node's log, and run `meshctl doctor` again");
       }
       findings.addAll(notes.findings());
     }

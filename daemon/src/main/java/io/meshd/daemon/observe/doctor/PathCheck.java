@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
+import io.meshd.api.FindingCode;
 import io.meshd.daemon.network.forwarding.OverlayNetwork;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
@@ -49,25 +50,34 @@ final class PathCheck implements Check {
       if (path == null) {
         unasked.add(node.hostname());
       } else if ((path.mtu() == 0 || stale(path)) && unresponsive.contains(node)) {
-        notes.warning(
-            ("%s does not respond on UDP %d at %s, and its meshd does not respond to other"
-                    + " requests either")
-                .formatted(node.hostname(), context.dataPort(), node.vtep()),
-            CheckContext.SLOW_FIX);
+        notes
+            .about(node)
+            .warning(
+                FindingCode.PEER_UNRESPONSIVE,
+                ("%s does not respond on UDP %d at %s, and its meshd does not respond to other"
+                        + " requests either")
+                    .formatted(node.hostname(), context.dataPort(), node.vtep()),
+                CheckContext.SLOW_FIX);
       } else if (path.mtu() == 0 || stale(path)) {
-        notes.error(
-            "%s does not respond on UDP %d at %s: packets are lost in one or both directions"
-                .formatted(node.hostname(), context.dataPort(), node.vtep()),
-            "allow UDP %d in both directions between the nodes (host firewalls, security groups)"
-                .formatted(context.dataPort()));
+        notes
+            .about(node)
+            .error(
+                FindingCode.VXLAN_UNREACHABLE,
+                "%s does not respond on UDP %d at %s: packets are lost in one or both directions"
+                    .formatted(node.hostname(), context.dataPort(), node.vtep()),
+                "allow UDP %d in both directions between the nodes (host firewalls, security groups)"
+                    .formatted(context.dataPort()));
       } else if (path.mtu() < need.bytes) {
-        notes.warning(
-            ("packets of %d bytes do not reach %s (%s): the path MTU is %d, less than"
-                    + " network %s needs; larger packets are segmented, fragmented or rejected"
-                    + " with ICMP")
-                .formatted(need.bytes, node.hostname(), node.vtep(), path.mtu(), need.network),
-            "raise the MTU between the nodes to %d, or recreate the network with --opt %s=%d"
-                .formatted(need.bytes, NetworkRecord.MTU_OPTION, path.mtu()));
+        notes
+            .about(node)
+            .warning(
+                FindingCode.PATH_MTU_LOW,
+                ("packets of %d bytes do not reach %s (%s): the path MTU is %d, less than"
+                        + " network %s needs; larger packets are segmented, fragmented or rejected"
+                        + " with ICMP")
+                    .formatted(need.bytes, node.hostname(), node.vtep(), path.mtu(), need.network),
+                "raise the MTU between the nodes to %d, or recreate the network with --opt %s=%d"
+                    .formatted(need.bytes, NetworkRecord.MTU_OPTION, path.mtu()));
       } else {
         carried.computeIfAbsent(path.mtu(), mtu -> new ArrayList<>()).add(node.hostname());
       }
@@ -76,6 +86,7 @@ final class PathCheck implements Check {
         (mtu, nodes) -> notes.ok("path MTU is %d to %s".formatted(mtu, String.join(", ", nodes))));
     if (!unasked.isEmpty()) {
       notes.note(
+          FindingCode.VXLAN_UNCHECKED,
           "this node shares no network with %s, so UDP %d was not checked there"
               .formatted(String.join(", ", unasked), context.dataPort()),
           context.state().networks().values().stream().anyMatch(NetworkRecord::ingress)

@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
+import io.meshd.api.FindingCode;
 import io.meshd.daemon.network.ingress.BindError;
 import io.meshd.daemon.state.NodeRecord;
 import java.util.HashSet;
@@ -49,19 +50,23 @@ final class PortCheck implements Check {
   static void judge(List<BindError> errors, Set<String> own, Notes notes) {
     for (BindError error : errors) {
       String service = error.serviceName();
+      Notes port = notes.about("service", service).port(error.publishedPort(), error.protocol());
       switch (error.clients()) {
         case ALL ->
-            notes.error(
+            port.error(
+                FindingCode.PORT_NOT_BOUND,
                 "%s; service %s is not reachable at that address of this node"
                     .formatted(error.message(), service),
                 fix(error, own));
         case OF_OTHER_ADDRESSES, ON_LOOPBACK ->
-            notes.note(
+            port.note(
+                FindingCode.PORT_PARTLY_BOUND,
                 "%s; service %s is reachable at this node's other addresses"
                     .formatted(error.message(), service),
                 error.publishedPort() == DNS_PORT ? RESOLVER_FIX : null);
         case NONE ->
-            notes.note(
+            port.note(
+                FindingCode.PORT_PARTLY_BOUND,
                 "%s; service %s is reachable on the node that has that address"
                     .formatted(error.message(), service),
                 null);

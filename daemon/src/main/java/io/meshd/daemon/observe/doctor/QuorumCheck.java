@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
+import io.meshd.api.FindingCode;
 import java.time.Duration;
 
 /** Reports a manager without a leader. It is skipped if the leader asked for the examination. */
@@ -15,6 +16,7 @@ final class QuorumCheck implements Check {
     Thread.sleep(PATIENCE);
     if (context.leaderless().getAsBoolean()) {
       notes.error(
+          FindingCode.NO_LEADER,
           "this manager knows no leader: the swarm has lost its quorum, or this manager cannot take part in it",
           "more than half of the managers must be running, unlocked, able to write to their disks,"
               + " and connected; run `meshctl doctor --local` on each");

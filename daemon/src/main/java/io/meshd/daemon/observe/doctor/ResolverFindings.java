@@ -1,6 +1,7 @@
 package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.Access;
+import io.meshd.api.FindingCode;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
@@ -41,11 +42,14 @@ final class ResolverFindings {
           .filter(way -> way.admitted().stream().noneMatch(rule -> admitsQueries(rule, client)))
           .forEach(
               way ->
-                  notes.warning(
-                      "service %s: its DNS resolver %s is service %s, whose policy denies it 53/udp"
-                          .formatted(client, resolver, way.service()),
-                      "add %1$s:53/udp and %1$s:53/tcp to allow-from of service %2$s"
-                          .formatted(client, way.service())));
+                  notes
+                      .about("service", client)
+                      .warning(
+                          FindingCode.RESOLVER_DENIED,
+                          "service %s: its DNS resolver %s is service %s, whose policy denies it 53/udp"
+                              .formatted(client, resolver, way.service()),
+                          "add %1$s:53/udp and %1$s:53/tcp to allow-from of service %2$s"
+                              .formatted(client, way.service())));
     }
   }
 

@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
+import io.meshd.api.FindingCode;
 import io.meshd.daemon.host.linux.MissingPrivilege;
 import java.io.IOException;
 import java.util.List;
@@ -9,7 +10,11 @@ final class RightsCheck implements Check {
   @Override
   public void run(CheckContext context, Notes notes) throws IOException, InterruptedException {
     List<MissingPrivilege> missing = MissingPrivilege.all();
-    missing.forEach(privilege -> notes.note(privilege.toString(), null));
+    missing.forEach(
+        privilege ->
+            notes
+                .about("privilege", privilege.what())
+                .note(FindingCode.PRIVILEGE_MISSING, privilege.toString(), null));
     if (missing.isEmpty()) {
       notes.ok("meshd has all the privileges that it can use");
     }

@@ -2,6 +2,7 @@ package io.meshd.daemon.observe.doctor;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Checkups.Finding;
+import io.meshd.api.FindingCode;
 import io.meshd.api.Json;
 import io.meshd.api.settings.LabelKeys;
 import io.meshd.api.settings.ServiceLabels;
@@ -35,10 +36,13 @@ final class RuleFindings {
           RuleSupport.ignoredBy(
               node.description(), state.services().values(), state.networks().values());
       if (rule != null) {
-        notes.errorOn(
-            node.hostname(),
-            rule + ", which this node's meshd is too old to enforce",
-            "upgrade meshd, then run meshctl node update --availability active " + node.hostname());
+        notes
+            .on(node)
+            .error(
+                FindingCode.RULE_UNSUPPORTED,
+                rule + ", which this node's meshd is too old to enforce",
+                "upgrade meshd, then run meshctl node update --availability active "
+                    + node.hostname());
       }
     }
     ForeignClients foreign = new ForeignClients(state);
@@ -50,15 +54,19 @@ final class RuleFindings {
           .of(service)
           .forEach(
               (item, client) ->
-                  notes.warning(
-                      "service %s: allow-from %s admits service %s, which is not in its stack"
-                          .formatted(service.name(), item, client),
-                      "attach the stack's own service to that network or remove the rule; if this is intended, write service/"
-                          + item));
+                  notes
+                      .about(service)
+                      .warning(
+                          FindingCode.FOREIGN_CLIENT,
+                          "service %s: allow-from %s admits service %s, which is not in its stack"
+                              .formatted(service.name(), item, client),
+                          "attach the stack's own service to that network or remove the rule; if this is intended, write service/"
+                              + item));
       String owner = "service " + service.name();
       String fix = "correct the key, and set it as a service label (deploy.labels)";
-      mistyped(owner, service.spec().labels(), fix, notes);
-      mistyped(owner, service.spec().taskTemplate().containerSpec().labels(), fix, notes);
+      mistyped(owner, service.spec().labels(), fix, notes.about(service));
+      mistyped(
+          owner, service.spec().taskTemplate().containerSpec().labels(), fix, notes.about(service));
     }
     for (NetworkRecord network : state.networks().values()) {
       String fix =
@@ -68,15 +76,16 @@ final class RuleFindings {
                   .formatted(network.name());
       networkLabels(network, network.labels(), fix, notes);
       networkLabels(network, network.options(), fix, notes);
-      mistyped("network " + network.name(), network.labels(), fix, notes);
-      mistyped("network " + network.name(), network.options(), fix, notes);
+      mistyped("network " + network.name(), network.labels(), fix, notes.about(network));
+      mistyped("network " + network.name(), network.options(), fix, notes.about(network));
     }
     return notes.findings();
   }
 
   private static void mistyped(
       String owner, @Nullable Map<String, String> labels, String fix, Notes notes) {
-    LabelKeys.wrongPrefixes(labels).forEach(text -> notes.warning(owner + ": " + text, fix));
+    LabelKeys.wrongPrefixes(labels)
+        .forEach(text -> notes.warning(FindingCode.LABEL_IGNORED, owner + ": " + text, fix));
   }
 
   /** Finds labels that an earlier meshd stored without reading them. */
@@ -89,7 +98,10 @@ final class RuleFindings {
     ServiceLabels stored = ServiceLabels.of(spec);
     String name = service.name();
     for (String error : stored.errors().values()) {
-      notes.warning("service " + name + ": " + error, "correct the label");
+      notes
+          .about(service)
+          .warning(
+              FindingCode.LABEL_INVALID, "service " + name + ": " + error, "correct the label");
     }
     stored.assignments().stream()
         .filter(label -> !label.inEffect() && !isDefault(label))
@@ -97,9 +109,13 @@ final class RuleFindings {
         .distinct()
         .forEach(
             key ->
-                notes.warning(
-                    "service %s: label %s has no effect until the next update".formatted(name, key),
-                    "run meshctl service update " + name));
+                notes
+                    .about(service)
+                    .warning(
+                        FindingCode.LABEL_IGNORED,
+                        "service %s: label %s has no effect until the next update"
+                            .formatted(name, key),
+                        "run meshctl service update " + name));
   }
 
   private static boolean isDefault(ServiceLabels.Assignment label) {
@@ -119,10 +135,13 @@ final class RuleFindings {
         .filter(label -> LabelKeys.isMeshds(label.getKey()) && !own.entrySet().contains(label))
         .forEach(
             label ->
-                notes.warning(
-                    "service %s: %s has no effect as a container label or driver option"
-                        .formatted(service.name(), label.getKey()),
-                    "set it as a service label (deploy.labels)"));
+                notes
+                    .about(service)
+                    .warning(
+                        FindingCode.LABEL_IGNORED,
+                        "service %s: %s has no effect as a container label or driver option"
+                            .formatted(service.name(), label.getKey()),
+                        "set it as a service label (deploy.labels)"));
   }
 
   /** Finds keys and values that an earlier meshd or a Docker Swarm accepted. */
@@ -134,8 +153,12 @@ final class RuleFindings {
         (key, value) -> {
           if (LabelKeys.isMeshds(key)
               && !(key.equals(LabelKeys.DEFAULT_POLICY) && policy.equals(value))) {
-            notes.warning(
-                "network %s: label %s=%s has no effect".formatted(network.name(), key, value), fix);
+            notes
+                .about(network)
+                .warning(
+                    FindingCode.LABEL_IGNORED,
+                    "network %s: label %s=%s has no effect".formatted(network.name(), key, value),
+                    fix);
           }
         });
   }
@@ -146,10 +169,13 @@ final class RuleFindings {
     for (String name : weights == null ? Set.<String>of() : weights.keySet()) {
       if (state.nodes().values().stream()
           .noneMatch(node -> node.id().equals(name) || node.hostname().equalsIgnoreCase(name))) {
-        notes.warning(
-            "service %s: the weight of %s has no effect: there is no such node"
-                .formatted(service.name(), name),
-            "correct or remove it in endpoint-weight");
+        notes
+            .about(service)
+            .warning(
+                FindingCode.LABEL_IGNORED,
+                "service %s: the weight of %s has no effect: there is no such node"
+                    .formatted(service.name(), name),
+                "correct or remove it in endpoint-weight");
       }
     }
   }

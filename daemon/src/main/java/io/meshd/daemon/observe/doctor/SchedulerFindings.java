@@ -1,6 +1,7 @@
 package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.Checkups.Finding;
+import io.meshd.api.FindingCode;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.ServiceRecord;
 import java.util.List;
@@ -20,14 +21,20 @@ final class SchedulerFindings {
         (id, problem) -> {
           ServiceRecord service = state.services().get(id);
           if (service != null) {
-            notes.error(
-                "service " + service.name() + ": " + problem,
-                "fix the cause, or update or remove the service; this node's log has details");
+            notes
+                .about(service)
+                .error(
+                    FindingCode.SCHEDULER_FAILING,
+                    "service " + service.name() + ": " + problem,
+                    "fix the cause, or update or remove the service; this node's log has details");
           } else {
-            notes.error(
-                (id.isEmpty() ? "all services" : "removed service " + id) + ": " + problem,
-                "see this node's log; restart its meshd so that another manager becomes the"
-                    + " leader");
+            notes
+                .about("service", id.isEmpty() ? "*" : id)
+                .error(
+                    FindingCode.SCHEDULER_FAILING,
+                    (id.isEmpty() ? "all services" : "removed service " + id) + ": " + problem,
+                    "see this node's log; restart its meshd so that another manager becomes the"
+                        + " leader");
           }
         });
     if (notes.isEmpty()) {

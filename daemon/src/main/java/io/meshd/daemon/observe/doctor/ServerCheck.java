@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
+import io.meshd.api.FindingCode;
 import io.meshd.api.Services.PortConfig;
 import io.meshd.daemon.host.socket.ListeningSockets;
 import io.meshd.daemon.state.ClusterState;
@@ -57,17 +58,24 @@ final class ServerCheck implements Check {
             closed.add(label);
             return;
           }
-          notes.warning(
-              "task %s: %s, but published port %s forwards to it"
-                  .formatted(task.name(), reason, label),
-              "configure the server to listen on 0.0.0.0 at the target port, or publish the"
-                  + " port that it listens on");
+          notes
+              .about(service)
+              .port(ServiceSpecs.publishedPort(port), ServiceSpecs.protocol(port))
+              .warning(
+                  FindingCode.SERVER_NOT_LISTENING,
+                  "task %s: %s, but published port %s forwards to it"
+                      .formatted(task.name(), reason, label),
+                  "configure the server to listen on 0.0.0.0 at the target port, or publish the"
+                      + " port that it listens on");
         });
     if (!closed.isEmpty()) {
-      notes.note(
-          "task %s is not listening on %d of its %d published ports, such as %s"
-              .formatted(task.name(), closed.size(), all, closed.getFirst()),
-          null);
+      notes
+          .about(service)
+          .note(
+              FindingCode.PORTS_UNUSED,
+              "task %s is not listening on %d of its %d published ports, such as %s"
+                  .formatted(task.name(), closed.size(), all, closed.getFirst()),
+              null);
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
+import io.meshd.api.FindingCode;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.StateLimit;
@@ -30,10 +31,13 @@ final class StateSizeCheck implements Check {
                 StateSize.text(StateSize.ofPayloads(state)),
                 StateSize.text(StateSize.ofTasks(state)));
     if (size >= limit.bytes()) {
-      notes.error(text + ": changes that add to it are refused", limit.advice());
+      notes.error(
+          FindingCode.STATE_LIMIT, text + ": changes that add to it are refused", limit.advice());
     } else if (size > limit.bytes() / 100 * CLOSE_PERCENT) {
       notes.warning(
-          text + ": at the limit, changes that add to it will be refused", limit.advice());
+          FindingCode.STATE_LIMIT,
+          text + ": at the limit, changes that add to it will be refused",
+          limit.advice());
     } else {
       notes.ok(text);
     }

@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
+import io.meshd.api.FindingCode;
 import io.meshd.daemon.host.link.HostSubnets;
 import io.meshd.daemon.state.NetworkRecord;
 import java.io.IOException;
@@ -32,12 +33,15 @@ final class SubnetCheck implements Check {
       NetworkRecord network, String subnet, List<HostSubnets.Route> routes, Notes notes) {
     for (HostSubnets.Route route : routes) {
       if (route.overlaps(subnet)) {
-        notes.warning(
-            "subnet %s of network %s overlaps with the route %s dev %s on this node"
-                .formatted(subnet, network.name(), route.destination(), route.device()),
-            ("tasks on %s cannot reach hosts behind that route: recreate the network with"
-                    + " another --subnet, or delete the route")
-                .formatted(network.name()));
+        notes
+            .about(network)
+            .warning(
+                FindingCode.SUBNET_OVERLAP,
+                "subnet %s of network %s overlaps with the route %s dev %s on this node"
+                    .formatted(subnet, network.name(), route.destination(), route.device()),
+                ("tasks on %s cannot reach hosts behind that route: recreate the network with"
+                        + " another --subnet, or delete the route")
+                    .formatted(network.name()));
       }
     }
   }

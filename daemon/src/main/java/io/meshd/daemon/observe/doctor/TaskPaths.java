@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
+import io.meshd.api.FindingCode;
 import io.meshd.daemon.cluster.control.NodeRequests.Answer;
 import io.meshd.daemon.host.firewall.FirewallFinding;
 import io.meshd.daemon.host.firewall.PacketFilterReview;
@@ -111,7 +112,9 @@ final class TaskPaths {
             queryBridge(bridge, netns);
             connect(bridge, netns, null, probes.outsideAddress(bridge), hostToPeer);
           } else {
-            egress.error("tasks have no egress: " + broken.text(), broken.fix());
+            egress
+                .about("bridge", bridge)
+                .error(broken.code(), "tasks have no egress: " + broken.text(), broken.fix());
           }
         }
         connectContainers(probes.outsideAddress(NodeBridges.GATEWAY), hostToPeer);
@@ -160,9 +163,9 @@ final class TaskPaths {
           FirewallFinding first = all.getFirst().getValue();
           if (error) {
             all.forEach(one -> detached.add(one.getKey()));
-            notes.error(who + " has no egress: " + first.text(), first.fix());
+            notes.error(first.code(), who + " has no egress: " + first.text(), first.fix());
           } else {
-            notes.warning(who + ": " + first.text(), first.fix());
+            notes.warning(first.code(), who + ": " + first.text(), first.fix());
           }
         });
   }
@@ -187,7 +190,9 @@ final class TaskPaths {
                 if (problem != null && runs(task)) {
                   notes
                       .of("dns")
+                      .about("network", overlay.name)
                       .error(
+                          FindingCode.DNS_UNREACHABLE,
                           "task %s cannot query the name server %s on network %s (%s)"
                               .formatted(task.name, server, overlay.name, problem),
                           "see this node's findings of `fastpath` and `limits`; if there are none,"
@@ -212,7 +217,9 @@ final class TaskPaths {
             Cause cause = causeOf(Packet.dns(bridge, protocol), netns);
             notes
                 .of("dns")
+                .about("bridge", bridge)
                 .error(
+                    FindingCode.DNS_UNREACHABLE,
                     "tasks on %s cannot query the name server %s:53/%s (%s): %s"
                         .formatted(bridge, server, protocol, problem, cause.text()),
                     cause.fix());
@@ -261,7 +268,9 @@ final class TaskPaths {
           if (target != null && near.problem() == null) {
             notes
                 .of("egress")
+                .about("bridge", bridge)
                 .warning(
+                    FindingCode.EGRESS_RESTRICTED,
                     ("tasks on %s cannot connect to %s:%d of %s (%s), though the host can, and"
                             + " forwards other packets of theirs: %s")
                         .formatted(
@@ -275,7 +284,9 @@ final class TaskPaths {
           } else {
             notes
                 .of("egress")
+                .about("bridge", bridge)
                 .error(
+                    FindingCode.EGRESS_BROKEN,
                     "tasks on %s have no egress (%s): %s".formatted(bridge, problem, cause.text()),
                     cause.fix());
           }
@@ -310,7 +321,9 @@ final class TaskPaths {
                     : causeOf(Packet.toIngressPort(device, port.getKey()), null);
             notes
                 .of("firewall")
+                .port(port.getKey(), "tcp")
                 .warning(
+                    FindingCode.PORT_UNREACHABLE,
                     "published port %d/tcp is not reachable from a client outside the node (%s): %s"
                         .formatted(port.getKey(), port.getValue(), cause.text()),
                     cause.fix()

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Checkups.Finding;
 import io.meshd.api.Checkups.Result;
+import io.meshd.api.FindingCode;
 import io.meshd.api.Json;
 import io.meshd.api.Services.PortConfig;
 import io.meshd.daemon.cluster.control.NodeRequests;
@@ -72,7 +73,16 @@ class DoctorChecksTest {
   /** Programs of the released version read Mend, and so do its nodes. */
   @Test
   void findingHasFixUnderBothNames() throws IOException {
-    Finding finding = new Finding("n1", "disk", Result.ERROR, "full", "free some space");
+    Finding finding =
+        Finding.of(
+            "n1",
+            "disk",
+            Result.ERROR,
+            FindingCode.DISK_FULL,
+            "node/n1",
+            List.of(),
+            "full",
+            "free some space");
     String json = Json.MAPPER.writeValueAsString(finding);
     assertEquals("free some space", Json.MAPPER.readTree(json).path("Mend").asText());
     assertEquals("free some space", Json.MAPPER.readTree(json).path("Fix").asText());

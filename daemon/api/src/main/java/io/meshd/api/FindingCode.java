@@ -1,0 +1,116 @@
+package io.meshd.api;
+
+import java.util.Locale;
+
+/**
+ * What a finding of the doctor is, for programs; {@code meshctl doctor --codes} lists them. Texts
+ * may change between versions, but a code keeps its word and its meaning.
+ */
+public enum FindingCode {
+  OK("The check passed"),
+  UNKNOWN("The finding comes from a node with 0.4, which has no codes"),
+  CHECK_FAILED("The check itself could not be completed"),
+
+  // Nodes and the network between them
+  NODE_NOT_READY("A node responds, but its status is not Ready"),
+  NODE_UNREACHABLE("The leader cannot reach a node"),
+  NODE_MISSING("A node is missing from its own copy of the cluster state"),
+  PEER_UNRESPONSIVE("A node accepts connections, but its meshd is overloaded or hangs"),
+  CONTROL_UNREACHABLE("Requests to another node's control port fail"),
+  GOSSIP_UNREACHABLE("Another node's gossip port does not respond"),
+  VXLAN_UNREACHABLE("Another node's data path port does not respond"),
+  VXLAN_UNCHECKED("The data path to a node without a common network was not checked"),
+  PATH_MTU_LOW("The path MTU to a node is less than a network needs"),
+  PACKET_LOSS("Some packets to another node are lost"),
+  LARGE_PACKETS_LOST("Small responses from another node arrive, but large ones do not"),
+  FRAMES_DROPPED("Frames are dropped because of a node or network fault"),
+  ADDRESS_MISSING("No interface has the node's address"),
+  ADDRESS_TRANSLATED("Other nodes see a node at an address that it does not advertise"),
+  MTU_CHANGED("The MTU of the node's interface has changed since meshd started"),
+  CLOCK_SKEW("A node's clock differs from the others"),
+  CERTIFICATE_INVALID("The node's certificate has expired or is not valid yet"),
+  CERTIFICATE_NOT_RENEWED("The renewal of the node's certificate is overdue"),
+
+  // Managers
+  NO_LEADER("A manager knows no leader"),
+  MANAGER_LOCKED("A manager waits for its unlock key"),
+  STATE_LIMIT("The cluster state is at or near its size limit"),
+  SCHEDULER_FAILING("The leader cannot create or change a service's tasks"),
+
+  // Services and networks
+  IMAGES_DIFFER("A service runs different images under one name"),
+  SUBNET_OVERLAP("An overlay's subnet overlaps with a route of the node"),
+
+  // Published ports
+  PORT_NOT_BOUND("The node cannot bind a published port"),
+  PORT_PARTLY_BOUND("A published port is bound on only some of the node's addresses"),
+  PORT_UNREACHABLE("A test connection to a published port failed"),
+  PORT_RESTRICTED("DOCKER-USER closes a published port to the node that tests it"),
+  PORT_MAYBE_RESTRICTED("DOCKER-USER may close a published port to the node that tests it"),
+  PORTS_UNCHECKED("Some published ports could not be tested"),
+  PORTS_UNUSED("A task listens on only some of its published ports"),
+  SERVER_NOT_LISTENING("No server in a task accepts a published port's connections"),
+  CONNECTION_LIMIT("Published ports are or were short of capacity for connections"),
+  FLOATING_ADDRESS_FAILED("A floating address has no holder, a wrong one, or a conflict"),
+
+  // Access rules
+  ACCESS_BYPASS("A way into a service undoes its policy, allow-list or encryption"),
+  FOREIGN_CLIENT("allow-from admits a service of another stack"),
+  RESOLVER_DENIED("The policy of a service's DNS resolver denies its queries"),
+  RULE_UNMATCHED("An item of allow-from matches nothing"),
+  RULE_UNSUPPORTED("A node is too old to enforce a rule"),
+  LABEL_INVALID("A label has an invalid value"),
+  LABEL_IGNORED("A label or option has no effect"),
+  DOCKER_USER_INEFFECTIVE("A rule of DOCKER-USER does not apply as it would with Docker"),
+  FORWARDING_OPEN("The host forwards any packet"),
+  BRIDGE_UNFILTERED("The kernel does not filter bridged packets"),
+
+  // Tasks' traffic
+  EGRESS_BROKEN("Tasks have no egress"),
+  EGRESS_RESTRICTED("Tasks have egress, but cannot reach another node"),
+  VETH_MANAGED("A network manager may take a task's veth off its bridge"),
+  DNS_UNREACHABLE("Tasks cannot query meshd's name server"),
+  DNS_QUERY_LIMIT("A client has or had too many pending external DNS queries"),
+  FLOW_LIMIT("The flow table for virtual IPs is or was short of capacity"),
+  FASTPATH_BROKEN("A qdisc, tc filter or device of the eBPF fast path is missing"),
+  FASTPATH_UNAVAILABLE("The eBPF fast path is configured, but cannot be used"),
+  FASTPATH_CORRUPT("Packets of the eBPF fast path do not arrive intact"),
+  FASTPATH_BYPASSED("VXLAN from other nodes bypasses the eBPF fast path"),
+
+  // The daemon and its host
+  TASKS_HELD("The node deliberately starts no tasks"),
+  LOOP_FAILING("A background loop keeps failing"),
+  LOOP_STUCK("A background loop is stuck"),
+  INTERNAL_ERROR("meshd had an unexpected exception in the last 24 hours"),
+  LOG_BLOCKED("Nothing reads meshd's log"),
+  ENGINE_UNRESPONSIVE("The Docker Engine hangs"),
+  ENGINE_STOPPED("The Docker Engine is not running"),
+  ENGINE_NAT_MISSING("The Docker Engine's NAT rules are missing"),
+  ENGINE_DNS_SETTING("The Docker Engine's configuration names meshd as DNS server"),
+  DISK_LOW("The data directory has little free space"),
+  DISK_FULL("The data directory has no free space or inodes"),
+  DISK_SLOW("A manager's fsync is slow"),
+  DISK_HUNG("A write to the data directory does not finish"),
+  DISK_UNWRITABLE("The data directory cannot be written"),
+  CORRUPT_FILES("meshd has set aside corrupt files"),
+  DESCRIPTOR_LIMIT("meshd's limit of file descriptors is low or nearly reached"),
+  KERNEL_LIMIT("A limit of the kernel is nearly reached, or was exceeded"),
+  KERNEL_SETTING_LOW("A kernel parameter is lower than meshd wants it"),
+  KERNEL_BUG("The kernel has a known bug that affects meshd"),
+  PRIVILEGE_MISSING("meshd lacks a privilege that it could use");
+
+  private final String meaning;
+
+  FindingCode(String meaning) {
+    this.meaning = meaning;
+  }
+
+  /** As in JSON, such as {@code disk_full}. */
+  public String word() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+
+  public String meaning() {
+    return meaning;
+  }
+}

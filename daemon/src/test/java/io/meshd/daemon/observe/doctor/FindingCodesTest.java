@@ -1,0 +1,131 @@
+package io.meshd.daemon.observe.doctor;
+
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static java.util.Objects.requireNonNull;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaConstructorCall;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
+import io.meshd.api.Checkups.Finding;
+import io.meshd.api.FindingCode;
+import io.meshd.api.FindingGroups;
+import io.meshd.api.Json;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.TestCluster;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class FindingCodesTest {
+  /** Scripts depend on the codes: add new ones to the file, and never rename or remove one. */
+  @Test
+  void codesStay() throws IOException {
+    assertEquals(
+        Files.readAllLines(Path.of("src/test/resources/finding-codes.txt")).stream()
+            .sorted()
+            .toList(),
+        Stream.of(FindingCode.values()).map(FindingCode::word).sorted().toList());
+  }
+
+  @Test
+  void noCheckMakesFindingWithoutCode() {
+    noClasses()
+        .should()
+        .callConstructorWhere(
+            DescribedPredicate.<JavaConstructorCall>describe(
+                "of Finding", call -> call.getTargetOwner().isEquivalentTo(Finding.class)))
+        .check(
+            new ClassFileImporter()
+                .withImportOption(new ImportOption.DoNotIncludeTests())
+                .importPackages("io.meshd.daemon.observe", "io.meshd.daemon.node"));
+  }
+
+  @Test
+  void mergesThousandPortsOfEachServiceAndNode() {
+    List<Finding> findings = new ArrayList<>();
+    for (String node : List.of("n1", "n2")) {
+      Notes notes = new Notes(node, "servers");
+      for (int port = 1; port <= 1002; port++) {
+        notes
+            .about("service", port <= 1000 ? "ftp" : "web")
+            .port(port, "tcp")
+            .warning(FindingCode.SERVER_NOT_LISTENING, "port " + port, "listen");
+      }
+      findings.addAll(notes.findings());
+    }
+
+    assertEquals(
+        List.of(
+            "n1 service/ftp 1000 1000 port 1",
+            "n1 service/web 1 1 port 1001",
+            "n1 service/web 1 1 port 1002",
+            "n2 service/ftp 1000 1000 port 1",
+            "n2 service/web 1 1 port 1001",
+            "n2 service/web 1 1 port 1002"),
+        FindingGroups.merge(findings).stream()
+            .map(
+                one ->
+                    "%s %s %d %d %s"
+                        .formatted(
+                            one.node(), one.subject(), one.count(), one.ports().size(), one.text()))
+            .toList());
+  }
+
+  @Test
+  void mergesFindingsOfVersionWithoutCodes() throws IOException {
+    List<Finding> findings = new ArrayList<>();
+    for (int port = 1; port <= 10; port++) {
+      findings.add(old("warning", "nothing listens on " + port));
+    }
+    findings.add(old("warning", "something else"));
+
+    assertEquals(
+        List.of("unknown 10", "unknown 1"),
+        FindingGroups.merge(findings).stream().map(one -> one.code() + " " + one.count()).toList());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+  void restrictedPortExplainsErrorOfEitherVersion(boolean oldProber, boolean oldOwner)
+      throws IOException {
+    NodeRecord node = requireNonNull(TestCluster.of(1).state().nodes().get("n1"));
+    Notes notes = new Notes("n2", "firewall").on(node);
+    List<Finding> findings = new ArrayList<>();
+    for (int port : List.of(80, 81)) {
+      if (oldProber) {
+        findings.add(old("error", "published port " + port + "/tcp is not reachable from n2 (x)"));
+      } else {
+        notes.port(port, "tcp").error(FindingCode.PORT_UNREACHABLE, "any words", "open it");
+      }
+    }
+    if (oldOwner) {
+      findings.add(old("note", "published port 80/tcp is not reachable from n2 (a rule)"));
+    } else {
+      notes.port(80, "tcp").note(FindingCode.PORT_RESTRICTED, "other words", null);
+    }
+    findings.addAll(notes.findings());
+
+    RestrictedPortCheck.removeExplained(findings);
+
+    assertEquals(
+        List.of("port_restricted [80/tcp]", "port_unreachable [81/tcp]"),
+        findings.stream().map(one -> one.code() + " " + one.ports()).sorted().toList());
+  }
+
+  private static Finding old(String result, String text) throws IOException {
+    return Json.MAPPER.readValue(
+        """
+        {"Node": "host1", "Check": "firewall", "Result": "%s", "Text": "%s"}
+        """
+            .formatted(result, text),
+        Finding.class);
+  }
+}
