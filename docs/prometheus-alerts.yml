@@ -74,6 +74,13 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "No task is ready for published port {{ $labels.port }} of service {{ $labels.service }}"
+      - alert: MeshdPortFailing
+        expr: meshd_port_healthy == 0 and meshd_port_bound == 1 and meshd_port_backends > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Published port {{ $labels.port }} of service {{ $labels.service }} on {{ $labels.instance }} reaches no task"
+          description: "`meshctl doctor` names the cause."
       - alert: MeshdFloatingAddressNotHeld
         expr: sum by (address) (meshd_floating_address_held) == 0
         for: 1m

@@ -44,6 +44,9 @@ public enum FindingCode {
   // Published ports
   PORT_NOT_BOUND("The node cannot bind a published port"),
   PORT_PARTLY_BOUND("A published port is bound on only some of the node's addresses"),
+  PORT_WITHOUT_SERVER("All tasks refuse the connections of a published port"),
+  PORT_REACHES_NO_TASK("A published port of the node reaches none of the service's tasks"),
+  PORT_EXHAUSTED("A published port fails most connections, because the node lacks a resource"),
   PORT_UNREACHABLE("A test connection to a published port failed"),
   PORT_RESTRICTED("DOCKER-USER closes a published port to the node that tests it"),
   PORT_MAYBE_RESTRICTED("DOCKER-USER may close a published port to the node that tests it"),

@@ -287,6 +287,7 @@ public final class Traces {
    * @param standIn the source that the task sees in place of an external client's
    * @param refusal counter's name, when a strict port refuses the client
    * @param firewall the rule of DOCKER-USER that stands in the client's way
+   * @param failure why real connections reach no task, although the port has backends
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Port(
@@ -300,7 +301,8 @@ public final class Traces {
       @JsonProperty("TargetPort") int targetPort,
       @JsonProperty("StandIn") @Nullable StandIn standIn,
       @JsonProperty("Refusal") @Nullable String refusal,
-      @JsonProperty("Firewall") @Nullable FirewallRule firewall) {}
+      @JsonProperty("Firewall") @Nullable FirewallRule firewall,
+      @JsonProperty("Failure") @Nullable String failure) {}
 
   /** {@code certain}: false if the rule only may deny the client. */
   public record FirewallRule(

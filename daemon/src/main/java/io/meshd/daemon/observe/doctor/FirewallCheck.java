@@ -85,6 +85,7 @@ final class FirewallCheck implements Check {
     return Stream.concat(
             context.ports().stream()
                 .filter(port -> port.bound() && !port.backends().isEmpty())
+                .filter(port -> port.failure() == null) // PortHealthCheck has the cause
                 .map(PortStatus::port)
                 .filter(port -> port.indexOf(':') < 0),
             hostMode(context.state(), node).keySet().stream())

@@ -65,7 +65,12 @@ final class Notes {
 
   /** Names the published port that is concerned. */
   Notes port(int published, String protocol) {
-    return new Notes(hostname, check, subject, List.of(published + "/" + protocol), findings);
+    return port(published + "/" + protocol);
+  }
+
+  /** {@code label}: such as 8080/tcp. */
+  Notes port(String label) {
+    return new Notes(hostname, check, subject, List.of(label), findings);
   }
 
   /** Adds what was measured where nothing is wrong. */

@@ -7,6 +7,7 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -43,7 +44,13 @@ final class ServerCheck implements Check {
     Map<PortConfig, String> missing = new LinkedHashMap<>();
     for (PortConfig port : service.ports()) {
       String protocol = ServiceSpecs.protocol(port);
-      String reason = servers.missing(task.id(), protocol, service.targetPort(task, port), null);
+      // Ingress ports lead to the task's first network.
+      InetAddress destination =
+          ServiceSpecs.ingress(port) && !task.attachments().isEmpty()
+              ? InetAddress.ofLiteral(task.attachments().getFirst().address())
+              : null;
+      String reason =
+          servers.missing(task.id(), protocol, service.targetPort(task, port), destination);
       if (reason != null) {
         missing.put(port, reason);
       }

@@ -11,6 +11,7 @@ import io.meshd.daemon.network.forwarding.PortNames;
 import io.meshd.daemon.network.ingress.Ingress;
 import io.meshd.daemon.network.ingress.IngressPort;
 import io.meshd.daemon.network.ingress.PortDryRun;
+import io.meshd.daemon.network.ingress.PortProblem;
 import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.FastPathStatus;
 import io.meshd.dataplane.FlowCarrier;
@@ -251,6 +252,7 @@ public final class NodeTrace {
       return null;
     }
     String fallback = trial.fallback();
+    PortProblem failure = trial.failure();
     InetSocketAddress standIn = trial.standIn();
     return new Traces.Port(
         trial.service(),
@@ -285,7 +287,8 @@ public final class NodeTrace {
             .orElse(0),
         standIn == null ? null : new Traces.StandIn(standIn.getHostString(), standIn.getPort()),
         trial.refusal(),
-        firewallRule(connect));
+        firewallRule(connect),
+        failure == null ? null : failure.text());
   }
 
   private Traces.@Nullable FirewallRule firewallRule(Traces.Connect connect) {

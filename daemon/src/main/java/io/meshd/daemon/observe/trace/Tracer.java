@@ -277,6 +277,9 @@ final class Tracer {
                 fallback == null ? "" : " (" + fallback + ")"),
         backends);
     traceFromNode(node, client, chosen.address(), found);
+    if (found.failure() != null) { // the tables allow it, but connections fail all the same
+      throw new TraceRun.Stop(Outcome.ENDS, "ingress.failed.all_backends", found.failure());
+    }
   }
 
   private static String seenAddress(Traces.Port found) {

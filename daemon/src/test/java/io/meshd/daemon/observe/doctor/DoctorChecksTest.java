@@ -16,6 +16,8 @@ import io.meshd.daemon.host.link.HostSubnets;
 import io.meshd.daemon.host.linux.DescriptorLimit;
 import io.meshd.daemon.host.socket.ListeningSockets;
 import io.meshd.daemon.network.ingress.BindError;
+import io.meshd.daemon.network.ingress.PortProblem;
+import io.meshd.daemon.network.ingress.PortStatus;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.Ipv6Subnet;
@@ -293,6 +295,28 @@ class DoctorChecksTest {
     assertEquals(
         "task web.1.t1: nobody listens on :80, but published port 8080/tcp forwards to it",
         finding.text());
+  }
+
+  @Test
+  void deadPortIsAnErrorUnlessAnotherOfItsServiceWorks() {
+    PortProblem refusing = new PortProblem(PortProblem.Cause.NO_SERVER, "no server");
+    List<PortStatus> ports =
+        List.of(
+            port("80/tcp", "web", refusing),
+            port("20/tcp", "ftp", refusing),
+            port("21/tcp", "ftp", null));
+
+    PortHealthCheck.judge(ports, ClusterState.empty(), Instant.now(), notes);
+
+    assertEquals(
+        List.of("ERROR service web: no server", "WARNING service ftp: no server"),
+        notes.findings().stream().map(each -> each.result() + " " + each.text()).toList());
+  }
+
+  private static PortStatus port(String name, String service, @Nullable PortProblem problem) {
+    PortStatus.Usage none = new PortStatus.Usage(0, 0, 0, 0);
+    List<PortStatus.BackendStats> one = List.of(new PortStatus.BackendStats("t1", none, 0, false));
+    return new PortStatus(name, service, none, one, true, true, problem);
   }
 
   /** Such as an FTP server, which opens a port for each transfer. */
