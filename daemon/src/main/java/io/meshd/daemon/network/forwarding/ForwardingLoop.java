@@ -37,6 +37,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>removal of the devices of networks that the node has left
  * </ol>
  *
+ * <p>Ports that the previous daemon has handed over resume right after the first step: the kernel's
+ * rules are still there, and their clients are waiting.
+ *
  * <p>Closing leaves everything in place, and the next start takes it over. Thread-safe.
  */
 public final class ForwardingLoop implements StateListener, AutoCloseable {
@@ -178,13 +181,17 @@ public final class ForwardingLoop implements StateListener, AutoCloseable {
       dataplane.apply(spec);
       applied = spec;
     }
-    problems.attempt(() -> plumbing.bridges().isolateContainers(PolicyCompiler.enforces(spec)));
-    problems.attempt(() -> nodeTaps.attach(spec, forwarded, checkDevices));
-    observer.onTables(state, spec, facts);
     if (!preservedPorts.all().isEmpty()) {
       problems.attempt(dockerBridges::refresh);
     }
     List<IngressPort> compiled = ports.compile(state, bridgeSubnets());
+    if (published == null && ingress.resumes(compiled)) {
+      problems.attempt(() -> nodeTaps.attachForPorts(spec, forwarded));
+      publish(allowLists.newest(state, compiled), IngressCompiler.lost(state));
+    }
+    problems.attempt(() -> plumbing.bridges().isolateContainers(PolicyCompiler.enforces(spec)));
+    problems.attempt(() -> nodeTaps.attach(spec, forwarded, checkDevices));
+    observer.onTables(state, spec, facts);
     problems.attempt(() -> allowLists.enforce(state, notEnded(facts), compiled));
     publish(allowLists.newest(state, compiled), IngressCompiler.lost(state));
     served.onState(state);

@@ -49,8 +49,24 @@ final class NodeTaps {
    * @param checkDevices whether to look if somebody has deleted a device that was attached
    */
   void attach(ForwardingSpec spec, ClusterState state, boolean checkDevices) throws IOException {
+    attach(spec.networks(), state, checkDevices);
+  }
+
+  /** Attaches only the devices from which published ports connect. */
+  void attachForPorts(ForwardingSpec spec, ClusterState state) throws IOException {
+    attach(
+        spec.networks().stream()
+            .filter(network -> Objects.requireNonNull(network.nodePort()).address() != null)
+            .toList(),
+        state,
+        false);
+  }
+
+  private void attach(
+      List<ForwardingSpec.Network> networks, ClusterState state, boolean checkDevices)
+      throws IOException {
     ErrorList problems = new ErrorList();
-    for (ForwardingSpec.Network network : spec.networks()) {
+    for (ForwardingSpec.Network network : networks) {
       NodePort port = Objects.requireNonNull(network.nodePort());
       if (!checkDevices && port.equals(configured.get(network.id()))) {
         continue;

@@ -228,8 +228,9 @@ public final class Ingress implements AutoCloseable {
     watchServers(wanted);
     reportPorts(wanted);
     try (HandoverReader handover = new HandoverReader(keeper)) { // empty after the first time
-      byKey.forEach(
-          (key, port) -> ports.computeIfAbsent(key, _ -> open(port, handover)).apply(port));
+      for (IngressPort port : fewestFirst(wanted)) {
+        ports.computeIfAbsent(port.key(), _ -> open(port, handover)).apply(port);
+      }
       ports.values().forEach(port -> port.addresses().reportLateBindsTo(this::reportLateBind));
       applied = true;
       publishHealth();
@@ -249,8 +250,8 @@ public final class Ingress implements AutoCloseable {
     byService.keySet().forEach(service -> watches.computeIfAbsent(service, this::newWatch));
     watches.forEach((service, watch) -> watch.use(byService.getOrDefault(service, List.of())));
     watches.keySet().retainAll(byService.keySet());
-    if (!applied && wanted.stream().anyMatch(port -> TcpPort.isHandedOver(port, keeper))) {
-      return; // clients are waiting
+    if (!applied && resumes(wanted)) {
+      return;
     }
     long until = System.nanoTime() + PROBE_NANOS;
     for (IngressPort port : wanted) {
@@ -258,6 +259,27 @@ public final class Ingress implements AutoCloseable {
         watchOf(port.serviceName()).awaitSearch(until);
       }
     }
+  }
+
+  /** Sorted by their service's number of ports, so that a large range delays no other service. */
+  private static List<IngressPort> fewestFirst(List<IngressPort> ports) {
+    return ports.stream().collect(Collectors.groupingBy(IngressPort::serviceName)).values().stream()
+        .sorted(Comparator.comparingInt(List::size))
+        .flatMap(List::stream)
+        .toList();
+  }
+
+  /**
+   * Whether the previous daemon has left listening sockets for these ports, with waiting clients.
+   */
+  public boolean resumes(Collection<IngressPort> wanted) {
+    return wanted.stream()
+        .map(
+            port ->
+                port.protocol() == IngressPort.Protocol.TCP
+                    ? TcpPort.listenerName(port)
+                    : UdpPort.socketName(port))
+        .anyMatch(keeper::inherits);
   }
 
   private ServerWatch newWatch(String service) {

@@ -5,8 +5,8 @@ import io.meshd.dataplane.sys.EpollEvents;
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
 import io.meshd.dataplane.sys.socket.SocketAddress;
-import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -23,7 +23,7 @@ final class Listener {
   private final int listening;
   private final PortContext port;
   private final ProxyLoops loops;
-  private final Map<ProxyLoop, Acceptor> acceptors = new HashMap<>();
+  private final Map<ProxyLoop, Acceptor> acceptors = new ConcurrentHashMap<>();
 
   private Listener(int listening, PortContext port, ProxyLoops loops) {
     this.listening = listening;
@@ -31,10 +31,10 @@ final class Listener {
     this.loops = loops;
   }
 
-  /** Takes over a socket that already listens. */
+  /** Takes over a socket that already listens. Waits for no loop: clients wait in the backlog. */
   static Listener open(int listening, PortContext port, ProxyLoops loops) {
     Listener listener = new Listener(listening, port, loops);
-    loops.onEach(loop -> listener.acceptors.put(loop, listener.new Acceptor(loop)));
+    loops.postToEach(loop -> listener.acceptors.put(loop, listener.new Acceptor(loop)));
     return listener;
   }
 

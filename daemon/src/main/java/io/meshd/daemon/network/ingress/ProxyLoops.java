@@ -107,6 +107,11 @@ final class ProxyLoops {
     }
   }
 
+  /** Runs a task on each loop, before any later one, and does not wait for it. */
+  void postToEach(Consumer<ProxyLoop> task) {
+    loops.forEach(loop -> loop.executor().execute(() -> task.accept(loop)));
+  }
+
   /** Called on the loops when connections open and end; must not block. */
   List<Consumer<ConnectionInfo>> watchers() {
     return watchers;

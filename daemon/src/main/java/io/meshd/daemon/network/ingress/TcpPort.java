@@ -155,9 +155,9 @@ final class TcpPort extends PublishedPort {
     return addresses.sockets().stream().anyMatch(held -> held.listener != null);
   }
 
-  /** Whether the previous daemon has left this port listening, so that clients may be waiting. */
-  static boolean isHandedOver(IngressPort port, SocketKeeper keeper) {
-    return keeper.inherits(BindError.portLabel(port) + LISTENING);
+  /** The name under which the keeper holds the listening socket for all addresses. */
+  static String listenerName(IngressPort port) {
+    return BindError.portLabel(port) + LISTENING;
   }
 
   @Override

@@ -32,6 +32,11 @@ final class UdpPort extends PublishedPort {
     this.handover = handover;
   }
 
+  /** The name under which the keeper holds the socket for all addresses. */
+  static String socketName(IngressPort port) {
+    return PREFIX + BindError.portLabel(port);
+  }
+
   /** The port on one address of this node, or on all. */
   private final class Held implements PortAddresses.Sockets {
     private final String name;
@@ -39,7 +44,7 @@ final class UdpPort extends PublishedPort {
     private final UdpServer server;
 
     Held(@Nullable String address, String suffix) throws IOException {
-      name = PREFIX + BindError.portLabel(desired) + suffix;
+      name = socketName(desired) + suffix;
       socket = new DualUdpSocket(keeper.takeOr(name, () -> bind(address, desired.publishedPort())));
       server = serve();
     }
@@ -57,7 +62,7 @@ final class UdpPort extends PublishedPort {
                 preservation,
                 limiter,
                 loops.sourcePorts());
-        made.start(handover, name);
+        made.start(handover, name, desired.backends());
         return made;
       } catch (RuntimeException | Error e) {
         keeper.drop(name); // else nobody would close the socket, and the port stay taken
@@ -92,13 +97,16 @@ final class UdpPort extends PublishedPort {
   void update() throws IOException {
     boolean preserved = preservation.isEnabled();
     preservation.apply(desired);
+    int version = pool.version();
     pool.replace(desired.backends(), desired.balancing());
+    if (version != pool.version()) {
+      addresses.sockets().forEach(held -> held.server.keepOnly(desired.backends()));
+    }
     if (preserved != preservation.isEnabled()) {
       addresses.sockets().forEach(held -> held.server.restart());
     }
     addresses.hold(desired, main);
     for (Held held : addresses.sockets()) {
-      held.server.keepOnly(desired.backends());
       held.socket.deaf(pool.size() == 0);
     }
   }

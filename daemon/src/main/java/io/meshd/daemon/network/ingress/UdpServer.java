@@ -160,10 +160,11 @@ final class UdpServer implements EpollIoHandle {
   }
 
   /** Takes the socket over, unless it throws; first the sessions of the previous daemon. */
-  void start(HandoverReader from, String name) {
+  void start(HandoverReader from, String name, Collection<Backend> backends) {
     runOnLoop(
         () -> {
           from.sessionsOf(name).forEach(handed -> resume(handed, from));
+          retireAllExcept(new HashSet<>(backends));
           IoRegistration made = loop.register(this).syncUninterruptibly().getNow();
           registration = made;
           made.submit(EpollIoOps.EPOLLIN);

@@ -131,7 +131,7 @@ class UdpSessionsTest extends PublishedUdpPort {
             new Preservation(),
             new ConnectionShares(100),
             sourcePorts);
-    server.start(new HandoverReader(SocketKeeper.none()), "dns");
+    server.start(new HandoverReader(SocketKeeper.none()), "dns", List.of());
     opened.add(server::shutDown);
     socket.deaf(false);
     return server;
