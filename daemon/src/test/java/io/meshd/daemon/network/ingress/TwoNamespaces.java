@@ -62,6 +62,16 @@ public final class TwoNamespaces implements AutoCloseable {
     ip("-n", name + "h", "addr", "add", address, "dev", "lo");
   }
 
+  void limitSourcePorts(int count) throws IOException {
+    ip(
+        "netns",
+        "exec",
+        name + "n",
+        "sh",
+        "-c",
+        "echo 40000 %d >/proc/sys/net/ipv4/ip_local_port_range".formatted(39_999 + count));
+  }
+
   public Ingress open() throws Exception {
     return open(PATIENT);
   }

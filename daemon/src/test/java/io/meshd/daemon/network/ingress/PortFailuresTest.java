@@ -27,10 +27,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A ready task's published ports, while it listens on some of them or on none. */
+/** The health of a ready task's published ports, by what real connections meet. */
 @Timeout(300)
 @Tag("root")
-class PortWithoutServerTest {
+class PortFailuresTest {
   private static final Duration HANG = Duration.ofSeconds(60);
 
   private TwoNamespaces namespaces;
@@ -94,6 +94,26 @@ class PortWithoutServerTest {
 
     assertTrue(accepts(80));
     assertNull(cause());
+  }
+
+  @Test
+  void portFailsWhileNodeHasNoSourcePorts() throws Exception {
+    namespaces.limitSourcePorts(1);
+    try (ServerSocketChannel _ = namespaces.listenInNode(80)) {
+      publish(Balancing.DEFAULT, 80);
+      try (SocketChannel _ = namespaces.connect("127.0.0.1", 80)) {
+        await().atMost(HANG).until(() -> accepts(80) && cause() == Cause.EXHAUSTED);
+      }
+    }
+  }
+
+  @Test
+  void portFailsWhileItsOnlyTaskLetsConnectionsHang() throws Exception {
+    namespaces.addDeafLink();
+    ingress.apply(
+        List.of(TestPorts.port(80, "web", List.of(TestPorts.backend("a", "10.77.0.2", 80)))));
+
+    await().atMost(HANG).until(() -> accepts(80) && cause() == Cause.UNREACHABLE);
   }
 
   /** A table of 256 KiB for each port would not fit into a small node's heap. */
