@@ -80,6 +80,9 @@ public interface Dataplane extends AutoCloseable {
    */
   Set<IpAddress> watchPaths(int probes);
 
+  /** Returns the same without more probes, so that a failure shows up to 30 s later. */
+  Set<IpAddress> silentPaths(int probes);
+
   /**
    * Probes every path now: whether it still carries its MTU, and whether it carries more. A path
    * that carries its MTU is {@link PathMtu#confirmed} after a round trip. A smaller MTU shows after

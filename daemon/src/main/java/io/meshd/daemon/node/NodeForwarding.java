@@ -39,6 +39,7 @@ import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.sys.Netns;
 import io.meshd.dataplane.sys.thread.CarrierThreads;
 import io.meshd.dataplane.sys.thread.Failures;
+import io.meshd.dataplane.sys.thread.PeriodicCheck;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -76,7 +77,10 @@ final class NodeForwarding implements AutoCloseable {
    */
   private static final int SILENT_PROBES = 2;
 
-  /** The same for health checks, which must not fail by chance on a path with some loss. */
+  /**
+   * The same for backends and health checks, which must not fail by chance on a path with some
+   * loss.
+   */
   private static final int DEAD_PROBES = 5;
 
   private final OpenParts opened = new OpenParts();
@@ -152,9 +156,9 @@ final class NodeForwarding implements AutoCloseable {
                   InetAddress.ofLiteral(identity.advertiseAddress())));
       ingress.reportPortsTo(firewall::filter);
       peers = opened.add(openPeers(config, identity, this::onView));
-      loop = opened.add(new ForwardingLoop(nodeId, plumbing, dataplane, ingress, this::onTables));
-      ingress.judgePathsBy(
-          () -> CutOffTasks.in(loop.served().get(), dataplane.watchPaths(DEAD_PROBES)));
+      var _ = opened.add(PeriodicCheck.start(this::checkPaths));
+      loop = opened.add(new ForwardingLoop(nodeId, plumbing, dataplane, ingress, names, this::onTables));
+      ingress.judgePathsBy(() -> CutOffTasks.in(loop.served().get(), dataplane.watchPaths(DEAD_PROBES)));
       assignments = opened.add(new OwnAssignments(nodeId, loop::repeat));
       presences = new OwnPresences(nodeId, assignments);
       floating =
@@ -203,6 +207,7 @@ final class NodeForwarding implements AutoCloseable {
 
   private void resume(StoredView stored) {
     names.setContainers(stored.containers());
+    names.holdTaskNames(stored.part());
     loop.follow(stored.notes()::tasks);
     peers.resume(stored.part(), stored.notes().assignments(), stored.notes().withdrawn());
     try {
@@ -229,8 +234,10 @@ final class NodeForwarding implements AutoCloseable {
   private void onView(PeerView next) {
     view = next;
     whole = peers.wholeState();
-    names.onState(next.live());
-    loop.onState(next.live());
+    loop.onState(next.part(), next.live());
+    if (next.caughtUp()) {
+      names.releaseTaskNames();
+    }
     floating.onState(next.live());
     ClusterState fromManagers = next.fromManagers();
     if (fromManagers != null) {
@@ -248,6 +255,10 @@ final class NodeForwarding implements AutoCloseable {
 
   private void keepView(Map<String, TaskFacts> facts) {
     viewFile.keep(StoredView.of(Objects.requireNonNull(view), facts, names.containers()));
+  }
+
+  private void checkPaths() {
+    peers.setSilentPaths(dataplane.silentPaths(DEAD_PROBES));
   }
 
   private Set<IpAddress> silentPaths() {
@@ -292,9 +303,11 @@ final class NodeForwarding implements AutoCloseable {
   Optional<HealthRoutes.Served> served() {
     ClusterState state = loop.served().get();
     ClusterState all = whole;
-    return state == null || all == null
-        ? Optional.empty()
-        : Optional.of(new HealthRoutes.Served(state, all, nodeId, ingress));
+    if (state == null || all == null) {
+      return Optional.empty();
+    }
+    all = all.with(state.nodes(), all.tasks(), all.endpoints());
+    return Optional.of(new HealthRoutes.Served(state, all, nodeId, ingress));
   }
 
   /** Threads that the watchdog checks. */

@@ -56,6 +56,12 @@ public record NodeRecord(
   public static final String LOCKED =
       "the manager is locked, or cannot reach the leader" + IMPAIRED;
 
+  /** Status message of {@link #stopped} nodes. Stored in the log, and compared by other nodes. */
+  public static final String STOPPED = "meshd was stopped";
+
+  /** Status message of {@link #unreachable} nodes. */
+  private static final String UNREACHABLE = "no response on the data path";
+
   /** Status message of {@link #unattended} nodes. */
   private static final String UNATTENDED = "no daemon, but its kernel carries frames";
 
@@ -83,6 +89,16 @@ public record NodeRecord(
   /** Whether the node is not known to be down, so that its tasks can take new connections. */
   public boolean up() {
     return !lost() && status != NodeState.DISCONNECTED;
+  }
+
+  /** Whether the node is up and not {@link #unreachable}, so that its tasks come first. */
+  public boolean preferred() {
+    return up() && !unreachable();
+  }
+
+  /** Whether the node is disconnected, and has announced that no daemon follows. */
+  public boolean stopped() {
+    return status == NodeState.DISCONNECTED && STOPPED.equals(statusMessage);
   }
 
   /** Whether the node does not respond, but not for long enough to be down and lose its tasks. */
@@ -194,6 +210,19 @@ public record NodeRecord(
     return status == NodeState.DOWN
         && statusMessage != null
         && statusMessage.startsWith(UNATTENDED);
+  }
+
+  /** This node, ready, but {@link #unreachable}. Never in the log. */
+  public NodeRecord asUnreachable() {
+    Edit edit = new Edit();
+    edit.status = NodeState.READY;
+    edit.statusMessage = UNREACHABLE;
+    return edit.build();
+  }
+
+  /** Whether the node is alive, but does not respond to this node's probes of the data path. */
+  public boolean unreachable() {
+    return UNREACHABLE.equals(statusMessage);
   }
 
   /** This node, down, but {@link #stalled}. Never in the log. */

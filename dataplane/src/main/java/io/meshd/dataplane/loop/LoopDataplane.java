@@ -390,6 +390,11 @@ public final class LoopDataplane implements Dataplane {
   }
 
   @Override
+  public Set<IpAddress> silentPaths(int probes) {
+    return prober.silent(probes);
+  }
+
+  @Override
   public void confirmPaths() {
     loops.getFirst().executor().execute(timer::probeNow);
   }

@@ -323,6 +323,11 @@ public final class PathProber {
    */
   public Set<IpAddress> watch(long now, int probes) {
     watchedUntil = now + WATCH_TIME;
+    return silent(probes);
+  }
+
+  /** Returns the VTEPs whose last probes were lost. */
+  public synchronized Set<IpAddress> silent(int probes) {
     return Arrays.stream(paths)
         .filter(path -> path.meter.isSilent(probes))
         .map(path -> path.address)

@@ -39,6 +39,7 @@ class ManagersDownTest {
   private static final Duration ABSENCE =
       Boolean.getBoolean("meshd.long") ? Duration.ofMinutes(10) : Duration.ofSeconds(20);
   private static final List<String> WORKERS = List.of("n2", "n3");
+  private static final String ON_N2 = "node.hostname==n2";
   private static final int PORT = 8080;
   private static final int HOST_PORT = 8089;
   private static final String RESTARTED_COMMAND = "sleep 987654";
@@ -52,9 +53,10 @@ class ManagersDownTest {
   void services() {
     cluster.meshctl(List.of("network", "create", "--driver", "overlay", "net"));
     services.start("web", onWorkers("--replicas", "2", "-p", PORT + ":80"), Cluster.nginx());
-    services.start("client", onWorkers(), "sleep", "1000000");
+    services.start("client", onWorkers("--constraint", ON_N2), "sleep", "1000000");
     services.start("ends", onWorkers(), RESTARTED_COMMAND.split(" "));
-    services.start("once", onWorkers("--restart-condition", "none"), "sleep", "876543");
+    services.start(
+        "once", onWorkers("--restart-condition", "none", "--constraint", ON_N2), "sleep", "876543");
     services.startPageServer(
         "here",
         "-p",
@@ -88,6 +90,7 @@ class ManagersDownTest {
       // A port in host mode needs no daemon: its rules are in the kernel.
       cluster.awaitPage("n1", HOST_PORT);
       int firstPid = hostPids(RESTARTED_COMMAND).getFirst();
+      assertEquals(1, tasksOf("once", asker));
       kill(restarted.node(), RESTARTED_COMMAND);
       kill(notRestarted.node(), "sleep 876543");
       await()
@@ -99,6 +102,8 @@ class ManagersDownTest {
       await()
           .atMost(Duration.ofSeconds(90))
           .until(() -> services.exec(asker, "ping", "-c1", "-W1", address).ok());
+      // The state still says that this task runs, but its own node knows better.
+      await().atMost(Duration.ofSeconds(90)).until(() -> tasksOf("once", asker) == 0);
       awaitAbsenceEnd(begin);
       assertEquals(1, hostPids(RESTARTED_COMMAND).size());
     } finally {
@@ -123,6 +128,11 @@ class ManagersDownTest {
     assertEquals(List.of(restarted), services.all("ends"));
     assertEquals(List.of(notRestarted.id()), services.all("once").stream().map(Task::id).toList());
     new PortClient(cluster, PORT).pages("n2", 1);
+  }
+
+  /** The number of a service's tasks in DNS. */
+  private long tasksOf(String service, Task asker) {
+    return services.exec(asker, "dig", "+short", "tasks." + service).orFail().lines().count();
   }
 
   private static List<String> onWorkers(String... options) {

@@ -39,6 +39,9 @@ public final class NodeNames implements StateListener, AutoCloseable {
   private static final int PORT = 53;
   private static final Duration APPLY_LIMIT = Duration.ofSeconds(10);
 
+  /** With the restart itself, this stays below the 5 s after which most resolvers give up. */
+  private static final Duration HOLD_LIMIT = Duration.ofSeconds(2);
+
   private final String nodeId;
   private final NetworkNamespaces namespaces;
   private final HostTables tables;
@@ -51,6 +54,7 @@ public final class NodeNames implements StateListener, AutoCloseable {
   // Guarded by this.
   private @Nullable ClusterState newest;
   private Map<String, Path> sandboxes = Map.of();
+  private boolean caughtUp;
 
   /** The {@link #sandboxes} of the last pass, whether it succeeded or not. */
   private Map<String, Path> applied = Map.of();
@@ -164,8 +168,27 @@ public final class NodeNames implements StateListener, AutoCloseable {
 
   @Override
   public synchronized void onState(ClusterState state) {
+    ClusterState before = newest;
     newest = state;
-    loop.wake();
+    if (before == null || !sameNames(before, state)) {
+      loop.wake();
+    }
+  }
+
+  /**
+   * Lets queries for the addresses of services' tasks wait for {@link #releaseTaskNames}, two
+   * seconds at most. Call it before the previous daemon's state is served.
+   */
+  public void holdTaskNames(ClusterState stored) {
+    server.router().held().begin(stored, HOLD_LIMIT);
+  }
+
+  /** Responds to the waiting queries as soon as the zones have the newest state. */
+  public synchronized void releaseTaskNames() {
+    if (!caughtUp) {
+      caughtUp = true;
+      loop.wake();
+    }
   }
 
   /**
@@ -208,7 +231,9 @@ public final class NodeNames implements StateListener, AutoCloseable {
   private void update() throws IOException {
     ClusterState state;
     Map<String, Path> here;
+    boolean current;
     synchronized (this) {
+      current = caughtUp;
       state = newest;
       here = sandboxes;
     }
@@ -218,6 +243,9 @@ public final class NodeNames implements StateListener, AutoCloseable {
     try {
       apply(state, here);
     } finally {
+      if (current) {
+        server.router().held().release();
+      }
       synchronized (this) {
         applied = here;
         notifyAll();

@@ -55,6 +55,20 @@ final class QueryHandler {
       return;
     }
     int limit = largest == 0 ? query.udpSize() : largest;
+    if (router.held().covers(query.name())) {
+      Runnable later = () -> respond(query, from, limit, channel, answers);
+      router.held().hold(() -> channel.eventLoop().execute(later));
+    } else {
+      respond(query, from, limit, channel, answers);
+    }
+  }
+
+  private void respond(
+      DnsQuery query,
+      InetSocketAddress from,
+      int limit,
+      Channel channel,
+      Consumer<ByteBuf> answers) {
     DnsClient client = clients.find(from.getAddress());
     ByteBuf out = buffer(channel.alloc());
     boolean answered = responder.answer(query, client, limit, out);

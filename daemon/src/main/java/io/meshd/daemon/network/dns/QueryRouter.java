@@ -27,6 +27,7 @@ final class QueryRouter {
   private final Forwarder forwarder;
   private final Supplier<List<String>> nodeResolvers;
   private final LimitedClients limitedClients = new LimitedClients();
+  private final HeldQueries held = new HeldQueries();
 
   /**
    * @param outside loop in the host namespace
@@ -42,6 +43,10 @@ final class QueryRouter {
     this.outside = outside;
     this.counters = counters;
     this.nodeResolvers = nodeResolvers;
+  }
+
+  HeldQueries held() {
+    return held;
   }
 
   /** See {@link NodeNames#confirmIsolationBy}. */

@@ -42,10 +42,9 @@ final class ServiceNames {
 
   /**
    * @param name the backend's own name on the network
-   * @param restarting whether other backends are preferred, because its node takes no new
-   *     connections
+   * @param avoided whether other backends are preferred, because its node takes no new connections
    */
-  private record ServiceBackend(String name, int address, boolean restarting) {}
+  private record ServiceBackend(String name, int address, boolean avoided) {}
 
   /** {@code state}: with everything on the network, and all tasks of its services. */
   ServiceNames(ClusterState state, String networkId) {
@@ -94,7 +93,7 @@ final class ServiceNames {
     to.computeIfAbsent(serviceId, id -> new ArrayList<>())
         .add(
             new ServiceBackend(
-                name, ReverseNames.ipv4(attachment.address()), on == null || !on.up()));
+                name, ReverseNames.ipv4(attachment.address()), on == null || !on.preferred()));
   }
 
   /** The service's name and aliases on the network; empty if it is not among these. */
@@ -119,7 +118,7 @@ final class ServiceNames {
 
   private void add(ServiceRecord service, Set<String> called, Zone.Builder zone) {
     List<ServiceBackend> places =
-        NodeRecord.preferUp(found(service.id()), place -> !place.restarting());
+        NodeRecord.preferUp(found(service.id()), place -> !place.avoided());
     List<Integer> addresses = places.stream().map(ServiceBackend::address).toList();
     Integer vip = vip(service);
     List<Integer> answer = vip == null ? addresses : List.of(vip);

@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Closing leaves everything in place, and the next start takes it over. Thread-safe.
  */
-public final class ForwardingLoop implements StateListener, AutoCloseable {
+public final class ForwardingLoop implements AutoCloseable {
   /** Time between checks of all devices, which ask the kernel several times for each. */
   private static final long DEVICE_CHECK_NANOS = TimeUnit.SECONDS.toNanos(30);
 
@@ -56,6 +56,7 @@ public final class ForwardingLoop implements StateListener, AutoCloseable {
   private final Dataplane dataplane;
   private final NodePlumbing plumbing;
   private final Ingress ingress;
+  private final StateListener names;
   private final Observer observer;
   private final ControlLoop passes =
       new ControlLoop("forwarding", "apply the cluster state to forwarding", this::update)
@@ -65,7 +66,12 @@ public final class ForwardingLoop implements StateListener, AutoCloseable {
           .onPlatformThread();
   private final StateHolder served = new StateHolder();
   private final AtomicBoolean forced = new AtomicBoolean();
-  private volatile @Nullable ClusterState newest;
+
+  /** Also guards {@link #newest} and {@link #part}, so that no pass holds up a new state. */
+  private final ServedTasks servedTasks;
+
+  private @Nullable ClusterState newest;
+  private ClusterState part = ClusterState.empty();
   private volatile @Nullable Supplier<Map<String, TaskFacts>> tasks;
 
   // Guarded by this.
@@ -97,13 +103,20 @@ public final class ForwardingLoop implements StateListener, AutoCloseable {
     }
   }
 
-  /** Does nothing before it has both a state and the facts of {@link #follow}. */
+  /**
+   * Does nothing before it has both a state and the facts of {@link #follow}.
+   *
+   * @param names gets each state of {@link ServedTasks} before the tables do; must not block
+   */
   public ForwardingLoop(
       String nodeId,
       NodePlumbing plumbing,
       Dataplane dataplane,
       Ingress ingress,
+      StateListener names,
       Observer observer) {
+    this.names = names;
+    servedTasks = new ServedTasks(nodeId);
     this.dataplane = dataplane;
     this.plumbing = plumbing;
     this.ingress = ingress;
@@ -115,11 +128,32 @@ public final class ForwardingLoop implements StateListener, AutoCloseable {
     passes.start();
   }
 
-  @Override
-  public void onState(ClusterState state) {
-    if (state.cluster() != null) {
-      newest = state;
+  /** Takes the node's part of a state, and the same as gossip has corrected it. Does not block. */
+  public void onState(ClusterState agreed, ClusterState live) {
+    if (live.cluster() != null) {
+      synchronized (servedTasks) {
+        part = agreed;
+        newest = live;
+        var _ = nextInput();
+      }
       passes.wake();
+    }
+  }
+
+  /** Combines the newest state and facts, and passes that on to DNS. Null while one is missing. */
+  private @Nullable Input nextInput() {
+    synchronized (servedTasks) {
+      if (newest == null) {
+        return null;
+      }
+      if (tasks == null) {
+        names.onState(newest);
+        return null;
+      }
+      Map<String, TaskFacts> facts = taskFacts();
+      ClusterState state = servedTasks.of(part, newest, facts);
+      names.onState(state);
+      return new Input(state, facts, System.nanoTime());
     }
   }
 
@@ -153,11 +187,11 @@ public final class ForwardingLoop implements StateListener, AutoCloseable {
 
   /** Runs a pass on the calling thread, unless forwarding matches the newest state and facts. */
   public synchronized void update() throws IOException {
-    ClusterState state = newest;
-    if (state == null || tasks == null || closed) {
+    Input input = closed ? null : nextInput();
+    if (input == null) {
       return;
     }
-    Input input = new Input(state, taskFacts(), System.nanoTime());
+    ClusterState state = input.state;
     if (!forced.getAndSet(false) && matched != null && matched.covers(input)) {
       served.onState(state);
       return;

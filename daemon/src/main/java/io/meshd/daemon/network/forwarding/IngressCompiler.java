@@ -239,7 +239,8 @@ final class IngressCompiler {
                     null));
       }
     }
-    byService.replaceAll((service, all) -> NodeRecord.preferUp(all, backend -> backend.node.up()));
+    byService.replaceAll(
+        (service, all) -> NodeRecord.preferUp(all, backend -> backend.node.preferred()));
     return byService;
   }
 

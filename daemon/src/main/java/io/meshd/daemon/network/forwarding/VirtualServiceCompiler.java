@@ -46,8 +46,7 @@ final class VirtualServiceCompiler {
    */
   private final Set<String> removed = new HashSet<>();
 
-  /** {@code waits}: whether the node's daemon is restarting, so that new connections would wait. */
-  private record FoundBackend(VipBackend backend, boolean waits) {}
+  private record FoundBackend(VipBackend backend, NodeRecord node) {}
 
   VirtualServiceCompiler(ClusterState state) {
     this.state = state;
@@ -108,7 +107,7 @@ final class VirtualServiceCompiler {
                     draining || node.unattended() || node.stalled(),
                     readySince,
                     isSilent(node, attachment)),
-                !node.up()));
+                node));
   }
 
   private boolean isSilent(NodeRecord node, Attachment at) {
@@ -158,17 +157,23 @@ final class VirtualServiceCompiler {
         ServiceSpecs.wantsTasks(service.spec()) && !removed.contains(service.id()));
   }
 
-  /** Sorted by ID. A backend on a restarting node counts as draining while there is another. */
+  /**
+   * Sorted by ID. A backend on a restarting or unreachable node, where new connections would wait,
+   * counts as draining while there is another.
+   */
   private static List<VipBackend> sorted(List<FoundBackend> found) {
-    boolean others = found.stream().anyMatch(each -> !each.waits && !each.backend.draining());
+    boolean others =
+        found.stream().anyMatch(each -> each.node.preferred() && !each.backend.draining());
     return found.stream()
-        .map(each -> each.waits && others ? draining(each.backend) : each.backend)
+        .map(each -> others && !each.node.preferred() ? draining(each) : each.backend)
         .sorted(Comparator.comparing(VipBackend::id))
         .toList();
   }
 
-  private static VipBackend draining(VipBackend of) {
-    return new VipBackend(of.id(), of.ip(), of.weight(), true, of.readySinceMillis(), of.silent());
+  private static VipBackend draining(FoundBackend found) {
+    VipBackend of = found.backend;
+    boolean silent = of.silent() || found.node.unreachable();
+    return new VipBackend(of.id(), of.ip(), of.weight(), true, of.readySinceMillis(), silent);
   }
 
   /** A Docker Swarm's service, with those of its tasks that run on this cluster's nodes. */
@@ -190,7 +195,7 @@ final class VirtualServiceCompiler {
                 !stays || node.unattended() || node.stalled(),
                 since,
                 isSilent(node, attachment));
-        found.add(new FoundBackend(backend, !node.up()));
+        found.add(new FoundBackend(backend, node));
       }
     }
     return new VirtualService(

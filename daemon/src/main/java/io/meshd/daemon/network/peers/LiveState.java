@@ -10,8 +10,6 @@ import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -25,11 +23,14 @@ import org.pcollections.PMap;
  * <ul>
  *   <li>A node is ready while gossip hears from it and down when gossip declares it dead. While
  *       gossip only suspects it, the leader's word counts, and a silent node is down. A node that
- *       announced its daemon's end is disconnected as long as the leader waits for the next daemon.
- *       One that is down, but whose kernel carries frames without a daemon, is unattended: its
- *       tasks keep their connections and get no new ones.
+ *       announced its daemon's end is disconnected as long as the leader waits for the next daemon;
+ *       without a leader until it is overdue, or has stopped for good and is dead. One that is
+ *       down, but whose kernel carries frames without a daemon, is unattended: its tasks keep their
+ *       connections and get no new ones.
  *   <li>A node that is down here, but not yet for the leader, is stalled: its tasks keep their
  *       addresses and TCP connections.
+ *   <li>A node that is up, but does not respond on the data path, is unreachable: its tasks are the
+ *       last resort.
  *   <li>Another node's endpoint counts only if the state gave that node the address and the node
  *       announces it. A task that does not run yet counts before that: its node announces it just
  *       before the start, and its first packet may arrive sooner. The task still counts if the
@@ -43,9 +44,8 @@ import org.pcollections.PMap;
  *       while it is disconnected, and where gossip is blocked.
  * </ul>
  *
- * <p>Of this node's own entries, only tasks are corrected that it ends by itself, because they are
- * unhealthy: they keep their connections and get no new ones. Unchanged entries are the same
- * objects as in the state.
+ * <p>This node's own tasks are left to the forwarding loop, which has their facts. Unchanged
+ * entries are the same objects as in the state.
  */
 final class LiveState {
   private final ClusterState state;
@@ -68,6 +68,10 @@ final class LiveState {
         nodes = nodes.plus(node.id(), isStalled(node) ? unattended.asStalled() : unattended);
       } else if (isStalled(node)) {
         nodes = nodes.plus(node.id(), node.asStalled());
+      } else if (now != NodeState.DOWN
+          && now != NodeState.DISCONNECTED
+          && facts.unreachable().contains(node.id())) {
+        nodes = nodes.plus(node.id(), node.asUnreachable());
       } else if (now != node.status()) {
         nodes = nodes.plus(node.id(), node.withStatus(now));
       }
@@ -93,10 +97,7 @@ final class LiveState {
    * @param heard the result of {@link #heard}
    */
   TaskRecord task(TaskRecord task, @Nullable Heard heard) {
-    if (heard != null) {
-      return ofOtherNode(task, heard);
-    }
-    return task.status().state().terminal() ? task : own(task);
+    return heard == null ? task : ofOtherNode(task, heard);
   }
 
   /**
@@ -112,7 +113,7 @@ final class LiveState {
     boolean awaited =
         before == null ? !(firstState && task.status().started()) : before == Heard.AWAITED;
     if (isAnnounced(task)) {
-      return (awaited || before == Heard.STARTING) && isAnnouncedAsUnready(task)
+      return (awaited || before == Heard.STARTING) && isAnnouncedAs(Answers.NOTHING, task)
           ? Heard.STARTING
           : Heard.PRESENT;
     }
@@ -142,12 +143,17 @@ final class LiveState {
     return named;
   }
 
+  /** Whether the task's node announces that it takes new connections. */
+  boolean isConfirmed(TaskRecord task) {
+    return isAnnouncedAs(Answers.NEW_FLOWS, task);
+  }
+
   /** The announcements on a task's networks arrive in any order, so one of them is enough. */
-  private boolean isAnnouncedAsUnready(TaskRecord task) {
+  private boolean isAnnouncedAs(Answers answers, TaskRecord task) {
     for (Attachment attachment : task.attachments()) {
       Map<String, Presence> onNetwork = facts.announced(task.nodeId(), attachment.networkId());
       Presence presence = onNetwork == null ? null : onNetwork.get(task.id());
-      if (presence != null && presence.answers() == Answers.NOTHING) {
+      if (presence != null && presence.answers() == answers) {
         return true;
       }
     }
@@ -169,36 +175,41 @@ final class LiveState {
   }
 
   private NodeState stateOf(NodeRecord node) {
+    if (isDisconnected(node)) {
+      return NodeState.DISCONNECTED;
+    }
+    boolean overdue = node.status() == NodeState.DISCONNECTED;
     if (node.id().equals(self)) {
       // The state on its disk may be from a moment in which the leader did not hear it.
-      return node.status();
+      return overdue ? NodeState.READY : node.status();
     }
-    Life life = facts.nodes().get(node.id());
-    NodeState byLeader = node.silent() ? NodeState.DOWN : node.status();
-    return switch (life) {
+    NodeState byLeader = node.silent() || overdue ? NodeState.DOWN : node.status();
+    return switch (facts.nodes().get(node.id())) {
       case null -> byLeader;
-      case SUSPECTED -> byLeader;
-      case ALIVE ->
-          node.status() == NodeState.DISCONNECTED ? NodeState.DISCONNECTED : NodeState.READY;
-      case GONE ->
-          node.status() == NodeState.DISCONNECTED ? NodeState.DISCONNECTED : NodeState.DOWN;
+      case SUSPECTED -> overdue ? NodeState.READY : byLeader;
+      case ALIVE -> NodeState.READY;
+      case GONE -> NodeState.DOWN;
     };
   }
 
+  /** Whether this node still waits for the node's next daemon. */
+  private boolean isDisconnected(NodeRecord node) {
+    return node.status() == NodeState.DISCONNECTED
+        && !facts.overdue().contains(node.id())
+        && !(node.stopped() && facts.nodes().get(node.id()) == Life.GONE);
+  }
+
   private boolean isStalled(NodeRecord node) {
-    return node.status() != NodeState.DOWN
-        && stateOf(node) == NodeState.DOWN
-        && (facts.nodes().get(node.id()) != Life.GONE || facts.recentlyDead().contains(node.id()));
+    if (node.status() == NodeState.DOWN || stateOf(node) != NodeState.DOWN) {
+      return false;
+    }
+    return facts.nodes().get(node.id()) == Life.GONE
+        ? facts.recentlyDead().contains(node.id())
+        : node.silent();
   }
 
   private boolean isOtherNode(String nodeId) {
     return !nodeId.isEmpty() && !nodeId.equals(self);
-  }
-
-  private TaskRecord own(TaskRecord task) {
-    return facts.draining().contains(task.id()) && task.desiredState() == TaskState.RUNNING
-        ? task.with(TaskState.SHUTDOWN, task.status())
-        : task;
   }
 
   private TaskRecord ofOtherNode(TaskRecord task, Heard heard) {
@@ -263,27 +274,9 @@ final class LiveState {
   }
 
   private static TaskRecord withAnswers(TaskRecord task, @Nullable Presence announced) {
-    Answers answers = announced == null ? Answers.NOTHING : announced.answers();
-    TaskRecord.Status status = task.status();
-    boolean running = status.state() == TaskState.RUNNING;
-    if (answers == Answers.NOTHING) {
-      return running
-          ? task.with(task.desiredState(), status.in(TaskState.STARTING, status.timestamp()))
-          : task;
-    }
-    // An old state may still want the task to wait for its start.
-    TaskState desired = task.desiredState();
-    if (desired.compareTo(TaskState.RUNNING) <= 0) {
-      desired = answers == Answers.OLD_FLOWS ? TaskState.SHUTDOWN : TaskState.RUNNING;
-    }
-    if (running && desired == task.desiredState()) {
-      return task;
-    }
-    TaskRecord.Status now =
-        running || announced == null
-            ? status
-            : status.in(TaskState.RUNNING, Instant.ofEpochMilli(announced.since()).toString());
-    return task.with(desired, now);
+    return announced == null
+        ? Answers.NOTHING.applyTo(task, 0)
+        : announced.answers().applyTo(task, announced.since());
   }
 
   /**
@@ -296,9 +289,7 @@ final class LiveState {
     NodeRecord node = state.nodes().get(nodeId);
     if (all == null
         || node == null
-        || (node.status() != NodeState.DISCONNECTED
-            && !facts.unattended().contains(nodeId)
-            && !isStalled(node))) {
+        || (!isDisconnected(node) && !facts.unattended().contains(nodeId) && !isStalled(node))) {
       return all;
     }
     Presence presence = all.get(id);

@@ -50,6 +50,9 @@ final class LocalStateView {
   /** Selects from a role's state while that is older than the newest one. */
   private @Nullable NodePart olderParts;
 
+  /** See {@link PeerView#caughtUp}. */
+  private boolean caughtUp;
+
   // The last call's input and result.
   private ClusterState part = ClusterState.empty();
   private PeerFacts facts = PeerFacts.NONE;
@@ -67,6 +70,11 @@ final class LocalStateView {
     ended.forEach(id -> heard.put(id, Heard.WITHDRAWN));
   }
 
+  /** Notes that the states are current from now on. */
+  void setCaughtUp() {
+    caughtUp = true;
+  }
+
   /** {@code newest} and {@code given}: whole states, as {@link NewestState} has them. */
   PeerView view(ClusterState newest, @Nullable ClusterState given, PeerFacts newFacts) {
     ClusterState own = parts.of(newest);
@@ -78,7 +86,15 @@ final class LocalStateView {
       olderParts = olderParts == null ? new NodePart(self) : olderParts;
       fromManagers = olderParts.of(given);
     }
-    return new PeerView(own, live, fromManagers, assignments.all(), withdrawn);
+    caughtUp = caughtUp || areReadyTasksConfirmed();
+    return new PeerView(own, live, fromManagers, assignments.all(), withdrawn, caughtUp);
+  }
+
+  private boolean areReadyTasksConfirmed() {
+    LiveState live = new LiveState(part, facts, self);
+    return part.tasks().values().stream()
+        .filter(task -> task.serving() && !task.attachments().isEmpty())
+        .allMatch(task -> task.nodeId().equals(self) || live.isConfirmed(task));
   }
 
   long rejectedAssignments() {
@@ -87,12 +103,7 @@ final class LocalStateView {
 
   private ClusterState correct(ClusterState newPart, PeerFacts newFacts) {
     LiveState live = new LiveState(newPart, newFacts, self);
-    boolean sameNodes =
-        newPart.nodes() == part.nodes()
-            && newFacts.nodes() == facts.nodes()
-            && newFacts.unattended().equals(facts.unattended())
-            && newFacts.recentlyDead().equals(facts.recentlyDead());
-
+    boolean sameNodes = newPart.nodes() == part.nodes() && newFacts.hasSameNodes(facts);
     PMap<String, NodeRecord> nodes =
         sameNodes ? corrected.nodes() : reuse(corrected.nodes(), live.nodes());
     PMap<String, TaskRecord> tasks = corrected.tasks();
@@ -107,7 +118,9 @@ final class LocalStateView {
       tasks = task == null ? tasks.minus(id) : put(tasks, id, live.task(task, now));
     }
     PMap<String, EndpointRecord> endpoints =
-        sameNodes && newFacts == facts && newPart.endpoints() == part.endpoints()
+        sameNodes
+                && newFacts.announced() == facts.announced()
+                && newPart.endpoints() == part.endpoints()
             ? corrected.endpoints()
             : reuse(corrected.endpoints(), live.endpoints());
 
@@ -125,7 +138,6 @@ final class LocalStateView {
       touched.addAll(newPart.tasks().keySet());
       return touched;
     }
-    touched.addAll(Sets.symmetricDifference(facts.draining(), newFacts.draining()));
     RecordMap.changes(
         facts.announced(),
         newFacts.announced(),

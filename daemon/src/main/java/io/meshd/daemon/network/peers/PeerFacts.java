@@ -15,22 +15,49 @@ import org.jspecify.annotations.Nullable;
  *     complete list for a network is known
  * @param unattended IDs of nodes whose kernel carries frames without a daemon. What they do not
  *     announce is there all the same
- * @param draining IDs of this node's own tasks that it announced for existing connections only
  * @param recentlyDead IDs of nodes that gossip declared dead so recently that they may only be
  *     stalled
+ * @param overdue IDs of nodes that have been disconnected for longer than a restart may take
+ * @param unreachable IDs of nodes that do not respond to the probes of the data path
  */
 public record PeerFacts(
     Map<String, Life> nodes,
     Map<String, Map<String, Presence>> announced,
     Set<String> unattended,
-    Set<String> draining,
-    Set<String> recentlyDead) {
+    Set<String> recentlyDead,
+    Set<String> overdue,
+    Set<String> unreachable) {
 
   public static final PeerFacts NONE = new PeerFacts(Map.of(), Map.of());
 
-  /** Makes facts without unattended or recently dead nodes and draining tasks. */
+  /** Makes facts without unattended or recently dead nodes. */
   public PeerFacts(Map<String, Life> nodes, Map<String, Map<String, Presence>> announced) {
-    this(nodes, announced, Set.of(), Set.of(), Set.of());
+    this(nodes, announced, Set.of(), Set.of());
+  }
+
+  /** Makes the facts that gossip alone knows. */
+  public PeerFacts(
+      Map<String, Life> nodes,
+      Map<String, Map<String, Presence>> announced,
+      Set<String> unattended,
+      Set<String> recentlyDead) {
+    this(nodes, announced, unattended, recentlyDead, Set.of(), Set.of());
+  }
+
+  /** These facts with what this node has noticed apart from gossip. */
+  public PeerFacts with(Set<String> overdueNodes, Set<String> unreachableNodes) {
+    return new PeerFacts(
+        nodes, announced, unattended, recentlyDead, overdueNodes, unreachableNodes);
+  }
+
+  /** Whether both say the same of all nodes, apart from their endpoints. */
+  @SuppressWarnings("ReferenceEquality") // versions share unchanged maps
+  boolean hasSameNodes(PeerFacts other) {
+    return nodes == other.nodes
+        && unattended.equals(other.unattended)
+        && recentlyDead.equals(other.recentlyDead)
+        && overdue.equals(other.overdue)
+        && unreachable.equals(other.unreachable);
   }
 
   /** Gossip's verdict on a node. */
@@ -51,27 +78,31 @@ public record PeerFacts(
 
   /**
    * These facts without the dead nodes that the leader still hears. It notices a real death sooner
-   * than gossip does, so it is this node whose gossip is blocked, and the state has to count.
+   * than gossip does, so it is this node whose gossip is blocked, and the state has to count. A
+   * node that is unreachable too stays dead: the manager that this node follows may have no leader.
    *
    * @param current the leader's present state
    */
   PeerFacts overruledBy(ClusterState current) {
     Map<String, Life> others = new HashMap<>(nodes);
     for (NodeRecord node : current.nodes().values()) {
-      if (node.up()) {
+      if (isOverruled(node)) {
         others.remove(node.id(), Life.GONE);
       }
     }
     Map<String, Map<String, Presence>> heard = new HashMap<>(announced);
     heard.keySet().removeIf(key -> !others.containsKey(key.substring(0, key.indexOf(' '))));
-    return new PeerFacts(others, heard, unattended, draining, recentlyDead);
+    return new PeerFacts(others, heard, unattended, recentlyDead, overdue, unreachable);
   }
 
   /** Whether {@link #overruledBy} changes anything. */
   boolean contradicts(ClusterState current) {
     return nodes.containsValue(Life.GONE)
-        && current.nodes().values().stream()
-            .anyMatch(node -> node.up() && nodes.get(node.id()) == Life.GONE);
+        && current.nodes().values().stream().anyMatch(this::isOverruled);
+  }
+
+  private boolean isOverruled(NodeRecord node) {
+    return node.up() && nodes.get(node.id()) == Life.GONE && !unreachable.contains(node.id());
   }
 
   /** All endpoints of a node on a network; null while the list is incomplete. */

@@ -48,7 +48,6 @@ final class PeerTable implements GossipListener {
   /** By node ID; the value tells one death from the next. */
   private final Map<String, Object> recentlyDead = new HashMap<>();
 
-  private Set<String> draining = Set.of();
   private PMap<String, Life> nodes = HashTreePMap.empty();
 
   /** The same as {@link #complete}, in the form of the facts. */
@@ -154,14 +153,6 @@ final class PeerTable implements GossipListener {
     }
   }
 
-  /** Notes which of this node's own tasks it announces for existing connections only. */
-  synchronized void draining(Set<String> tasks) {
-    if (!tasks.equals(draining)) {
-      draining = tasks;
-      publish();
-    }
-  }
-
   /** Forgets a network that this node no longer follows. */
   synchronized void forgetNetwork(String network) {
     forget(announcer -> announcer.network().equals(network));
@@ -248,9 +239,7 @@ final class PeerTable implements GossipListener {
   public void follows(String topic, String member, boolean follows) {}
 
   private synchronized void publish() {
-    facts =
-        new PeerFacts(
-            nodes, announced, silent.unattended(), draining, Set.copyOf(recentlyDead.keySet()));
+    facts = new PeerFacts(nodes, announced, silent.unattended(), Set.copyOf(recentlyDead.keySet()));
     changed.run();
   }
 

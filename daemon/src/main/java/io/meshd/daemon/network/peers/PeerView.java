@@ -15,13 +15,16 @@ import org.jspecify.annotations.Nullable;
  *     tasks follow; null before the first one
  * @param assignments those that are newer than {@code part}
  * @param withdrawn IDs of other nodes' tasks that have ended according to gossip alone
+ * @param caughtUp whether this daemon has learned what changed before its start: from a manager, or
+ *     because the other nodes announce all tasks that it takes for ready
  */
 public record PeerView(
     ClusterState part,
     ClusterState live,
     @Nullable ClusterState fromManagers,
     List<Assignment> assignments,
-    Set<String> withdrawn) {
+    Set<String> withdrawn,
+    boolean caughtUp) {
   /** The view of a restarted daemon before it has heard from any node. */
   public static PeerView resumed(
       String self, ClusterState part, List<Assignment> assignments, Set<String> withdrawn) {

@@ -8,6 +8,7 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.state.view.ChangePace;
+import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.loop.EventLoopGuard;
 import io.meshd.dataplane.sys.thread.ControlLoop;
 import io.meshd.gossip.Gossip;
@@ -33,6 +34,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import java.util.stream.Collectors;
@@ -67,6 +69,7 @@ public final class Peers implements StateListener, AutoCloseable {
 
   // Used on the thread only.
   private final LocalStateView own;
+  private final DisconnectedNodes disconnected = new DisconnectedNodes();
 
   private final Gossip gossip;
   private final ControlLoop rounds;
@@ -90,6 +93,11 @@ public final class Peers implements StateListener, AutoCloseable {
   private boolean started;
 
   private volatile boolean followsLeader;
+  private volatile Set<IpAddress> silentPaths = Set.of();
+
+  /** The first version that a manager has confirmed to this daemon. */
+  private final AtomicLong firstCurrent = new AtomicLong(Long.MAX_VALUE);
+
   private volatile Collection<Address> seeds = List.of();
 
   /**
@@ -170,11 +178,22 @@ public final class Peers implements StateListener, AutoCloseable {
     }
   }
 
+  /** Sets the VTEPs that do not respond to the probes of the data path. */
+  public void setSilentPaths(Set<IpAddress> vteps) {
+    if (!vteps.equals(silentPaths)) {
+      silentPaths = vteps;
+      rounds.wakeUrgently();
+    }
+  }
+
   /** Notes that a manager confirms this version of the state. */
   @SuppressWarnings("ReferenceEquality") // whether another state was chosen
   public synchronized void onCurrent(long version) {
     ClusterState before = states.newest();
     states.confirm(version);
+    if (firstCurrent.compareAndSet(Long.MAX_VALUE, version)) {
+      rounds.wake();
+    }
     if (states.newest() != before) {
       follow(before);
     }
@@ -294,10 +313,24 @@ public final class Peers implements StateListener, AutoCloseable {
       given = states.given();
     }
     if (newest != null) {
-      PeerFacts facts = table.facts();
+      long now = System.nanoTime();
+      PeerFacts facts = table.facts().with(disconnected.overdue(newest, now), unreachable(newest));
+      disconnected.untilNext(now).ifPresent(rounds::repeatIn);
       boolean overruled = followsLeader && facts.contradicts(newest);
+      if (given != null && given.version() >= firstCurrent.get()) {
+        own.setCaughtUp();
+      }
       listener.accept(own.view(newest, given, overruled ? facts.overruledBy(newest) : facts));
     }
+  }
+
+  private Set<String> unreachable(ClusterState state) {
+    Set<IpAddress> silent = silentPaths;
+    return state.nodes().values().stream()
+        .filter(node -> !silent.isEmpty() && !node.id().equals(self))
+        .filter(node -> silent.contains(IpAddress.parse(node.vtep())))
+        .map(NodeRecord::id)
+        .collect(Collectors.toSet());
   }
 
   /**
@@ -321,19 +354,10 @@ public final class Peers implements StateListener, AutoCloseable {
           }
           announceNetwork(network, announced.get(network), presences);
         });
-    table.draining(draining(here));
     synchronized (this) {
       hasAnnounced = true;
       startWhenReady();
     }
-  }
-
-  private static Set<String> draining(Map<String, Map<String, Presence>> here) {
-    return here.values().stream()
-        .flatMap(network -> network.entrySet().stream())
-        .filter(each -> each.getValue().answers() == Presence.Answers.OLD_FLOWS)
-        .map(Map.Entry::getKey)
-        .collect(Collectors.toSet());
   }
 
   private void announceNetwork(

@@ -1,6 +1,9 @@
 package io.meshd.daemon.network.peers;
 
+import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.TaskState;
 import io.meshd.gossip.wire.Bytes;
+import java.time.Instant;
 
 /**
  * An endpoint that exists on its node: it has an interface, and the node forwards for it.
@@ -26,6 +29,33 @@ public record Presence(String address, String mac, Answers answers, long since, 
     /** New and existing connections. */
     NEW_FLOWS,
     /** Only existing connections. */
-    OLD_FLOWS
+    OLD_FLOWS;
+
+    /**
+     * Corrects a task of the state by what its node knows. If the state wants the task to end, that
+     * has priority.
+     *
+     * @param since see {@link Presence#since}
+     */
+    public TaskRecord applyTo(TaskRecord task, long since) {
+      TaskRecord.Status status = task.status();
+      boolean running = status.state() == TaskState.RUNNING;
+      if (this == NOTHING) {
+        return running
+            ? task.with(task.desiredState(), status.in(TaskState.STARTING, status.timestamp()))
+            : task;
+      }
+      // An old state may still want the task to wait for its start.
+      TaskState desired = task.desiredState();
+      if (desired.compareTo(TaskState.RUNNING) <= 0) {
+        desired = this == OLD_FLOWS ? TaskState.SHUTDOWN : TaskState.RUNNING;
+      }
+      if (running && desired == task.desiredState()) {
+        return task;
+      }
+      return task.with(
+          desired,
+          running ? status : status.in(TaskState.RUNNING, Instant.ofEpochMilli(since).toString()));
+    }
   }
 }

@@ -17,6 +17,8 @@
  *   <li>Tasks of a dead node leave the tables, but are remembered in case it returns. For a node
  *       that never announced anything, the state counts; so it does for a dead one that the leader
  *       still hears.
+ *   <li>Tasks of a node that restarts its daemon, or does not respond on the data path, are used
+ *       only if their service has no others.
  * </ul>
  *
  * <p>Seeds and keys come with the state, so every new version renews both. Gossip begins only with

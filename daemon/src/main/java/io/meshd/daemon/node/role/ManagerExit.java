@@ -57,7 +57,10 @@ final class ManagerExit {
     Outcome outcome =
         proposer.propose(
             new Command.SetNodeStatus(
-                Instant.now().toString(), nodeId, NodeRecord.NodeState.DISCONNECTED, null));
+                Instant.now().toString(),
+                nodeId,
+                NodeRecord.NodeState.DISCONNECTED,
+                successorFollows ? null : NodeRecord.STOPPED));
     LOG.info("marking this node as disconnected: {}", outcome);
   }
 

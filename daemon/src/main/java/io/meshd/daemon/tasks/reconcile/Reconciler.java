@@ -74,6 +74,7 @@ public final class Reconciler implements StateListener, AutoCloseable {
   private volatile ClusterState applied = ClusterState.empty();
 
   private volatile boolean shuttingDown;
+  private volatile boolean outdated;
   private volatile PassStatus status = new PassStatus(0, 0, 0, 0);
 
   /**
@@ -138,7 +139,10 @@ public final class Reconciler implements StateListener, AutoCloseable {
       return "this node has not received the cluster state from a manager since boot, and will"
           + " not start tasks until it does";
     }
-    return "";
+    return outdated
+        ? "this node's cluster state is older than one that it has applied before, and it will not"
+            + " start tasks until it receives a newer one"
+        : "";
   }
 
   /** Does not block. One thread at a time. */
@@ -213,7 +217,8 @@ public final class Reconciler implements StateListener, AutoCloseable {
       problems.attempt(() -> taskPass.adopt(state));
       forwarding.follow(() -> taskPass.facts(shuttingDown));
     }
-    boolean stale = seen.isStale(state, taskPass.own(state)) || shuttingDown;
+    outdated = seen.isStale(state, taskPass.own(state));
+    boolean stale = outdated || shuttingDown;
     // A check asks the kernel several times for each device, so most passes make none.
     long lost = dataplane.lostPorts();
     boolean checkDevices = lost != lostPorts || began - devicesCheckedNanos >= HOST_CHECK_NANOS;

@@ -49,6 +49,9 @@ final class TaskPass {
   /** Tasks whose reply routes are installed. Only these are announced as backends. */
   private final Set<String> repliesRouted = ConcurrentHashMap.newKeySet();
 
+  /** Containers of an earlier daemon without a process: a booting Engine reports their end late. */
+  private final Set<String> vanished = ConcurrentHashMap.newKeySet();
+
   /** The facts that the previous daemon left, for tasks that this one has not looked at. */
   private volatile Map<String, TaskFacts> inherited;
 
@@ -85,6 +88,7 @@ final class TaskPass {
    * Connects the tasks of an earlier daemon that still have a place here, and prepares no other.
    */
   void adopt(ClusterState state) throws IOException {
+    tasks.ids().stream().filter(this::hasVanished).forEach(vanished::add);
     try {
       connect(state, /* stale= */ true, /* checkDevices= */ false);
     } finally {
@@ -148,6 +152,7 @@ final class TaskPass {
    * @param checkDevices whether to look if somebody has deleted a device of a connected task
    */
   void connect(ClusterState state, boolean stale, boolean checkDevices) throws IOException {
+    vanished.removeIf(id -> !hasVanished(id));
     ErrorList problems = new ErrorList();
     for (TaskRecord record : own(state)) {
       if (record.reachable() || (record.draining() && tasks.isDraining(record.id()))) {
@@ -303,10 +308,10 @@ final class TaskPass {
       if (status == null) {
         continue;
       }
-      Answers answers =
+      Answers condition =
           status.phase() != TaskStatus.Phase.RUNNING
                   || status.pid() == null
-                  || !repliesRouted.contains(id)
+                  || vanished.contains(id)
               ? Answers.NOTHING
               : drainAll || tasks.isDraining(id) ? Answers.OLD_FLOWS : Answers.NEW_FLOWS;
       TaskFacts old = before.get(id);
@@ -315,8 +320,9 @@ final class TaskPass {
           new TaskFacts(
               status.phase().terminal(),
               forwardedFor(id) || (old != null && old.connected()),
-              answers,
-              answers == Answers.NOTHING ? 0 : status.at().toEpochMilli()));
+              repliesRouted.contains(id) ? condition : Answers.NOTHING,
+              condition == Answers.NOTHING ? 0 : status.at().toEpochMilli(),
+              condition));
     }
     return all;
   }
@@ -416,6 +422,11 @@ final class TaskPass {
 
   List<String> notEnded() {
     return tasks.ids().stream().filter(id -> !ended(id)).sorted().toList();
+  }
+
+  private boolean hasVanished(String id) {
+    TaskStatus status = tasks.status(id);
+    return status != null && status.phase() == TaskStatus.Phase.RUNNING && tasks.netns(id) == null;
   }
 
   private boolean ended(String id) {

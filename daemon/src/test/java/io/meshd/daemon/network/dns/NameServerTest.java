@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.daemon.host.socket.SocketKeeper;
+import io.meshd.daemon.state.ClusterState;
 import io.meshd.dataplane.sys.DescriptorKeeper;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -93,6 +94,21 @@ class NameServerTest {
     } finally {
       next.release();
     }
+  }
+
+  @Test
+  void queriesForTasksWaitForTheirRelease() throws Exception {
+    server.router().held().begin(ClusterState.empty(), Duration.ofDays(1));
+    FutureTask<List<String>> asking = new FutureTask<>(() -> shortAnswer("tasks.web"));
+    Thread.ofVirtual().start(asking);
+    await().until(() -> counter(DnsCounter.QUERIES_UDP) > 0);
+    assertEquals(List.of("10.0.0.2"), shortAnswer("web"));
+    Zone.Builder zone = new Zone.Builder("mynet", "10.0.0.0/16");
+    zone.name("tasks.web", List.of(ReverseNames.ipv4("10.0.0.9")));
+    DnsClient client = new DnsClient("asker", List.of(zone.build()), List.of());
+    server.apply(List.of(new NetworkNames(GATEWAY, Map.of(ReverseNames.ipv4(KNOWN), client))));
+    server.router().held().release();
+    assertEquals(List.of("10.0.0.9"), asking.get());
   }
 
   /** Whether a datagram waits in the server's socket: proc_net_udp(5), the receive queue. */

@@ -3,6 +3,9 @@ package io.meshd.daemon.network.dns;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.api.Services;
+import io.meshd.daemon.network.peers.PeerFacts;
+import io.meshd.daemon.network.peers.WholeLiveState;
+import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
@@ -10,6 +13,7 @@ import io.meshd.daemon.state.TestCluster;
 import io.netty.handler.codec.dns.DnsRecordType;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -17,7 +21,7 @@ class ServiceNamesTest {
   private static final String FIRST = "dbtask1aaaaaaaaaaaaaaaaaa";
   private static final String SECOND = "dbtask2aaaaaaaaaaaaaaaaaa";
 
-  private final TestCluster cluster = TestCluster.of(1);
+  private final TestCluster cluster = TestCluster.of(2);
 
   /** Members of a cluster look for each other before they listen for clients. */
   @Test
@@ -33,6 +37,20 @@ class ServiceNamesTest {
     assertEquals(Stream.of(FIRST, SECOND).map(this::address).sorted().toList(), tasks());
     cluster.report(TaskState.RUNNING, SECOND);
     assertEquals(List.of(address(SECOND)), tasks());
+  }
+
+  @Test
+  void tasksOfUnreachableNodeAreFoundOnlyIfThereIsNoOther() {
+    cluster.done(TestCluster.createNetwork("neta", "mynet"));
+    cluster.done(TestCluster.createService("db", TestCluster.spec("db", 2, "neta")));
+    cluster.tasks("db", "n1", FIRST);
+    cluster.tasks("db", "n2", SECOND);
+    PeerFacts blocked = PeerFacts.NONE.with(Set.of(), Set.of("n2"));
+    cluster.report(TaskState.RUNNING, SECOND);
+    assertEquals(
+        List.of(address(SECOND)), tasks(WholeLiveState.of(cluster.state(), blocked, "n1")));
+    cluster.report(TaskState.RUNNING, FIRST);
+    assertEquals(List.of(address(FIRST)), tasks(WholeLiveState.of(cluster.state(), blocked, "n1")));
   }
 
   /** Reports that the task's process runs, and listens on no published port. */
@@ -52,7 +70,11 @@ class ServiceNamesTest {
 
   /** Asks for {@code tasks.db} as the first task, and returns the addresses. */
   private List<String> tasks() {
-    NetworkNames names = ZoneCompiler.compile(cluster.state(), "n1").getFirst();
+    return tasks(cluster.state());
+  }
+
+  private List<String> tasks(ClusterState state) {
+    NetworkNames names = ZoneCompiler.compile(state, "n1").getFirst();
     DnsClient client = names.clients().get(ReverseNames.ipv4(address(FIRST)));
     TestQuery query = TestQuery.of("tasks.db", DnsRecordType.A);
     return query.ask(Objects.requireNonNull(client)).addresses();

@@ -222,7 +222,7 @@ class LiveStateTest {
   }
 
   @Test
-  void disconnectedNodeStaysSoUntilLeaderChangesIt() {
+  void restartingNodeStaysDisconnectedWhateverGossipSays() {
     cluster.nodeStatus("n2", NodeState.DISCONNECTED);
     for (Life life : Life.values()) {
       ClusterState live =
@@ -230,6 +230,76 @@ class LiveStateTest {
       assertEquals(
           NodeState.DISCONNECTED, requireNonNull(live.nodes().get("n2")).status(), life.toString());
     }
+  }
+
+  private NodeState statusOfN2(PeerFacts facts, String self) {
+    return requireNonNull(WholeLiveState.of(cluster.state(), facts, self).nodes().get("n2"))
+        .status();
+  }
+
+  @Test
+  void overdueNodeIsJudgedByGossipWithoutLeader() {
+    cluster.nodeStatus("n2", NodeState.DISCONNECTED);
+    Set<String> n2 = Set.of("n2");
+    PeerFacts dead = new PeerFacts(Map.of("n2", Life.GONE), facts(Map.of()).announced());
+    for (PeerFacts absent : List.of(dead, PeerFacts.NONE)) {
+      ClusterState live = WholeLiveState.of(cluster.state(), absent.with(n2, Set.of()), "n1");
+      assertEquals(Set.of(task), IngressCompiler.lost(live));
+    }
+    PeerFacts rebooted = facts(Map.of()).with(n2, Set.of());
+    assertEquals(NodeState.READY, statusOfN2(rebooted, "n1"));
+    assertFalse(task(WholeLiveState.of(cluster.state(), rebooted, "n1"), task).serving());
+    assertEquals(NodeState.READY, statusOfN2(PeerFacts.NONE.with(n2, Set.of()), "n2"), "itself");
+  }
+
+  @Test
+  void stoppedManagerIsGivenUpAsSoonAsACrashedOne() {
+    TestCluster nodes = TestCluster.of(2);
+    nodes.done(
+        new Command.SetNodeStatus(
+            TestCluster.AT, "n2", NodeState.DISCONNECTED, NodeRecord.STOPPED));
+    for (Life life : Life.values()) {
+      PeerFacts facts = new PeerFacts(Map.of("n2", life), Map.of(), Set.of(), Set.of("n2"));
+      NodeRecord n2 =
+          requireNonNull(WholeLiveState.of(nodes.state(), facts, "n1").nodes().get("n2"));
+      assertEquals(life == Life.GONE, n2.stalled(), life.toString());
+      assertFalse(n2.up());
+    }
+  }
+
+  @Test
+  void stateDoesNotReviveDeadNodeThatIsUnreachableToo() {
+    PeerFacts dead = new PeerFacts(Map.of("n2", Life.GONE), Map.of()).with(Set.of(), Set.of("n2"));
+    assertEquals(
+        Set.of(task), IngressCompiler.lost(WholeLiveState.withLeader(cluster.state(), dead, "n1")));
+  }
+
+  @Test
+  void portsAndVirtualIpsUseUnreachableNodeOnlyAsLastResort() {
+    TestCluster three = TestCluster.of(3);
+    three.done(TestCluster.createNetwork("net", "net"));
+    Services.ServiceSpec web = TestCluster.spec("web", 2, "net");
+    three.done(
+        TestCluster.createService("s", TestCluster.with(web, null, TestCluster.port(80, 80))));
+    three.tasks("s", "n2", "on2");
+    three.tasks("s", "n3", "on3");
+    three.report(TaskState.RUNNING, "on2", "on3");
+    Map.of(Set.of("n2"), List.of("on3"), Set.of("n2", "n3"), List.of("on2", "on3"))
+        .forEach(
+            (unreachable, used) -> {
+              PeerFacts facts = PeerFacts.NONE.with(Set.of(), unreachable);
+              ClusterState live = WholeLiveState.of(three.state(), facts, "n1");
+              var port = IngressCompiler.compile(live, "n1", List.of()).getFirst();
+              assertEquals(used, port.backends().stream().map(each -> each.taskId()).toList());
+              var vip = new VirtualServiceCompiler(live).on("net").getFirst();
+              assertEquals(
+                  used,
+                  vip.backends().stream()
+                      .filter(each -> !each.draining() || !each.silent())
+                      .map(each -> each.id())
+                      .toList());
+              assertEquals(Set.of(), IngressCompiler.lost(live));
+            });
   }
 
   @Test
@@ -321,8 +391,7 @@ class LiveStateTest {
     for (Life life : List.of(Life.SUSPECTED, Life.GONE)) {
       cluster.nodeStatus("n2", life == Life.GONE ? NodeState.READY : NodeState.DOWN);
       PeerFacts facts =
-          new PeerFacts(
-              Map.of("n2", life), Map.of(hidden, Map.of()), Set.of("n2"), Set.of(), Set.of());
+          new PeerFacts(Map.of("n2", life), Map.of(hidden, Map.of()), Set.of("n2"), Set.of());
       ClusterState live = WholeLiveState.of(cluster.state(), facts, "n1");
       assertTrue(requireNonNull(live.nodes().get("n2")).unattended());
       assertEquals(1, task(live, task).attachments().size());
@@ -334,7 +403,7 @@ class LiveStateTest {
   void stalledNodeKeepsConnectionsUntilItIsGivenUp() {
     Map<String, Life> dead = Map.of("n2", Life.GONE);
     Map<String, Map<String, Presence>> hidden = facts(Map.of()).announced();
-    PeerFacts recent = new PeerFacts(dead, hidden, Set.of(), Set.of(), Set.of("n2"));
+    PeerFacts recent = new PeerFacts(dead, hidden, Set.of(), Set.of("n2"));
     ClusterState live = WholeLiveState.of(cluster.state(), recent, "n1");
     assertEquals(Set.of(), IngressCompiler.lost(live));
     assertEquals(1, task(live, task).attachments().size());
@@ -344,15 +413,6 @@ class LiveStateTest {
     cluster.nodeStatus("n2", NodeState.DOWN);
     assertEquals(
         Set.of(task), IngressCompiler.lost(WholeLiveState.of(cluster.state(), recent, "n1")));
-  }
-
-  /** The state wants an unhealthy task to run until its node has ended it. */
-  @Test
-  void ownTaskThatWasAnnouncedAsDrainingGetsNoNewConnections() {
-    PeerFacts facts = new PeerFacts(Map.of(), Map.of(), Set.of(), Set.of(task), Set.of());
-    TaskRecord own = task(WholeLiveState.of(cluster.state(), facts, "n2"), task);
-    assertFalse(own.serving());
-    assertTrue(own.draining());
   }
 
   @Test

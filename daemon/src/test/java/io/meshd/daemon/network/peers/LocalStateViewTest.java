@@ -1,6 +1,7 @@
 package io.meshd.daemon.network.peers;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.daemon.network.peers.PeerFacts.Announcer;
@@ -12,11 +13,14 @@ import io.meshd.daemon.state.RandomCommands;
 import io.meshd.daemon.state.RecordMap;
 import io.meshd.daemon.state.StateMachine;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.TaskState;
+import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.view.NodePart;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.pcollections.PMap;
@@ -29,7 +33,8 @@ class LocalStateViewTest {
   private PMap<String, Map<String, Presence>> announced = RecordMap.empty();
   private Set<String> unattended = Set.of();
   private Set<String> recentlyDead = Set.of();
-  private Set<String> draining = Set.of();
+  private Set<String> overdue = Set.of();
+  private Set<String> unreachable = Set.of();
 
   @ParameterizedTest
   @ValueSource(longs = {21, 22, 23})
@@ -47,7 +52,8 @@ class LocalStateViewTest {
       if (random.nextInt(4) == 0) {
         continue; // the next update has several changes
       }
-      PeerFacts facts = new PeerFacts(lives, announced, unattended, draining, recentlyDead);
+      PeerFacts facts =
+          new PeerFacts(lives, announced, unattended, recentlyDead, overdue, unreachable);
 
       ClusterState live = own.view(machine.state(), null, facts).live();
 
@@ -58,6 +64,23 @@ class LocalStateViewTest {
       corrected += live.tasks().equals(part.tasks()) ? 0 : 1;
     }
     assertTrue(corrected > STEPS / 20, "states with corrected tasks: " + corrected);
+  }
+
+  @Test
+  void restartedDaemonHasCaughtUpOnceItsReadyTasksAreAnnounced() {
+    TestCluster cluster = TestCluster.of(2);
+    cluster.done(TestCluster.createNetwork("net", "net"));
+    cluster.done(TestCluster.createService("s", TestCluster.spec("web", 2, "net")));
+    cluster.tasks("s", SELF, "own");
+    cluster.tasks("s", "n2", "other");
+    cluster.report(TaskState.RUNNING, "own", "other");
+    Attachment at = cluster.task("other").attachments().getFirst();
+    SimulatedPeers peers = new SimulatedPeers(SELF);
+    assertFalse(peers.view(cluster.state()).caughtUp());
+    peers.hearAll("n2", "net", Map.of());
+    assertFalse(peers.view(cluster.state()).caughtUp(), "it may have been replaced");
+    peers.hear("n2", "net", "other", new Presence(at.address(), at.mac(), Answers.NEW_FLOWS, 1));
+    assertTrue(peers.view(cluster.state()).caughtUp());
   }
 
   private static <T> T any(List<T> all, Random random) {
@@ -77,7 +100,8 @@ class LocalStateViewTest {
     switch (random.nextInt(12)) {
       case 0 -> lives = lives.plus(task.nodeId(), any(List.of(Life.values()), random));
       case 1 -> unattended = random.nextBoolean() ? Set.of(task.nodeId()) : Set.of();
-      case 2, 3 -> draining = Set.of(task.id());
+      case 2 -> overdue = Set.of(task.nodeId());
+      case 3 -> unreachable = random.nextBoolean() ? Set.of(task.nodeId()) : Set.of();
       case 4 -> announced = announced.minus(announcer);
       case 5 -> recentlyDead = random.nextBoolean() ? Set.of(task.nodeId()) : Set.of();
       default ->

@@ -80,7 +80,7 @@ final class ReconcileNode implements StateListener, AutoCloseable {
             id,
             telling);
     tasks = supervisor;
-    ForwardingLoop loop = new ForwardingLoop(id, made, plane, mesh, (_, _, _) -> {});
+    ForwardingLoop loop = new ForwardingLoop(id, made, plane, mesh, _ -> {}, (_, _, _) -> {});
     forwarding = loop;
     plumbing = made;
     Reconciler passes = new Reconciler(id, dataDir, made, plane, supervisor, telling, loop);
@@ -91,7 +91,7 @@ final class ReconcileNode implements StateListener, AutoCloseable {
 
   @Override
   public void onState(ClusterState state) {
-    Objects.requireNonNull(forwarding).onState(state);
+    Objects.requireNonNull(forwarding).onState(state, state);
     reconciler().onState(state);
   }
 
