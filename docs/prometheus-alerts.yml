@@ -62,6 +62,41 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} tasks are pending because no node can run them"
+      - alert: MeshdServiceDown
+        expr: max by (service) (meshd_cluster_service_down) == 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "Service {{ $labels.service }} has no ready task"
+          description: "`meshctl doctor` shows the reason."
+      - alert: MeshdReplicasMissing
+        expr: max by (service) (meshd_cluster_service_missing_replicas unless meshd_cluster_service_down == 1) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Service {{ $labels.service }} is missing {{ $value }} replicas"
+          description: "`meshctl doctor` shows the reason."
+      - alert: MeshdCrashLoop
+        expr: max by (service) (meshd_cluster_service_crash_looping_replicas) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Tasks of service {{ $labels.service }} keep failing soon after their start"
+          description: "See `meshctl service logs` and `meshctl service ps --no-trunc`."
+      - alert: MeshdUpdatePaused
+        expr: max by (service) (meshd_cluster_service_update_paused) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The update or rollback of service {{ $labels.service }} is paused"
+          description: "Correct the service with `meshctl service update`, or roll it back."
+      - alert: MeshdSubnetNearlyFull
+        expr: max by (network) (meshd_cluster_network_free_addresses and meshd_cluster_network_nearly_full == 1)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Network {{ $labels.network }} has only {{ $value }} free addresses"
+          description: "On a full network new tasks stay pending, and new nodes cannot reach its tasks from their published ports."
       - alert: MeshdPortHeldByAnother
         expr: meshd_port_bound == 0
         for: 1m

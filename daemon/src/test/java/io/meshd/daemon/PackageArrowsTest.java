@@ -110,9 +110,11 @@ class PackageArrowsTest {
       observe.dashboard:  host.disk http
       observe.doctor:     cluster.certs cluster.command cluster.control host.firewall host.link
                           host.linux host.log host.socket http network.floating network.forwarding
-                          network.ingress observe.access state tasks.engine
-      observe.metrics:    cluster.command http network.ingress raft state tasks.reconcile
+                          network.ingress observe.access observe.service state tasks.engine
+      observe.metrics:    cluster.command http network.ingress observe.service raft state
+                          tasks.reconcile
       observe.overview:   cluster.control http network.floating network.ingress observe.access state
+      observe.service:    state
       observe.trace:      cluster.command cluster.control host.firewall host.socket http network.dns
                           network.floating network.forwarding network.ingress state
       observe.traffic:    cluster.command cluster.control host.socket http network.forwarding

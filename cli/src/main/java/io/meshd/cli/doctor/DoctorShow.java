@@ -16,7 +16,8 @@ import picocli.CommandLine.Option;
     description = {
       "Check nodes and connectivity, and suggest fixes",
       "",
-      "Every node that is up checks itself and its connectivity to the other nodes. Each"
+      "Every node that is up checks itself and its connectivity to the other nodes, and the"
+          + " leader checks that services have their tasks. Each"
           + " problem is listed with a suggested fix. The checks change no settings. They send"
           + " test packets within the cluster, from tasks and from temporary network namespaces, and"
           + " connect to each published TCP port. The exit code is 1 if there is a warning or"
@@ -30,7 +31,10 @@ public final class DoctorShow extends CliCommand {
 
   @Mixin InspectFlags flags = new InspectFlags();
 
-  @Option(names = "--local", description = "Check only this node (works without a manager)")
+  @Option(
+      names = "--local",
+      description =
+          "Check only this node, and the services as it sees them (works without a manager)")
   boolean local;
 
   @Option(names = "--codes", description = "List the codes that findings have in --format json")

@@ -107,9 +107,11 @@ public final class Checkups {
    * @param unixMillis clock of the answering node
    * @param seen address that the request came from
    * @param padding as many characters as the request asked for
+   * @param leaderless whether the node knows no leader; absent from 0.4
    */
   public record Time(
       @JsonProperty("UnixMillis") long unixMillis,
       @JsonProperty("Seen") String seen,
-      @JsonProperty("Padding") String padding) {}
+      @JsonProperty("Padding") String padding,
+      @JsonProperty("Leaderless") boolean leaderless) {}
 }

@@ -32,12 +32,19 @@ public enum FindingCode {
   CERTIFICATE_NOT_RENEWED("The renewal of the node's certificate is overdue"),
 
   // Managers
-  NO_LEADER("A manager knows no leader"),
+  NO_LEADER("The node knows no leader, and no manager that does"),
   MANAGER_LOCKED("A manager waits for its unlock key"),
   STATE_LIMIT("The cluster state is at or near its size limit"),
   SCHEDULER_FAILING("The leader cannot create or change a service's tasks"),
 
   // Services and networks
+  SERVICE_DOWN("A service that should have tasks has none that is ready"),
+  SERVICE_STARTING("A service has no ready task yet, for an ordinary reason"),
+  REPLICAS_MISSING("A service has fewer ready tasks than it should"),
+  CRASH_LOOP("Tasks of a service keep failing soon after their start"),
+  UPDATE_PAUSED("An update or rollback of a service is paused"),
+  SUBNET_NEARLY_FULL("An overlay has few free addresses"),
+  SUBNET_FULL("An overlay has no free address"),
   IMAGES_DIFFER("A service runs different images under one name"),
   SUBNET_OVERLAP("An overlay's subnet overlaps with a route of the node"),
 

@@ -24,6 +24,7 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -101,6 +102,7 @@ record NodeInspection(
         new CheckContext(
             role.identity().nodeId(),
             role.state(),
+            Objects.requireNonNullElse(forwarding.loop().served().get(), role.state()),
             forwarding.dataplane(),
             forwarding.ingress().ports(),
             forwarding.ingress().bindErrors(),

@@ -43,7 +43,8 @@ public final class RestartTiming {
     return maxAttempts(policy) > 0 ? DEFAULT_DELAY : delay(crashes(newestFirst, now));
   }
 
-  private static int crashes(List<TaskRecord> newestFirst, Instant now) {
+  /** Counts the crashes in a row of a slot's newest tasks, each within {@link #STABLE}. */
+  public static int crashes(List<TaskRecord> newestFirst, Instant now) {
     int crashes = 0;
     long specVersion = newestFirst.getFirst().specVersion();
     for (TaskRecord task : newestFirst) {

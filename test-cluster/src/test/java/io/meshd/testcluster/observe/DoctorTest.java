@@ -179,6 +179,22 @@ class DoctorTest {
     awaitHealthy();
   }
 
+  @Test
+  void reportsServiceWithoutTasksOnManagerAndWorker() {
+    try {
+      services.startPageServer(
+          "nowhere", "--network", "net", "-p", "8098:80", "--constraint", "node.hostname==none");
+      await().untilAsserted(() -> assertEquals(List.of("n1 services error"), doctor().faults()));
+      String said = cluster.meshctl("n2", "doctor", "--local").out();
+      assertTrue(said.contains("service nowhere has 0 of 1 tasks ready"), said);
+      String metrics =
+          cluster.sh("n1", "curl -s --unix-socket /run/meshd/meshd.sock http://localhost/metrics");
+      assertTrue(metrics.contains("meshd_cluster_service_down{service=\"nowhere\"} 1"), metrics);
+    } finally {
+      services.remove("nowhere");
+    }
+  }
+
   /** n3 has {@code flow-cache: kernel}. */
   @Test
   void namesWhatCutsTasksOff() {

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Everything that the checks need to know about this node.
  *
+ * @param live the part of the state that this node forwards by, corrected by gossip
  * @param ports every published port of this node
  * @param bindErrors ports that the node cannot bind
  * @param floating every floating address of the cluster
@@ -45,6 +46,7 @@ import org.jspecify.annotations.Nullable;
 public record CheckContext(
     String nodeId,
     ClusterState state,
+    ClusterState live,
     Dataplane dataplane,
     List<PortStatus> ports,
     List<BindError> bindErrors,

@@ -10,6 +10,7 @@ import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.cluster.control.NodeReader;
 import io.meshd.daemon.cluster.control.NodeRequests;
+import io.meshd.daemon.cluster.control.SwarmControl;
 import io.meshd.daemon.cluster.control.WhileActive;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Caller;
@@ -83,7 +84,13 @@ public final class DoctorRoutes {
 
   private void time(Exchange exchange) {
     String seen = exchange.peer() instanceof Caller.Remote remote ? remote.address() : "";
-    exchange.respond(200, new Checkups.Time(clock.millis(), seen, "x".repeat(padding(exchange))));
+    exchange.respond(
+        200,
+        new Checkups.Time(
+            clock.millis(),
+            seen,
+            "x".repeat(padding(exchange)),
+            cluster.control().leaderAddress() == null));
   }
 
   private static int padding(Exchange exchange) {
@@ -100,9 +107,21 @@ public final class DoctorRoutes {
   }
 
   private Checkup own(boolean alone) throws InterruptedException {
-    List<Checkups.Finding> findings = here.require().examine(new SharedClocks(this::timeOf), alone);
+    SelfExamination node = here.find().orElseThrow(this::inactive);
+    List<Checkups.Finding> findings = node.examine(new SharedClocks(this::timeOf), alone);
     // The leader merges them later, after it has compared those of different nodes.
     return new Checkup(List.of(hostname), alone ? FindingGroups.merge(findings) : findings);
+  }
+
+  private ApiException inactive() {
+    SwarmControl.LocalStatus status = cluster.control().localStatus();
+    return new ApiException(
+        503,
+        status.localNodeState().equals("pending")
+            ? SwarmControl.PENDING + status.error()
+            : SwarmControl.NOT_IN_SWARM
+                + ", so there is nothing to check. Use \"meshctl swarm init\" or \"meshctl swarm"
+                + " join\" first.");
   }
 
   private Checkups.Time timeOf(NodeRecord node, int padding)
@@ -137,6 +156,8 @@ public final class DoctorRoutes {
     List<Checkups.Finding> findings = new ArrayList<>(nodes.findings());
     findings.addAll(
         SchedulerFindings.of(hostname, cluster.control().schedulingProblems(), proposer.state()));
+    findings.addAll(ServiceCheck.of(hostname, proposer.state(), clock.instant()));
+    findings.addAll(SubnetFindings.of(hostname, proposer.state()));
     findings.addAll(RuleFindings.of(hostname, proposer.state()));
     findings.addAll(AccessFindings.of(hostname, proposer.state()));
     findings.sort(Comparator.comparing(Checkups.Finding::node));

@@ -3,7 +3,9 @@ package io.meshd.daemon.observe.metrics;
 import io.meshd.api.Mesh;
 import io.meshd.daemon.cluster.command.CommitTimes;
 import io.meshd.daemon.network.ingress.PortStatus;
+import io.meshd.daemon.observe.service.ServiceCondition;
 import io.meshd.daemon.raft.LogStatus;
+import io.meshd.daemon.state.AddressUsage;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.StateLimit;
@@ -25,6 +27,7 @@ import io.prometheus.metrics.model.snapshots.InfoSnapshot;
 import io.prometheus.metrics.model.snapshots.InfoSnapshot.InfoDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
+import java.time.Instant;
 import java.util.Collection;
 import java.util.EnumMap;
 import java.util.List;
@@ -42,6 +45,7 @@ import java.util.function.ToDoubleFunction;
  */
 final class NodeCollector implements MultiCollector {
   private static final List<String> GOSSIP_STATES = List.of("alive", "suspect", "dead", "left");
+  private static final String LEADER_ONLY = " Reported by the leader only.";
 
   private final Supplier<MetricsSnapshot> node;
 
@@ -156,7 +160,69 @@ final class NodeCollector implements MultiCollector {
             nodes.entrySet(),
             each -> Labels.of("state", word(each.getKey())),
             Map.Entry::getValue);
+        services(ServiceCondition.all(state, Instant.now()));
+        networks(AddressUsage.capacities(state));
       }
+    }
+
+    private void services(List<ServiceCondition> services) {
+      Function<ServiceCondition, Labels> labels =
+          each -> Labels.of("service", each.service().name());
+      gauges(
+          "meshd_cluster_service_desired_replicas",
+          "Replicas of a service that should have a ready task." + LEADER_ONLY,
+          services,
+          labels,
+          ServiceCondition::desired);
+      gauges(
+          "meshd_cluster_service_ready_replicas",
+          "Replicas of a service with a task that takes new connections." + LEADER_ONLY,
+          services,
+          labels,
+          ServiceCondition::ready);
+      gauges(
+          "meshd_cluster_service_missing_replicas",
+          "Replicas of a service without a ready task, except for the ordinary gaps of starts,"
+              + " updates and drains."
+              + LEADER_ONLY,
+          services,
+          labels,
+          ServiceCondition::missing);
+      gauges(
+          "meshd_cluster_service_down",
+          "1 if a service is missing replicas and has no ready task, otherwise 0." + LEADER_ONLY,
+          services,
+          labels,
+          each -> each.down() ? 1 : 0);
+      gauges(
+          "meshd_cluster_service_crash_looping_replicas",
+          "Replicas of a service whose tasks keep failing soon after their start." + LEADER_ONLY,
+          services,
+          labels,
+          ServiceCondition::crashLooping);
+      gauges(
+          "meshd_cluster_service_update_paused",
+          "1 if an update or rollback of a service is paused, otherwise 0." + LEADER_ONLY,
+          services,
+          labels,
+          each -> each.paused() ? 1 : 0);
+    }
+
+    private void networks(List<AddressUsage.Capacity> networks) {
+      Function<AddressUsage.Capacity, Labels> labels =
+          each -> Labels.of("network", each.network().name());
+      gauges(
+          "meshd_cluster_network_free_addresses",
+          "IPv4 addresses that an overlay can still allocate." + LEADER_ONLY,
+          networks,
+          labels,
+          AddressUsage.Capacity::free);
+      gauges(
+          "meshd_cluster_network_nearly_full",
+          "1 if more than 90 % of an overlay's addresses are in use, otherwise 0." + LEADER_ONLY,
+          networks,
+          labels,
+          each -> each.nearlyFull() ? 1 : 0);
     }
 
     /**

@@ -42,7 +42,8 @@ class ClusterCheckupTest {
             cluster.state(),
             "n1",
             (node, padding) ->
-                new Checkups.Time(clock.millis() + ahead.getOrDefault(node.id(), 0L), "", ""),
+                new Checkups.Time(
+                    clock.millis() + ahead.getOrDefault(node.id(), 0L), "", "", false),
             node -> examined(node, unreachable),
             nodes ->
                 nodes.stream()
@@ -93,7 +94,7 @@ class ClusterCheckupTest {
         new ClusterCheckup(
                 TestCluster.of(40).state(),
                 "n1",
-                (_, _) -> new Checkups.Time(clock.millis(), "", ""),
+                (_, _) -> new Checkups.Time(clock.millis(), "", "", false),
                 node -> {
                   most.accumulateAndGet(now.incrementAndGet(), Math::max);
                   Thread.sleep(1); // lets calls overlap, if more may run at once

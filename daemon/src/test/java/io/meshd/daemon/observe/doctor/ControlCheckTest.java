@@ -108,7 +108,7 @@ class ControlCheckTest {
           .until(
               () -> ControlCheck.unresponsive(List.of(node), hangs, Duration.ofSeconds(5)),
               Set.of(node)::equals);
-      CheckContext.Clocks answers = (_, _) -> new Checkups.Time(0, "", "");
+      CheckContext.Clocks answers = (_, _) -> new Checkups.Time(0, "", "", false);
       assertEquals(
           Set.of(), ControlCheck.unresponsive(List.of(node), answers, Duration.ofMinutes(1)));
     }
@@ -123,7 +123,7 @@ class ControlCheckTest {
         new SharedClocks(
             (node, padding) -> {
               asked.merge(node.id() + padding, 1, Integer::sum);
-              return new Checkups.Time(padding, "", "");
+              return new Checkups.Time(padding, "", "", false);
             });
     List<NodeRecord> twice = Stream.concat(all.stream(), all.stream()).toList();
     for (int padding : new int[] {0, 7}) {

@@ -1,0 +1,259 @@
+package io.meshd.daemon.observe.service;
+
+import static java.util.stream.Collectors.groupingBy;
+
+import com.google.common.collect.Comparators;
+import io.meshd.api.Services;
+import io.meshd.daemon.state.AwaitedNode;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.RestartTiming;
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.TaskState;
+import io.meshd.daemon.state.Times;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.apache.commons.lang3.StringUtils;
+
+/** Finds the {@link Gap}s and crash loops of one service. A replica is its tasks, newest first. */
+final class Replicas {
+  private static final int CRASHES_OF_A_LOOP = 3;
+  private static final int ERROR_CHARS = 300;
+
+  /** The leader creates a service's tasks within this time of its change. */
+  private static final Duration CREATION = Duration.ofSeconds(30);
+
+  private final ClusterState state;
+  private final ServiceRecord service;
+  private final List<TaskRecord> tasks;
+  private final Instant now;
+  private final boolean job;
+  private final boolean global;
+
+  /** A task that is told to stop may hold the port, address or resources that another waits for. */
+  private final boolean anyStops;
+
+  private final boolean firstStart;
+
+  Replicas(ClusterState state, ServiceRecord service, List<TaskRecord> all, Instant now) {
+    this.state = state;
+    this.service = service;
+    this.now = now;
+    job = ServiceSpecs.job(service.spec());
+    global = ServiceSpecs.global(service.spec());
+    tasks =
+        all.stream()
+            .filter(task -> task.desiredState() != TaskState.REMOVE)
+            .filter(task -> Objects.equals(task.jobIteration(), service.jobIteration()))
+            // A task that is to run is the newest, whatever the leaders' clocks said.
+            .sorted(
+                Comparator.comparing(Replicas::isWanted)
+                    .thenComparing(task -> time(task.createdAt()))
+                    .reversed())
+            .toList();
+    anyStops = all.stream().anyMatch(this::stops);
+    Services.UpdateStatus update = service.updateStatus();
+    firstStart =
+        (update == null || update.completedAt() != null) && tasks.stream().allMatch(this::isFirst);
+  }
+
+  ServiceCondition judge() {
+    Collection<List<TaskRecord>> all =
+        tasks.stream()
+            .collect(
+                groupingBy(
+                    task -> global ? AwaitedNode.shownNodeId(task) : Long.toString(task.slot())))
+            .values();
+    List<List<TaskRecord>> wanted = all.stream().filter(this::needsTask).toList();
+    List<Gap> gaps = new ArrayList<>();
+    wanted.stream()
+        .filter(replica -> replica.stream().noneMatch(this::isReady))
+        .forEach(replica -> gaps.add(gap(replica)));
+    long present = (long) wanted.size() - gaps.size();
+    long desired = desired(wanted.size(), all.size() - wanted.size());
+    long ready = Math.min(present, desired);
+    if (ready == desired) {
+      gaps.clear(); // of surplus replicas
+    } else if (gaps.isEmpty()) {
+      gaps.add(withoutTask());
+    }
+    boolean outage = ready == 0 && !job && canHaveClients();
+    Comparator<Gap> order = Comparator.comparing(Gap::kind).thenComparing(Gap::reason);
+    List<Gap> overdue = gaps.stream().filter(gap -> gap.isOverdue(now, outage)).toList();
+    List<TaskRecord> crashes =
+        wanted.stream().flatMap(replica -> lastCrashOfLoop(replica).stream()).toList();
+    return new ServiceCondition(
+        service,
+        desired,
+        ready,
+        Math.min(overdue.size(), desired - ready),
+        (overdue.isEmpty() ? gaps : overdue).stream().min(order).map(Gap::reason).orElse(null),
+        crashes.size(),
+        crashes.stream()
+            .max(Comparator.comparing(task -> time(task.updatedAt())))
+            .map(this::describe)
+            .orElse(null));
+  }
+
+  private long desired(long wanted, long finished) {
+    if (job) {
+      return wanted;
+    }
+    if (!global) {
+      return Math.max(0, ServiceSpecs.replicas(service.spec()) - finished);
+    }
+    // A stack may have a global service for nodes that this cluster lacks.
+    boolean expected =
+        !service.ports().isEmpty()
+            || (canHaveClients() && tasks.stream().anyMatch(task -> !hasCompleted(task)));
+    return Math.max(wanted, expected ? 1 : 0);
+  }
+
+  private boolean canHaveClients() {
+    return !service.ports().isEmpty() || !ServiceSpecs.attachments(service.spec()).isEmpty();
+  }
+
+  private boolean needsTask(List<TaskRecord> replica) {
+    TaskRecord newest = replica.getFirst();
+    if (job) {
+      return isWanted(newest) && replica.stream().noneMatch(Replicas::hasCompleted);
+    }
+    // Without published ports, a service may be meant to run once, or now and then.
+    if (hasCompleted(newest) && service.ports().isEmpty()) {
+      return false;
+    }
+    if (!global) {
+      return true;
+    }
+    NodeRecord node = state.nodes().get(AwaitedNode.shownNodeId(newest));
+    return isWanted(newest)
+        || (newest.desiredState() == TaskState.COMPLETE
+            && node != null
+            && !node.spec().availability().equals("drain"));
+  }
+
+  private Gap gap(List<TaskRecord> replica) {
+    TaskRecord task = replica.getFirst();
+    Instant changed = time(task.updatedAt());
+    NodeRecord node = state.nodes().get(task.nodeId());
+    if (node != null && !node.up() && !task.status().state().terminal()) {
+      return new Gap(
+          node.lost() ? Gap.Kind.FAILED : Gap.Kind.STOPPING,
+          time(node.updatedAt()),
+          "task %s is on %s, which %s"
+              .formatted(
+                  task.name(),
+                  node.hostname(),
+                  node.lost() ? "does not respond" : "runs no meshd"));
+    }
+    if (hasFailed(task) || task.desiredState() == TaskState.COMPLETE) {
+      boolean forGood = task.desiredState() == TaskState.COMPLETE;
+      return new Gap(
+          Gap.Kind.FAILED,
+          changed,
+          describe(task) + (forGood ? "; its restart policy allows no other" : ""));
+    }
+    if (stops(task)) {
+      return new Gap(Gap.Kind.STOPPING, changed, "task " + task.name() + " is stopping");
+    }
+    if (task.nodeId().isEmpty()) {
+      Gap.Kind kind = anyStops ? Gap.Kind.STOPPING : Gap.Kind.BLOCKED;
+      return new Gap(kind, time(task.createdAt()), describe(task));
+    }
+    if (task.status().state().terminal()) {
+      return new Gap(Gap.Kind.STARTING, changed, describe(task));
+    }
+    TaskRecord before = replica.size() > 1 ? replica.get(1) : null;
+    if (before != null && hasFailed(before) && service.isUpToDate(before)) {
+      return new Gap(Gap.Kind.FAILED, changed, describe(before));
+    }
+    return firstStart
+        ? new Gap(Gap.Kind.FIRST_START, changed, describe(task))
+        : new Gap(Gap.Kind.STARTING, time(task.createdAt()), describe(task));
+  }
+
+  /** For replicas of which the state has no task that is to run. */
+  private Gap withoutTask() {
+    Instant since =
+        tasks.stream()
+            .map(task -> time(task.updatedAt()))
+            .reduce(time(service.updatedAt()), Comparators::max);
+    if (anyStops) {
+      return new Gap(Gap.Kind.STOPPING, since, "its last task is stopping");
+    }
+    return global
+        ? new Gap(Gap.Kind.BLOCKED, since, "no available node is suitable for it")
+        : new Gap(Gap.Kind.STARTING, since, "the leader has not created its tasks");
+  }
+
+  /** A loop ends with an update, or when a task has lived longer than those that failed. */
+  private Optional<TaskRecord> lastCrashOfLoop(List<TaskRecord> replica) {
+    TaskRecord newest = replica.getFirst();
+    boolean ended = newest.status().state().terminal();
+    List<TaskRecord> past = ended ? replica : replica.subList(1, replica.size());
+    boolean loops =
+        past.size() >= CRASHES_OF_A_LOOP
+            && isWanted(newest)
+            && service.isUpToDate(past.getFirst())
+            && (ended || time(newest.createdAt()).plus(RestartTiming.STABLE).isAfter(now))
+            && RestartTiming.crashes(past, now) >= CRASHES_OF_A_LOOP;
+    return loops ? Optional.of(past.getFirst()) : Optional.empty();
+  }
+
+  /** A worker does not have the errors of other nodes' tasks. */
+  private String describe(TaskRecord task) {
+    NodeRecord node = state.nodes().get(AwaitedNode.shownNodeId(task));
+    String error = task.status().err();
+    return "task %s %s%s%s"
+        .formatted(
+            task.name(),
+            task.status().state() == TaskState.FAILED
+                ? "has failed"
+                : "is " + task.status().state().word(),
+            node == null ? "" : " on " + node.hostname(),
+            error == null
+                ? ""
+                : ": " + StringUtils.abbreviate(error.replaceAll("\\p{Cc}+", " "), ERROR_CHARS));
+  }
+
+  /** A task that was created later is a successor, even if the cluster keeps no history. */
+  private boolean isFirst(TaskRecord task) {
+    return isWanted(task)
+        && !task.status().state().terminal()
+        && time(task.createdAt()).isBefore(time(service.updatedAt()).plus(CREATION));
+  }
+
+  private boolean isReady(TaskRecord task) {
+    NodeRecord node = state.nodes().get(task.nodeId());
+    return task.serving() && node != null && node.up();
+  }
+
+  private boolean stops(TaskRecord task) {
+    NodeRecord node = state.nodes().get(task.nodeId());
+    return !isWanted(task) && !task.status().state().terminal() && node != null && !node.lost();
+  }
+
+  private static boolean isWanted(TaskRecord task) {
+    return task.desiredState().compareTo(TaskState.RUNNING) <= 0;
+  }
+
+  private static boolean hasCompleted(TaskRecord task) {
+    return task.status().state() == TaskState.COMPLETE;
+  }
+
+  private static boolean hasFailed(TaskRecord task) {
+    return RestartTiming.endedByItself(task) && !hasCompleted(task);
+  }
+
+  private Instant time(String text) {
+    return Times.parse(text, now);
+  }
+}

@@ -1,0 +1,59 @@
+package io.meshd.daemon.observe.service;
+
+import static java.util.stream.Collectors.groupingBy;
+
+import io.meshd.api.Services;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.TaskRecord;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How a service's tasks compare with its spec.
+ *
+ * @param desired tasks that should be ready; finished ones do not count, and for a job only those
+ *     that should run now
+ * @param ready replicas with a task that takes new connections
+ * @param missing replicas that lack one because of a fault, or for longer than a {@link Gap} may
+ * @param reason why a replica is not ready, preferably a missing one; null if all are ready
+ * @param crashLooping replicas whose tasks keep failing soon after their start
+ * @param lastCrash the latest of those failures; null for none
+ */
+public record ServiceCondition(
+    ServiceRecord service,
+    long desired,
+    long ready,
+    long missing,
+    @Nullable String reason,
+    long crashLooping,
+    @Nullable String lastCrash) {
+
+  /** Judges all services, sorted by name. */
+  public static List<ServiceCondition> all(ClusterState state, Instant now) {
+    Map<String, List<TaskRecord>> tasks =
+        state.tasks().values().stream().collect(groupingBy(TaskRecord::serviceId));
+    return state.services().values().stream()
+        .sorted(Comparator.comparing(ServiceRecord::name))
+        .map(
+            service ->
+                new Replicas(state, service, tasks.getOrDefault(service.id(), List.of()), now)
+                    .judge())
+        .toList();
+  }
+
+  /** Whether replicas are missing and none is ready. A job has no clients that would notice. */
+  public boolean down() {
+    return missing > 0 && ready == 0 && !ServiceSpecs.job(service.spec());
+  }
+
+  /** Whether an update or a rollback waits for the operator. */
+  public boolean paused() {
+    Services.UpdateStatus update = service.updateStatus();
+    return update != null && update.state() != null && update.state().endsWith("paused");
+  }
+}
