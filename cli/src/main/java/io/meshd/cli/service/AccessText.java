@@ -60,7 +60,7 @@ final class AccessText {
 
   private static String admitted(Way way) {
     if (way.admitted().isEmpty()) {
-      return "nobody";
+      return way.closed() == null ? "nobody" : "nobody (" + way.closed() + ")";
     }
     return way.admitted().stream()
         .map(one -> client(one) + (way.port() == null ? ports(one) : ""))

@@ -22,13 +22,25 @@ class AccessTextTest {
     List<Access.Flag> flags = List.of(new Access.Flag("policy", "it is open", "close it"));
     List<Way> ways =
         List.of(
-            new Way("db", Kind.OVERLAY, back, null, rules, false, "client", null, true, List.of()),
+            new Way(
+                "db",
+                Kind.OVERLAY,
+                back,
+                null,
+                rules,
+                null,
+                false,
+                "client",
+                null,
+                true,
+                List.of()),
             new Way(
                 "db",
                 Kind.FLOATING,
                 back,
                 port,
                 List.of(),
+                null,
                 false,
                 "client",
                 "refused",
@@ -40,6 +52,7 @@ class AccessTextTest {
                 back,
                 null,
                 List.of(Admission.ALL),
+                null,
                 true,
                 "client",
                 null,

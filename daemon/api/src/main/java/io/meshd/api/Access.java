@@ -42,6 +42,7 @@ public final class Access {
    *     the present tasks
    * @param port null for a network
    * @param admitted empty for nobody
+   * @param closed why nobody can use a port whatever its allow-list says, or null
    * @param audit whether everybody is admitted only because the policy is in audit mode
    * @param clientAddress what the task sees: client, node, or proxy-v2 for the node's address and a
    *     PROXY header
@@ -56,6 +57,7 @@ public final class Access {
       @JsonProperty("Networks") List<String> networks,
       @JsonProperty("Port") @Nullable Port port,
       @JsonProperty("Admitted") List<Admission> admitted,
+      @JsonProperty("Closed") @Nullable String closed,
       @JsonProperty("Audit") boolean audit,
       @JsonProperty("ClientAddress") String clientAddress,
       @JsonProperty("IPv6Clients") @Nullable String ipv6Clients,
@@ -68,6 +70,7 @@ public final class Access {
           networks,
           port,
           admitted,
+          closed,
           audit,
           clientAddress,
           ipv6Clients,

@@ -49,6 +49,10 @@ public final class Traces {
         "no_way_out", "the source is attached only to internal networks, which have no egress"),
     NO_NETWORK("no_network", "the source is not attached to any swarm network"),
     PORT_NOT_PUBLISHED("port_not_published", "no service publishes that port"),
+    HOST_PORT_INTERNAL(
+        "host_port_internal", "a host-mode port needs a network that is not internal"),
+    HOST_PORT_WITHOUT_TASK(
+        "host_port_without_task", "a host-mode port is open only on nodes that run its task"),
     HOST_FIREWALL("host_firewall", "a rule in the node's DOCKER-USER chain denies the client"),
     NO_HOLDER("no_holder", "no node holds the floating address"),
     NODE_SILENT("node_silent", "a node on the path does not respond to the manager"),

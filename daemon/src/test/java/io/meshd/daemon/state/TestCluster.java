@@ -166,6 +166,27 @@ public final class TestCluster {
     }
   }
 
+  /** Lets the task run as a container, and does what {@code docker network connect} does to it. */
+  public void connectContainer(String taskId, String endpointId, String network) {
+    TaskRecord task = task(taskId);
+    String id = "container-" + taskId;
+    TaskRecord.Status running =
+        new TaskRecord.Status(TaskState.RUNNING, AT, null, null, null, null, null, id, null, null);
+    done(new Command.ReportTasks(AT, List.of(new Command.Report(taskId, running))));
+    done(new Command.AttachContainer(AT, endpointId, task.nodeId(), network, null));
+    var name = new Command.ContainerName(endpointId, id, task.name(), List.of());
+    done(new Command.NameContainers(AT, task.nodeId(), List.of(name)));
+  }
+
+  public void createInternalNetwork(String name) {
+    done(
+        createNetwork(
+            name,
+            new Networks.CreateRequest(
+                name, "overlay", null, null, null, null, null, true, true, null, null, null,
+                Map.of(), null)));
+  }
+
   public static Command.CreateNetwork createNetwork(String id, String name) {
     return createNetwork(id, request(name, null, null, null, true, Map.of()));
   }

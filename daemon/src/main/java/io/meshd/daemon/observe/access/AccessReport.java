@@ -26,10 +26,10 @@ public final class AccessReport {
             .collect(Collectors.groupingBy(TaskRecord::serviceId));
     List<Access.Way> all = new ArrayList<>();
     for (ServiceRecord service : services) {
-      List<Access.Way> ways =
-          new ServiceWays(state, tables, service, tasks.getOrDefault(service.id(), List.of()))
-              .list();
-      Bypasses bypasses = new Bypasses(state, service, ways);
+      ServiceWays found =
+          new ServiceWays(state, tables, service, tasks.getOrDefault(service.id(), List.of()));
+      List<Access.Way> ways = found.list();
+      Bypasses bypasses = new Bypasses(state, service, ways, found.connected());
       ways.forEach(way -> all.add(way.with(bypasses.of(way))));
     }
     all.sort(Comparator.comparing(Access.Way::service));

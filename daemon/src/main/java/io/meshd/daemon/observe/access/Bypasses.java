@@ -7,6 +7,7 @@ import io.meshd.api.Access.Kind;
 import io.meshd.api.Access.Way;
 import io.meshd.api.Services;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.PlaintextPorts;
 import io.meshd.daemon.state.ServiceAccess;
 import io.meshd.daemon.state.ServiceRecord;
@@ -29,9 +30,13 @@ final class Bypasses {
   private final ClusterState state;
   private final ServiceRecord service;
   private final List<Way> ways;
+  private final List<String> connected;
   private final @Nullable PlaintextPorts plaintext;
 
-  Bypasses(ClusterState state, ServiceRecord service, List<Way> ways) {
+  /** {@code connected}: as {@link ServiceWays#connected}. */
+  Bypasses(
+      ClusterState state, ServiceRecord service, List<Way> ways, List<NetworkRecord> connected) {
+    this.connected = connected.stream().map(NetworkRecord::name).toList();
     this.state = state;
     this.service = service;
     this.ways = ways;
@@ -48,6 +53,16 @@ final class Bypasses {
       return Stream.of(ofPolicy(way, port), ofAllowList(way, port), ofEncryption(way))
           .flatMap(Optional::stream)
           .toList();
+    }
+    if (hasAllowFrom()
+        && connected.containsAll(way.networks())
+        && way.admitted().contains(Admission.ALL)) {
+      return List.of(
+          new Flag(
+              POLICY,
+              "allow-from does not apply to %s, to which a task's container was connected by hand"
+                  .formatted(way.describe()),
+              "run `docker network disconnect`, or `meshctl service update --network-add`"));
     }
     return way.kind() == Kind.LOCAL && hasAllowFrom()
         ? List.of(
@@ -134,7 +149,8 @@ final class Bypasses {
       return Optional.empty();
     }
     return ways.stream()
-        .filter(other -> hasSameTarget(other, port) && !isOpen(other, port))
+        .filter(
+            other -> other.closed() == null && hasSameTarget(other, port) && !isOpen(other, port))
         .findFirst()
         .map(
             listed ->

@@ -6,6 +6,7 @@ import io.meshd.api.Access.Kind;
 import io.meshd.api.Access.Way;
 import io.meshd.api.Services.NetworkAttachmentConfig;
 import io.meshd.api.Services.PortConfig;
+import io.meshd.api.Traces;
 import io.meshd.daemon.network.forwarding.ClusterTables;
 import io.meshd.daemon.network.ingress.IngressPort;
 import io.meshd.daemon.state.Attachment;
@@ -16,6 +17,7 @@ import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeLocalNetwork;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.TaskNetworks;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.dataplane.NetworkPolicy;
 import io.meshd.dataplane.NetworkPolicy.Mode;
@@ -50,7 +52,15 @@ final class ServiceWays {
   /** The ways have no flags yet. */
   List<Way> list() {
     List<Way> ways = new ArrayList<>();
-    overlays().forEach(network -> ways.add(overlay(network)));
+    overlays()
+        .forEach(
+            network ->
+                ways.add(
+                    overlay(
+                        network,
+                        tables.group(network, service).orElse(NetworkPolicy.NONE.unlisted()))));
+    // There the task is an ordinary container, to which only the network's default applies.
+    connected().forEach(network -> ways.add(overlay(network, tables.policy(network).unlisted())));
     localNetworks().forEach(name -> ways.add(local(name)));
     List<NetworkRecord> carriers = tables.ports(service).isEmpty() ? List.of() : carriers();
     for (IngressPort port : tables.ports(service)) {
@@ -75,9 +85,16 @@ final class ServiceWays {
     return networks(Stream.concat(wanted, used)).filter(network -> !network.ingress());
   }
 
-  private Way overlay(NetworkRecord network) {
-    NetworkPolicy.Group group =
-        tables.group(network, service).orElse(NetworkPolicy.NONE.unlisted());
+  /** The overlays that a user has connected a task's container to. */
+  List<NetworkRecord> connected() {
+    return networks(
+            tasks.stream()
+                .flatMap(task -> TaskNetworks.connected(state, task).stream())
+                .map(endpoint -> endpoint.attachment().networkId()))
+        .toList();
+  }
+
+  private Way overlay(NetworkRecord network, NetworkPolicy.Group group) {
     List<Admission> admitted =
         group.mode() != Mode.ENFORCE
             ? List.of(Admission.ALL)
@@ -92,6 +109,7 @@ final class ServiceWays {
         List.of(network.name()),
         null,
         admitted,
+        null,
         group.mode() == Mode.AUDIT,
         CLIENT,
         null,
@@ -133,6 +151,7 @@ final class ServiceWays {
         List.of(network),
         null,
         List.of(Admission.ALL),
+        null,
         false,
         CLIENT,
         null,
@@ -179,6 +198,7 @@ final class ServiceWays {
         carriers.stream().map(NetworkRecord::name).toList(),
         at,
         admitted(at, port.allow()),
+        null,
         false,
         switch (port.clientAddress()) {
           case SNAT -> "node";
@@ -212,9 +232,14 @@ final class ServiceWays {
         service.ports().stream()
             .filter(ServiceSpecs::host)
             .filter(port -> held.isEmpty() || ServiceSpecs.publishedPort(port) != 0);
+    boolean closed =
+        TaskNetworks.isInternalOnly(state, service.spec())
+            && tasks.stream()
+                .filter(task -> !task.attachments().isEmpty())
+                .allMatch(task -> TaskNetworks.isInternalOnly(state, task));
     Map<List<?>, Way> byNumber = new LinkedHashMap<>();
-    planned.forEach(port -> byNumber.put(number(port), host(port)));
-    held.forEach(port -> byNumber.putIfAbsent(number(port), host(withEarlierList(port))));
+    planned.forEach(port -> byNumber.put(number(port), host(port, closed)));
+    held.forEach(port -> byNumber.putIfAbsent(number(port), host(withEarlierList(port), closed)));
     return List.copyOf(byNumber.values());
   }
 
@@ -236,7 +261,7 @@ final class ServiceWays {
         .orElse(held);
   }
 
-  private Way host(PortConfig port) {
+  private Way host(PortConfig port, boolean closed) {
     Access.Port at =
         new Access.Port(
             port.hostIp(),
@@ -250,7 +275,8 @@ final class ServiceWays {
         Kind.HOST,
         List.of(),
         at,
-        admitted(at, port.allow()),
+        closed ? List.of() : admitted(at, port.allow()),
+        closed ? Traces.End.HOST_PORT_INTERNAL.meaning() : null,
         false,
         CLIENT,
         port.hostIp() == null ? ipv6 : null,

@@ -25,6 +25,7 @@ public final class NodeDoctor {
           new Named("subnets", new SubnetCheck()),
           new Named("ports", new PortCheck()),
           new Named("traffic", new PortHealthCheck()),
+          new Named("ports", new HostPortCheck()),
           new Named("services", new ServiceCheck()),
           new Named("floating", new FloatingCheck()),
           new Named("servers", new ServerCheck()),

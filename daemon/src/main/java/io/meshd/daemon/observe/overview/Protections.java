@@ -41,7 +41,8 @@ final class Protections {
     List<String> kinds = new ArrayList<>();
     if (way.audit()) {
       kinds.add("audit");
-    } else if (way.admitted().stream().noneMatch(one -> admitsAll(way, one))) {
+    } else if (way.closed() == null
+        && way.admitted().stream().noneMatch(one -> admitsAll(way, one))) {
       kinds.add(way.port() == null ? "policy" : "allow-list");
     }
     if (way.flags().stream().anyMatch(flag -> !flag.undoes().equals("encryption"))) {

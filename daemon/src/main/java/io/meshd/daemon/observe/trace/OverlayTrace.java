@@ -61,7 +61,7 @@ final class OverlayTrace {
                   packet.destination(),
                   chosen,
                   sent.destination(),
-                  TraceRun.how(sent.byClient(), "flows")),
+                  TraceRun.how(run.named(sent.backends()), sent.byClient(), "flows")),
           run.named(sent.backends()));
     } else if (sent.service() != null && !POLICY_DENIED.equals(sent.dropped())) {
       run.hop(
@@ -123,11 +123,12 @@ final class OverlayTrace {
                 : ", with its source rewritten to " + packet.destination()));
   }
 
-  /** Ends the trace if no server in the task listens. Does not check endpoints. */
+  /** Ends the trace if no server in the task listens. Does not check other containers. */
   void requireServer(String nodeId, Traces.Owner owner, String address, int port)
       throws TraceRun.Stop, InterruptedException {
-    if (owner.kind().equals("task")) {
-      run.requireServer(nodeId, owner.id(), protocol, port, address);
+    String taskId = run.lookup().taskId(owner);
+    if (taskId != null) {
+      run.requireServer(nodeId, taskId, protocol, port, address);
     }
   }
 

@@ -56,7 +56,7 @@ final class ResolverTrace {
     new OverlayTrace(run, TraceRun.UDP)
         .follow(
             place.nodeId(),
-            place.owner(),
+            lookup.owner(place, at),
             at.networkId(),
             new OverlayTrace.Packet(at.address(), Tracer.randomPort(), address, DNS_PORT),
             at.address());

@@ -7,6 +7,7 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.TaskNetworks;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.ipam.Ipv6;
 import java.net.Inet4Address;
@@ -116,17 +117,21 @@ public final class TraceLookup {
     return found.stream().findFirst().orElse(null);
   }
 
-  private static Workload workload(TaskRecord task) {
+  private Workload workload(TaskRecord task) {
     return new Workload(
         task.name(),
         new Traces.Owner("task", task.id()),
         task.nodeId(),
-        task.attachments(),
+        TaskNetworks.attachments(state, task),
         task.reachable());
   }
 
-  /** The endpoint's container or namespace, with all its networks. */
+  /** The endpoint's task, container or namespace, with all its networks. */
   private Workload workload(EndpointRecord endpoint) {
+    TaskRecord task = TaskNetworks.taskOf(state, endpoint);
+    if (task != null) {
+      return workload(task);
+    }
     List<EndpointRecord> all =
         state.endpoints().values().stream()
             .filter(other -> other.nodeId().equals(endpoint.nodeId()))
@@ -148,6 +153,14 @@ public final class TraceLookup {
         .findFirst()
         .map(endpoint -> new Traces.Owner(ENDPOINT, endpoint.id()))
         .orElse(place.owner());
+  }
+
+  /** The ID of the task that has the owner's port; null if it is no task's. */
+  @Nullable String taskId(Traces.Owner owner) {
+    EndpointRecord endpoint = state.endpoints().get(owner.id());
+    TaskRecord task =
+        endpoint == null ? state.tasks().get(owner.id()) : TaskNetworks.taskOf(state, endpoint);
+    return task == null ? null : task.id();
   }
 
   /** The task or endpoint with an address on any network; null for none. */

@@ -10,10 +10,15 @@ import io.meshd.api.Traces.Trace;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeAddress;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.TaskNetworks;
 import io.meshd.daemon.state.TaskRecord;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
@@ -133,11 +138,15 @@ final class Tracer {
       throw TraceRun.end(End.NO_NETWORK);
     }
     String gateway = lookup.network(first.networkId()).gateway();
+    TaskRecord task = state.tasks().get(place.owner().id());
+    // A task's container asks first on the networks that a user has connected it to.
+    List<EndpointRecord> connected = task == null ? List.of() : TaskNetworks.connected(state, task);
     Traces.Names names =
-        Objects.requireNonNull(
-            run.ask(place.nodeId(), new Traces.Name(gateway, first.address(), to)).names());
+        query(place, connected.isEmpty() ? first : connected.getFirst().attachment());
+    if (names.addresses().isEmpty() && !connected.isEmpty()) {
+      names = query(place, first);
+    }
     if (names.outcome().equals("dns.forward.sent")) {
-      TaskRecord task = state.tasks().get(place.owner().id());
       ResolverTrace.follow(run, place, to, task == null ? List.of() : task.resolvers());
       throw new TraceRun.Stop(Outcome.LEAVES, null, "an external DNS name");
     }
@@ -159,6 +168,13 @@ final class Tracer {
     return names.addresses().getFirst();
   }
 
+  private Traces.Names query(TraceLookup.Workload place, Attachment at)
+      throws TraceRun.Stop, InterruptedException {
+    String gateway = lookup.network(at.networkId()).gateway();
+    return Objects.requireNonNull(
+        run.ask(place.nodeId(), new Traces.Name(gateway, at.address(), to)).names());
+  }
+
   /** Traces a packet to an address that is on none of the sender's networks. */
   private void traceOutside(TraceLookup.Workload place, String address)
       throws TraceRun.Stop, InterruptedException {
@@ -171,11 +187,9 @@ final class Tracer {
                 .formatted(address, network.name()));
       }
     }
-    boolean task = place.owner().kind().equals("task"); // others may have interfaces of their own
-    if (task
-        && place.attachments().stream().anyMatch(this::isInternal)
-        && place.attachments().stream()
-            .allMatch(at -> isInternal(at) || lookup.network(at.networkId()).ingress())) {
+    // Only tasks: others may have interfaces of their own.
+    TaskRecord task = state.tasks().get(place.owner().id());
+    if (task != null && TaskNetworks.isInternalOnly(state, task)) {
       throw TraceRun.end(End.NO_WAY_OUT);
     }
     NodeRecord sender = run.node(place.nodeId());
@@ -191,17 +205,13 @@ final class Tracer {
       throw new TraceRun.Stop(Outcome.LEAVES, null, "an address outside the overlay networks");
     }
     String own =
-        task && node.id().equals(sender.id())
+        task != null && node.id().equals(sender.id())
             ? run.egressAddress(node, place.owner().id(), address)
             : null;
     if (own != null) {
       run.hop(node.id(), "way-out", "the packet stays on this node, so its source remains " + own);
     }
     tracePublishedPort(node, own == null ? sender.address() : own, address);
-  }
-
-  private boolean isInternal(Attachment attachment) {
-    return lookup.network(attachment.networkId()).internal();
   }
 
   // 2. From a client outside, to a published port.
@@ -272,7 +282,7 @@ final class Tracer {
                 TraceRun.nameOf(chosen),
                 chosen.address(),
                 found.targetPort(),
-                TraceRun.how(found.byClient(), "connections"),
+                TraceRun.how(backends, found.byClient(), "connections"),
                 seenAddress(found),
                 fallback == null ? "" : " (" + fallback + ")"),
         backends);
@@ -359,8 +369,43 @@ final class Tracer {
         }
       }
     }
-    run.hop(node.id(), "listener", "no service publishes " + name + " on this node");
-    throw TraceRun.end(End.PORT_NOT_PUBLISHED);
+    throw closedPort(node, name, word);
+  }
+
+  /** Explains a port that no task of the node holds. */
+  private TraceRun.Stop closedPort(NodeRecord node, String name, String word) {
+    List<ServiceRecord> publishers =
+        state.services().values().stream()
+            .filter(service -> publishesInHostMode(service, word))
+            .sorted(Comparator.comparing(ServiceRecord::name))
+            .toList();
+    if (publishers.isEmpty()) {
+      run.hop(node.id(), "listener", "no service publishes " + name + " on this node");
+      return TraceRun.end(End.PORT_NOT_PUBLISHED);
+    }
+    boolean internal = true;
+    for (ServiceRecord service : publishers) {
+      boolean closed = TaskNetworks.isInternalOnly(state, service.spec());
+      internal &= closed;
+      run.hop(
+          node.id(),
+          "host-port",
+          "service %s publishes %s in host mode, but %s"
+              .formatted(
+                  service.name(),
+                  name,
+                  closed ? "is only on internal networks" : "no task of it holds the port here"));
+    }
+    return TraceRun.end(internal ? End.HOST_PORT_INTERNAL : End.HOST_PORT_WITHOUT_TASK);
+  }
+
+  private boolean publishesInHostMode(ServiceRecord service, String word) {
+    return service.ports().stream()
+        .filter(ServiceSpecs::host)
+        .anyMatch(
+            each ->
+                ServiceSpecs.publishedPort(each) == port
+                    && ServiceSpecs.protocol(each).equals(word));
   }
 
   static int randomPort() {

@@ -14,6 +14,7 @@ import io.meshd.daemon.state.NodeAddress;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.TaskNetworks;
 import io.meshd.daemon.state.TaskRecord;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -139,7 +140,7 @@ final class WatchedPair {
     List<String> all = new ArrayList<>(virtualIps(service));
     for (TaskRecord task : state.tasks().values()) {
       if (task.serviceId().equals(service.id()) && (task.reachable() || task.draining())) {
-        all.addAll(addresses(task.attachments()));
+        all.addAll(addresses(TaskNetworks.attachments(state, task)));
       }
     }
     return all;

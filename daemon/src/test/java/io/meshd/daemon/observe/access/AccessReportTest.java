@@ -1,6 +1,8 @@
 package io.meshd.daemon.observe.access;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -139,6 +141,30 @@ class AccessReportTest {
         List.of("network open false", "network secret true", "port *:8080->80/tcp false"),
         report().ways().stream().map(way -> way.describe() + " " + way.encrypted()).toList());
     assertEquals("encryption", flags());
+  }
+
+  @Test
+  void hostModePortOfTaskOnInternalNetworkAdmitsNobody() {
+    cluster.createInternalNetwork("inner");
+    start(spec("inner", null, port(8080, "ingress", null), port(8081, "host", null)));
+    assertEquals(List.of(), report().ways().getLast().admitted());
+    assertNotNull(report().ways().getLast().closed());
+    assertEquals("", flags());
+
+    cluster.connectContainer("db1", "extra", "open");
+    assertNull(report().ways().getLast().closed());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"secret, 1, policy", "closed, 0, ''"})
+  void networkConnectedByHandIsWayInWithoutTheServicesPolicy(
+      String network, int admitted, String flags) {
+    start(spec("open", "app"));
+    cluster.connectContainer("db1", "extra", network);
+
+    assertEquals(List.of(network), report().ways().getLast().networks());
+    assertEquals(admitted, report().ways().getLast().admitted().size());
+    assertEquals(flags, flags());
   }
 
   @Test

@@ -251,6 +251,24 @@ class DoctorChecksTest {
     assertEquals(Map.of("8080/tcp", "t1", "5353/udp", "t1"), hostMode(cluster.state(), "n2"));
   }
 
+  @Test
+  void hostModePortOfTaskOnInternalNetworkIsAnError() {
+    TestCluster cluster = TestCluster.of(1);
+    cluster.createInternalNetwork("inner");
+    cluster.done(
+        TestCluster.createService(
+            "db",
+            TestCluster.with(
+                TestCluster.spec("db", 1, "inner"), "vip", TestCluster.hostPort(53, 53))));
+    cluster.tasks("db", "n1", "t1");
+    cluster.report(TaskState.RUNNING, "t1");
+
+    HostPortCheck.judge(cluster.state(), "n1", notes);
+
+    assertTrue(only().is(FindingCode.HOST_PORT_INTERNAL));
+    assertEquals(List.of("53/udp"), only().ports());
+  }
+
   private static Map<String, String> hostMode(ClusterState state, String node) {
     return FirewallCheck.hostMode(state, requireNonNull(state.nodes().get(node)));
   }

@@ -25,6 +25,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Which questions a trace asks the nodes. End-to-end tests cover the answers. */
 class TracerTest {
@@ -32,6 +34,7 @@ class TracerTest {
   private final List<Traces.Question> asked = new ArrayList<>();
   private @Nullable String missing;
   private Traces.@Nullable Frame sent;
+  private boolean connects;
 
   @BeforeEach
   void tasksOnANetworkWithBothFamilies() {
@@ -80,6 +83,9 @@ class TracerTest {
                       }
                       if (question instanceof Traces.Listen) {
                         return new Traces.Found(null, null, null, new Traces.Server(missing));
+                      }
+                      if (question instanceof Traces.Connect && connects) {
+                        return new Traces.Found(null, null, null, null);
                       }
                       throw new IOException("no switch here");
                     }));
@@ -163,6 +169,33 @@ class TracerTest {
     assertEquals("proxy", new TraceLookup(cluster.state()).source("c0ff").label());
   }
 
+  @Test
+  void taskHasTheNetworksThatItsContainerWasConnectedTo() throws Exception {
+    cluster.done(TestCluster.createNetwork("back", "back"));
+    cluster.connectContainer("t1", "extra", "back");
+    String neighbour = cluster.network("back").gateway();
+
+    for (String source : List.of("web.1", "web.1.t1", "container-t1")) {
+      assertEquals("web.1.t1", trace(source, neighbour).source());
+      Traces.Send first = assertInstanceOf(Traces.Send.class, asked.getLast());
+      assertEquals(new Traces.Owner("endpoint", "extra"), first.owner());
+    }
+
+    asked.clear();
+    var _ = trace("web.1", "x.test");
+    assertEquals(
+        List.of(neighbour, "10.9.0.1"),
+        asked.stream().map(question -> ((Traces.Name) question).gateway()).toList());
+  }
+
+  @Test
+  void onlyBackendIsNotOneOfTwo() {
+    Traces.Candidate one =
+        new Traces.Candidate("t1", null, "", 100, 100, 0, false, true, false, true);
+
+    assertEquals("the only backend", TraceRun.how(List.of(one), false, "flows"));
+  }
+
   /** Hostnames such as n1 begin one ID in a thousand, and a cluster keeps many old tasks. */
   @Test
   void nameOfNodeCountsBeforeBeginningOfId() {
@@ -172,14 +205,23 @@ class TracerTest {
     assertEquals("web.1.host1task", lookup.source("host1t").label());
   }
 
+  @ParameterizedTest
+  @CsvSource({"inner, host_port_internal", "net, host_port_without_task"})
+  void saysWhyHostModePortIsClosed(String network, String reason) throws Exception {
+    connects = true;
+    cluster.createInternalNetwork("inner");
+    assertEquals("port_not_published", trace("client", "host1").reason());
+
+    var port = new Services.PortConfig(null, "tcp", 80, 80, "host");
+    cluster.done(
+        TestCluster.createService(
+            "db", TestCluster.with(TestCluster.spec("db", 1, network), "vip", port)));
+    assertEquals(reason, trace("client", "host1").reason());
+  }
+
   @Test
   void taskOnInternalNetworksHasNoWayOut() throws Exception {
-    cluster.done(
-        TestCluster.createNetwork(
-            "inner",
-            new Networks.CreateRequest(
-                "inner", "overlay", null, null, null, null, null, true, true, null, null, null,
-                Map.of(), null)));
+    cluster.createInternalNetwork("inner");
     cluster.done(TestCluster.createService("db", TestCluster.spec("db", 1, "inner")));
     cluster.tasks("db", "n1", "t4");
     assertEquals("no_way_out", trace("t4", "198.51.100.1").reason());
