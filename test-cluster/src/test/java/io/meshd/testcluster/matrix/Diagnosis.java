@@ -52,6 +52,9 @@ record Diagnosis(String observation, String checks, String falseCause) {
     for (String finding : findings) {
       String text = finding.replaceAll("\\b" + sick + "\\b", "SICK");
       observed |= has(text, observation);
+      if (has(text, "^\\w+ services: service (late|shared) has ")) {
+        continue; // these have a task for the sick node, so this is an effect of the fault
+      }
       if (!text.contains("SICK")) {
         violations.add("doctor does not name the sick node: " + finding);
       } else if (!has(text, "^\\w+ (" + checks + "):") || has(text, falseCause)) {
