@@ -32,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  *     from {@code version}, so that an automatic rotation does not make an operator's update out of
  *     sequence
  * @param settings null for none, and in the state that workers receive
+ * @param terms see {@link History}; null for none
+ * @param userChange the last since the first term; null for none, and in the state that workers
+ *     receive, whom most changes do not concern
  */
 public record ClusterRecord(
     String id,
@@ -52,7 +55,9 @@ public record ClusterRecord(
     @Nullable String unlockKey,
     @Nullable KeyRotation keyRotation,
     long keysVersion,
-    @Nullable SwarmSettings settings) {
+    @Nullable SwarmSettings settings,
+    @Nullable List<History.Term> terms,
+    History.@Nullable UserChange userChange) {
   /** 90 days, as Swarm. */
   public static final long DEFAULT_CERT_EXPIRY = Duration.ofDays(90).toNanos();
 
@@ -64,6 +69,7 @@ public record ClusterRecord(
   public ClusterRecord {
     gossipKeys = List.copyOf(Objects.requireNonNullElse(gossipKeys, List.of()));
     dataKeys = List.copyOf(Objects.requireNonNullElse(dataKeys, List.of()));
+    terms = terms == null ? null : List.copyOf(terms);
     nodeCertExpiry = nodeCertExpiry == 0 ? DEFAULT_CERT_EXPIRY : nodeCertExpiry;
   }
 
@@ -96,6 +102,7 @@ public record ClusterRecord(
     edit.authority = authority == null ? null : authority.withoutKeys();
     edit.unlockKey = null;
     edit.settings = null;
+    edit.userChange = null;
     return edit.build();
   }
 
@@ -111,11 +118,26 @@ public record ClusterRecord(
     return edit.build();
   }
 
+  ClusterRecord withTerms(List<History.Term> others) {
+    Edit edit = new Edit();
+    edit.terms = others;
+    return edit.build();
+  }
+
+  /** This record with another last change by a user, or with none. */
+  public ClusterRecord withUserChange(History.@Nullable UserChange change) {
+    Edit edit = new Edit();
+    edit.userChange = change;
+    return edit.build();
+  }
+
   /** The fields of the next record that may change, by name. */
   final class Edit {
     private long version = ClusterRecord.this.version;
     private String updatedAt = ClusterRecord.this.updatedAt;
     private long keysVersion = ClusterRecord.this.keysVersion;
+    private @Nullable List<History.Term> terms = ClusterRecord.this.terms;
+    private History.@Nullable UserChange userChange = ClusterRecord.this.userChange;
     String workerToken = ClusterRecord.this.workerToken;
     String managerToken = ClusterRecord.this.managerToken;
     int taskHistoryLimit = ClusterRecord.this.taskHistoryLimit;
@@ -161,7 +183,9 @@ public record ClusterRecord(
           unlockKey,
           keyRotation,
           keysVersion,
-          settings);
+          settings,
+          terms,
+          userChange);
     }
   }
 }

@@ -89,6 +89,18 @@ public record ClusterState(
         payloads);
   }
 
+  /** The state that a manager caches: {@link #redacted}, but with the last user's change. */
+  public ClusterState cached() {
+    return copy(
+        cluster == null ? null : cluster.redacted().withUserChange(cluster.userChange()),
+        nodes,
+        services,
+        tasks,
+        endpoints,
+        Allocation.EMPTY,
+        payloads);
+  }
+
   /**
    * Whether this version has the very same records as another, so that only the version differs.
    * False does not mean that they differ.

@@ -52,6 +52,8 @@ final class ClusterTransitions {
             null,
             null,
             draft.version(),
+            null,
+            null,
             null);
     Cidr subnet = allocator.next(List.of()).orElseThrow();
     VniAllocator vnis = new VniAllocator(List.of(), 0);

@@ -59,6 +59,7 @@ import org.jspecify.annotations.Nullable;
       value = Command.RemoveNodeLocalNetwork.class,
       name = "remove-node-local-network"),
   @JsonSubTypes.Type(value = Command.SetDefaultPolicy.class, name = "set-default-policy"),
+  @JsonSubTypes.Type(value = Command.BeginTerm.class, name = "begin-term"),
 })
 public sealed interface Command {
 
@@ -132,6 +133,18 @@ public sealed interface Command {
    * history is used again.
    */
   record TakeOver(String at, String nodeId) implements Command {}
+
+  /**
+   * Begins a term of the {@link History}.
+   *
+   * @param skipPast a version of another history, which the new term begins far above; or null
+   */
+  record BeginTerm(String at, @Nullable Long skipPast) implements Command {
+    @Override
+    public int format() {
+      return CommandFormat.TERMS;
+    }
+  }
 
   /** Replaces the join token of {@code role}, worker or manager. */
   record RotateToken(String at, String role, String token) implements Command {}

@@ -104,8 +104,11 @@ public final class CommandFormat {
   /** Ports with {@code preserve-strict}; switches that know the stand-in addresses of nodes. */
   public static final int STAND_IN_ADDRESSES = 12;
 
+  /** The leaders' terms and the last user's change, by which histories are told apart. */
+  public static final int TERMS = 13;
+
   /** The highest format that this meshd knows. */
-  public static final int CURRENT = PUBLISH_NETWORK;
+  public static final int CURRENT = TERMS;
 
   /** The format of managers that announce none and of entries without a number. */
   static final int FIRST = 1;

@@ -74,9 +74,9 @@ final class Draft {
     nextPort.putAll(allocation.nextPort());
   }
 
-  /** Skips version numbers that another history of the same cluster may have used. */
-  void skipVersions() {
-    version += RestoredState.VERSION_GAP;
+  /** Skips far past this version and another, which another history of the cluster has used. */
+  void skipVersions(long past) {
+    version = Math.max(version, past) + History.GAP;
   }
 
   /** The time of the command, by the proposer's clock. */
@@ -115,6 +115,10 @@ final class Draft {
             payloads,
             nodeLocalNetworks);
     return unchanged(next) ? base : next;
+  }
+
+  boolean hasChanges() {
+    return build().version() != base.version();
   }
 
   private boolean unchanged(ClusterState next) {

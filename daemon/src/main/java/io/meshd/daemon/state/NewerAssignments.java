@@ -57,6 +57,11 @@ public final class NewerAssignments {
     }
   }
 
+  /** Forgets those of a history that has skipped past this state's. */
+  public void dropOtherHistories(ClusterState state) {
+    byAddress.values().removeIf(each -> History.hasGap(state.version(), each.version()));
+  }
+
   public void clear() {
     byAddress.clear();
   }

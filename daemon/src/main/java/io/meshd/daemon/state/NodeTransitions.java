@@ -112,7 +112,8 @@ final class NodeTransitions {
 
   static String takeOver(Draft draft, Command.TakeOver command) {
     NodeRecord self = draft.node(command.nodeId());
-    draft.skipVersions();
+    HistoryTransitions.force(draft, draft.version() - 1);
+    draft.skipVersions(0);
     for (NodeRecord node : Draft.sorted(draft.nodes)) {
       boolean isSelf = node.id().equals(self.id());
       String role = isSelf ? MANAGER : WORKER;

@@ -18,14 +18,11 @@ import org.pcollections.PMap;
  * them. The nodes come last, because with them {@link CommandFormat} refuses what the managers of
  * the backup did not know.
  *
- * <p>Versions continue {@value #VERSION_GAP} after the backup's. Nodes may have seen versions newer
+ * <p>Versions continue {@link History#GAP} after the backup's. Nodes may have seen versions newer
  * than the backup. If the restored cluster used the same numbers again, a node would apply its
  * deltas to a state of the old history.
  */
 public final class RestoredState {
-  /** More changes than the old history can have had after the backup. */
-  static final long VERSION_GAP = 1_000_000_000;
-
   /** ID under which the parts of a long record are kept. */
   private static final String LONG_RECORD = "restored";
 
@@ -61,7 +58,7 @@ public final class RestoredState {
    *     one of more than 3/2 of that several
    */
   public static List<Command> commands(ClusterState state, String at, int maxBytes) {
-    RestoredState restored = new RestoredState(at, state.version() + VERSION_GAP, maxBytes);
+    RestoredState restored = new RestoredState(at, state.version() + History.GAP, maxBytes);
     restored.add(state.networks(), p -> p.networks);
     restored.add(state.nodeLocalNetworks(), p -> p.nodeLocalNetworks);
     restored.add(state.services(), p -> p.services);
@@ -150,6 +147,7 @@ public final class RestoredState {
     }
     draft.cluster = cluster;
     draft.continueFrom(part.to(), allocation);
+    HistoryTransitions.force(draft, part.to() - History.GAP);
     return cluster.id();
   }
 

@@ -19,6 +19,7 @@ final class Transitions {
     String id = change(draft, command);
     NodeNumbers.complete(draft);
     ServiceAddresses.freeUnreached(draft);
+    HistoryTransitions.noteUserChange(draft, command);
     return id;
   }
 
@@ -35,6 +36,7 @@ final class Transitions {
       case Command.AdvanceKeyRotation c -> KeyTransitions.advance(draft, c);
       case Command.RestoreState c -> RestoredState.apply(draft, c);
       case Command.TakeOver c -> NodeTransitions.takeOver(draft, c);
+      case Command.BeginTerm c -> HistoryTransitions.begin(draft, c);
       case Command.UpsertNode c -> NodeTransitions.upsert(draft, c);
       case Command.SetNodeStatus c -> NodeTransitions.setStatus(draft, c);
       case Command.UpdateNodeSpec c -> NodeTransitions.updateSpec(draft, c);

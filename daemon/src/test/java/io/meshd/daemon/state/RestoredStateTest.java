@@ -44,8 +44,7 @@ class RestoredStateTest {
         restored.machine().restore(restored.machine().snapshot());
       }
       assertEquals(content(cluster.state()), content(restored.state()));
-      assertEquals(
-          cluster.state().version() + RestoredState.VERSION_GAP, restored.state().version());
+      assertEquals(cluster.state().version() + History.GAP, restored.state().version());
       assertTrue(
           commands.stream().allMatch(c -> most == 1 || StateCodec.encode(c).length < most + 4000));
       // The allocators continue, so that recently freed values are not reused at once.

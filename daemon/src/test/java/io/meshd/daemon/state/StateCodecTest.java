@@ -36,6 +36,8 @@ class StateCodecTest {
             "SECRET-U",
             null,
             1,
+            null,
+            null,
             null),
         old.nodes(),
         old.networks()

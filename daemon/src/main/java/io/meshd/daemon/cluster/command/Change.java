@@ -36,6 +36,7 @@ public record Change(String verb, String kind, String name, String id) {
     return switch (command) {
       case Command.InitCluster c -> new Change("init", "swarm", "", c.clusterId());
       case Command.TakeOver _ -> new Change("init", "swarm", "", clusterId(before));
+      case Command.BeginTerm _ -> new Change("report", "swarm", "", clusterId(before));
       case Command.RestoreState _ -> new Change("restore", "swarm", "", "");
       case Command.UpdateCluster _ -> new Change("update", "swarm", "", clusterId(before));
       case Command.RequestKeyRotation _ -> new Change("rotate", "keys", "", clusterId(before));

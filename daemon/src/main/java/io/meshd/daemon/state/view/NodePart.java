@@ -1,6 +1,7 @@
 package io.meshd.daemon.state.view;
 
 import com.google.common.collect.Sets;
+import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.NodeAddress;
@@ -10,7 +11,9 @@ import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.pcollections.PMap;
 
 /**
@@ -29,6 +32,7 @@ public final class NodePart {
   private Set<String> networks = Set.of();
 
   // The records of the part.
+  private @Nullable ClusterRecord cluster;
   private PMap<String, ServiceRecord> services = whole.services();
   private PMap<String, TaskRecord> tasks = whole.tasks();
   private PMap<String, EndpointRecord> endpoints = whole.endpoints();
@@ -59,9 +63,12 @@ public final class NodePart {
     if (attachmentsChanged) {
       selectEndpointsAndAddresses();
     }
+    if (old.cluster() != whole.cluster()) {
+      selectCluster(whole.cluster());
+    }
     return new ClusterState(
         whole.version(),
-        whole.cluster(),
+        cluster,
         whole.nodes(),
         whole.networks(),
         services,
@@ -71,6 +78,12 @@ public final class NodePart {
         whole.allocation(),
         whole.payloads(),
         whole.nodeLocalNetworks());
+  }
+
+  /** A manager's record notes each change by a user, which alone changes nothing on its node. */
+  private void selectCluster(@Nullable ClusterRecord newest) {
+    ClusterRecord needed = newest == null ? null : newest.withUserChange(null);
+    cluster = Objects.equals(needed, cluster) ? cluster : needed;
   }
 
   /**

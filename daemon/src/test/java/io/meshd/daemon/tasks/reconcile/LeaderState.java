@@ -57,6 +57,8 @@ public final class LeaderState {
               null,
               null,
               0,
+              null,
+              null,
               null),
           HashTreePMap.empty(),
           HashTreePMap.empty(),
