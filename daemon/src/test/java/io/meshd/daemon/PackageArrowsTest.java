@@ -83,9 +83,11 @@ class PackageArrowsTest {
       cluster.certs:      cluster.command cluster.control http security state
       cluster.command:    http raft state
       cluster.control:    cluster.command http security state state.view
+      cluster.history:    cluster.command cluster.control host.disk state
       cluster.join:       cluster.certs cluster.command cluster.control http security state
       cluster.orchestrate: cluster.command state state.view
-      cluster.watch:      cluster.command cluster.control host.disk http state state.view
+      cluster.watch:      cluster.command cluster.control cluster.history host.disk http state
+                          state.view
       host:               host.firewall host.link host.linux
       host.disk:
       host.epoll:
@@ -106,11 +108,13 @@ class PackageArrowsTest {
       node.role:          cluster.backup cluster.certs cluster.command cluster.control cluster.join
                           cluster.orchestrate cluster.watch host.disk http node.config
                           observe.metrics raft raft.transport security state tasks.reconcile
+                          cluster.history
       observe.access:     network.forwarding network.ingress state
       observe.dashboard:  host.disk http
       observe.doctor:     cluster.certs cluster.command cluster.control host.firewall host.link
                           host.linux host.log host.socket http network.floating network.forwarding
                           network.ingress observe.access observe.service state tasks.engine
+                          cluster.history
       observe.metrics:    cluster.command http network.ingress observe.service raft state
                           tasks.reconcile
       observe.overview:   cluster.control http network.floating network.ingress observe.access state

@@ -33,6 +33,7 @@ public enum FindingCode {
 
   // Managers
   NO_LEADER("The node knows no leader, and no manager that does"),
+  HISTORY_CONFLICT("The cluster is split, or a node refuses the state that the managers offer"),
   MANAGER_LOCKED("A manager waits for its unlock key"),
   STATE_LIMIT("The cluster state is at or near its size limit"),
   SCHEDULER_FAILING("The leader cannot create or change a service's tasks"),

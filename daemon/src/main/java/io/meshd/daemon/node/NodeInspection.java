@@ -138,7 +138,8 @@ record NodeInspection(
             tasks.reconciler().hold(),
             this::isLeaderless,
             alone,
-            role.identity().locked()));
+            role.identity().locked(),
+            role.historyConflict()));
   }
 
   private boolean isLeaderless() {

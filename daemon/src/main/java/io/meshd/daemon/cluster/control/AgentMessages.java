@@ -27,6 +27,7 @@ public final class AgentMessages {
 
   public static final String MEMBERS = AGENT + "/members";
   public static final String LEADER = AGENT + "/leader";
+  public static final String HISTORY = AGENT + "/history";
 
   /**
    * {@code POST /mesh/v1/agent/join}.

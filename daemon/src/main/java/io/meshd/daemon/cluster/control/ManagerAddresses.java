@@ -15,6 +15,7 @@ import org.pcollections.PMap;
 public final class ManagerAddresses {
   private final Consumer<List<String>> changed;
   private List<String> known;
+  private List<String> avoided = List.of();
 
   /** The nodes that were learned from last. */
   private @Nullable PMap<String, NodeRecord> nodes;
@@ -28,8 +29,19 @@ public final class ManagerAddresses {
     this.changed = changed;
   }
 
+  /** Leaves out those to {@link #avoid}, unless there are no others. */
   public synchronized List<String> list() {
+    List<String> usable = known.stream().filter(each -> !avoided.contains(each)).toList();
+    return usable.isEmpty() ? known : usable;
+  }
+
+  public synchronized List<String> all() {
     return known;
+  }
+
+  /** Sets the managers that belong to a second cluster. */
+  public synchronized void avoid(List<String> addresses) {
+    avoided = addresses;
   }
 
   /** Puts a manager that has answered first. */
@@ -56,6 +68,7 @@ public final class ManagerAddresses {
         return;
       }
       known = managers;
+      avoided = List.of();
       next = managers;
     }
     changed.accept(next);

@@ -10,6 +10,7 @@ import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.dataplane.sys.thread.Backoff;
 import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
@@ -71,6 +72,10 @@ public final class StateCache implements AutoCloseable {
       LOG.warn("cannot read the cached cluster state in {}: {}", files.state(), e.getMessage());
       return ClusterState.empty();
     }
+  }
+
+  Path leftHistories() {
+    return files.leftHistories();
   }
 
   /** Writes the state soon, within about a second if writes are quick. */

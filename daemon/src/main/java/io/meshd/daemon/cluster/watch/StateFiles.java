@@ -3,6 +3,7 @@ package io.meshd.daemon.cluster.watch;
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.meshd.daemon.cluster.history.HistoryChoice;
 import io.meshd.daemon.host.disk.DataKeys;
 import io.meshd.daemon.host.disk.DurableFiles;
 import io.meshd.daemon.state.ClusterRecord;
@@ -26,6 +27,7 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  *   on disk    state.json      the state with outlines of specs ({@link NodeSecrets#without})
+ *              state.left      the histories that the node has left ({@link HistoryChoice})
  *              state.keys      gossip and data keys, encrypted by {@link DataKeys}
  *   in memory  state.keys      the same in plaintext
  *              state.tasks     specs and registry credentials of the node's own tasks
@@ -49,6 +51,10 @@ public record StateFiles(Path dataDir, Path runDir) {
 
   Path state() {
     return dataDir.resolve("state.json");
+  }
+
+  Path leftHistories() {
+    return dataDir.resolve("state.left");
   }
 
   /** Whether the node has had the cluster's current state since the machine booted. */
@@ -166,6 +172,7 @@ public record StateFiles(Path dataDir, Path runDir) {
   /** Deletes all files, after the node has left or before it joins anew. */
   public void delete() throws IOException {
     Files.deleteIfExists(state());
+    Files.deleteIfExists(leftHistories());
     for (String name : List.of(KEYS, TASKS, PAYLOADS, AUTHS)) {
       Files.deleteIfExists(dataDir.resolve(name));
       Files.deleteIfExists(runDir.resolve(name));

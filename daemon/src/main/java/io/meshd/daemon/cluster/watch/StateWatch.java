@@ -1,13 +1,15 @@
 package io.meshd.daemon.cluster.watch;
 
 import io.meshd.api.http.HttpAnswer;
-import io.meshd.daemon.cluster.control.AgentMessages;
 import io.meshd.daemon.cluster.control.ClusterClient;
 import io.meshd.daemon.cluster.control.ErrorText;
 import io.meshd.daemon.cluster.control.ManagerAddresses;
 import io.meshd.daemon.cluster.control.RemovedNodeException;
+import io.meshd.daemon.cluster.history.HistoryChoice;
+import io.meshd.daemon.cluster.history.HistoryConflict;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Heap;
+import io.meshd.daemon.state.History;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.dataplane.sys.thread.ControlLoop;
 import io.meshd.dataplane.sys.thread.Failures;
@@ -28,7 +30,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>States: connecting (to each known manager in turn, with a back-off after a round) -> reading
  * -> connecting. Managers send a line each second; a connection without one for {@link #SILENCE} is
- * closed. Without a manager the state stays as it is.
+ * closed. Without a manager the state stays as it is. {@link HistoryChoice} decides on each state
+ * that a manager offers, so the versions that listeners get never fall.
  *
  * <p>A node that was removed from the cluster gets a state without any work, so that its tasks end.
  * This happens when a manager has refused the node for {@link #REMOVAL}, and no other manager has
@@ -39,9 +42,17 @@ public final class StateWatch implements AutoCloseable {
   private static final Duration SILENCE = Duration.ofSeconds(4);
   private static final Duration REMOVAL = Duration.ofSeconds(30);
 
+  /**
+   * Between rounds while the node keeps refusing a state, which a manager sends whole each time.
+   */
+  private static final Duration CONFLICT_PAUSE = Duration.ofSeconds(10);
+
+  private static final int QUICK_ROUNDS = 10;
+
   private final ManagerAddresses managers;
   private final ClusterClient client;
   private final @Nullable StateCache cache;
+  private final HistoryChoice histories;
   private final List<StateListener> listeners = new ArrayList<>();
   private final ControlLoop loop =
       new ControlLoop("state-watch", "get the cluster state from a manager", this::askAll)
@@ -66,8 +77,8 @@ public final class StateWatch implements AutoCloseable {
   private boolean wantFull = true;
 
   /**
-   * Whether a request for the whole state also tells this node's version. From it, a manager with
-   * an older version learns that its disk was set back.
+   * Whether a request for the whole state names this node's version as {@code since}. Only from
+   * that does a manager with 0.4 learn that its disk was set back.
    */
   private boolean tellVersion;
 
@@ -88,6 +99,7 @@ public final class StateWatch implements AutoCloseable {
     this.managers = managers;
     this.client = client;
     this.cache = cache;
+    this.histories = new HistoryChoice(cache == null ? null : cache.leftHistories());
     this.state = cache == null ? ClusterState.empty() : cache.load();
   }
 
@@ -123,6 +135,11 @@ public final class StateWatch implements AutoCloseable {
     return refusal;
   }
 
+  /** Why this node refuses the state that the managers offer, or null. */
+  public @Nullable HistoryConflict conflict() {
+    return histories.conflict();
+  }
+
   /** Whether a manager says that this node was removed from the cluster, and none sends a state. */
   public boolean removed() {
     return removedSince != null;
@@ -142,7 +159,7 @@ public final class StateWatch implements AutoCloseable {
     boolean refused = true;
     boolean removed = false;
     List<String> problems = new ArrayList<>();
-    for (String manager : managers.list()) {
+    for (String manager : managers.all()) {
       if (closed) {
         return;
       }
@@ -152,7 +169,9 @@ public final class StateWatch implements AutoCloseable {
     }
     connectionsRefused = refused;
     followRemoval(removed);
-    failedRounds.incrementAndGet();
+    if (failedRounds.incrementAndGet() > QUICK_ROUNDS && conflict() != null) {
+      loop.repeatIn(CONFLICT_PAUSE);
+    }
     throw new IOException(problems.isEmpty() ? "it knows none" : String.join("; ", problems));
   }
 
@@ -192,15 +211,14 @@ public final class StateWatch implements AutoCloseable {
   private End watch(String manager, Consumer<String> problem) {
     long since = wantFull && !tellVersion ? 0 : state.version();
     try (ClusterClient.Stream stream =
-        client.stream(manager, AgentMessages.WATCH + "?since=" + since, SILENCE)) {
+        client.stream(manager, WatchRequest.of(state, since).target(), SILENCE)) {
       HttpAnswer answer = stream.answer();
       if (answer.status() != 200) {
         refusal = ErrorText.of(answer.status(), answer.body());
         problem.accept(refusal);
         return RemovedNodeException.isSaidBy(answer.status(), refusal) ? End.REMOVED : End.OTHER;
       }
-      managers.prefer(manager);
-      read(stream);
+      read(stream, manager);
       LOG.info("manager {} stopped sending the cluster state", manager);
       problem.accept("it ended the stream");
     } catch (IOException e) {
@@ -214,7 +232,7 @@ public final class StateWatch implements AutoCloseable {
     return End.OTHER;
   }
 
-  private void read(ClusterClient.Stream stream) throws IOException {
+  private void read(ClusterClient.Stream stream, String manager) throws IOException {
     synchronized (this) {
       reading = stream;
     }
@@ -224,7 +242,11 @@ public final class StateWatch implements AutoCloseable {
     try {
       BufferedInputStream lines = new BufferedInputStream(stream.answer().body());
       for (WatchLine line = WatchLine.read(lines); line != null; line = WatchLine.read(lines)) {
-        apply(line);
+        apply(line, manager);
+        if (!connected) {
+          managers.prefer(manager);
+          histories.followed();
+        }
         connected = true;
         failedRounds.set(0);
         refusal = "";
@@ -237,22 +259,19 @@ public final class StateWatch implements AutoCloseable {
     }
   }
 
-  private void apply(WatchLine line) throws IOException {
+  private void apply(WatchLine line, String manager) throws IOException {
     if (tellVersion && !(line instanceof WatchLine.Full)) {
       tellVersion = false;
       throw new IOException("the manager has caught up with this node");
     }
     switch (line) {
       case WatchLine.Full full -> {
-        if (wantFull && !tellVersion && full.state().version() < state.version()) {
-          tellVersion = true;
-          throw new IOException("the manager has an older cluster state than this node");
-        }
-        publish(full.state());
+        tellVersion = wantFull && full.state().version() < state.version();
+        adopt(full.state(), manager);
       }
       case WatchLine.Delta delta -> {
         try {
-          publish(delta.delta().applyTo(state));
+          adopt(delta.delta().applyTo(state), manager);
         } catch (IllegalArgumentException e) {
           wantFull = true;
           throw new IOException(e.getMessage());
@@ -265,6 +284,11 @@ public final class StateWatch implements AutoCloseable {
         }
       }
     }
+  }
+
+  private void adopt(ClusterState next, String manager) throws IOException {
+    histories.admit(History.of(state), History.of(next), manager, managers.all().size() > 1);
+    publish(next);
   }
 
   private void publish(ClusterState next) {

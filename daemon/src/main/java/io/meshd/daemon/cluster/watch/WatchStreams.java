@@ -2,6 +2,7 @@ package io.meshd.daemon.cluster.watch;
 
 import io.meshd.daemon.cluster.command.RaftProposer;
 import io.meshd.daemon.cluster.control.NodeLiveness;
+import io.meshd.daemon.cluster.history.VersionSkips;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.state.ClusterState;
@@ -35,10 +36,13 @@ public final class WatchStreams {
   private final StateFeed feed;
   private final EncodedDeltaCache lines = new EncodedDeltaCache();
   private final NodeLiveness liveness;
+  private final VersionSkips skips;
   private final BooleanSupplier hasLeader;
 
   /** {@code hasLeader}: whether this manager has a leader, so that it learns every change. */
-  public WatchStreams(StateFeed feed, NodeLiveness liveness, BooleanSupplier hasLeader) {
+  public WatchStreams(
+      StateFeed feed, NodeLiveness liveness, VersionSkips skips, BooleanSupplier hasLeader) {
+    this.skips = skips;
     this.hasLeader = hasLeader;
     this.feed = feed;
     this.liveness = liveness;
@@ -46,18 +50,18 @@ public final class WatchStreams {
 
   /** Streams until the node disconnects or is removed, or this manager is cut off. */
   public void serve(Exchange exchange, String nodeId) {
-    long since = since(exchange);
-    if (!hasLeader.getAsBoolean()) {
+    WatchRequest request = WatchRequest.of(exchange);
+    if (!hasLeader.getAsBoolean() || !skips.makeRoom(nodeId, request.position())) {
       throw new ApiException(503, RaftProposer.NO_LEADER);
     }
-    ClusterState base = since == 0 ? null : feed.at(since);
+    ClusterState base = request.since() == 0 ? null : feed.at(request.since());
     WatchPosition position = new WatchPosition(nodeId, feed.current(), lines);
     if (!position.isMember()) {
       throw new ApiException(403, "Permission denied: node " + nodeId + " was removed from swarm");
     }
     liveness.returned(nodeId);
     try (OutputStream out = exchange.stream(200, "application/x-ndjson")) {
-      position.writeFirst(base, out);
+      position.writeFirst(base != null && request.isAt(base) ? base : null, out);
       long lastLeaderNanos = System.nanoTime();
       ChangePace pace = new ChangePace(lastLeaderNanos);
       while (position.isMember()
@@ -88,15 +92,5 @@ public final class WatchStreams {
   private static Duration untilBeat() {
     Duration left = AlignedSleep.untilTick(BEAT);
     return left.compareTo(BEAT.dividedBy(4)) < 0 ? left.plus(BEAT) : left;
-  }
-
-  /** The version that the calling node has; 0 if it wants the whole state. */
-  public static long since(Exchange exchange) {
-    String text = exchange.query("since");
-    try {
-      return text == null ? 0 : Long.parseLong(text);
-    } catch (NumberFormatException e) {
-      throw new ApiException(400, "invalid version: " + text);
-    }
   }
 }

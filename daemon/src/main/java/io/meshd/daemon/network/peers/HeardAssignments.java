@@ -30,6 +30,7 @@ final class HeardAssignments {
   private final LongAdder rejected = new LongAdder();
   private Map<String, Map<String, Presence>> announced = Map.of();
   private @Nullable Authority authority;
+  private boolean followsLeader;
 
   /** The last call's input; null after an assignment was added. */
   private @Nullable ClusterState input;
@@ -40,6 +41,15 @@ final class HeardAssignments {
   void resume(ClusterState state, List<Assignment> verified) {
     authority = authorityOf(state);
     verified.forEach(newer::add);
+  }
+
+  /**
+   * A node that follows a leader ignores the assignments of another history: they are a second
+   * cluster's, which gives out the same addresses.
+   */
+  void setFollowsLeader(boolean now) {
+    input = now == followsLeader ? input : null;
+    followsLeader = now;
   }
 
   ClusterState addTo(ClusterState state, PeerFacts facts) {
@@ -66,6 +76,9 @@ final class HeardAssignments {
     announced = facts.announced();
     if (input == null || input.version() != state.version() || !input.hasSameRecords(state)) {
       input = state;
+      if (followsLeader) {
+        newer.dropOtherHistories(state);
+      }
       result = newer.applyTo(state);
     }
     return result;

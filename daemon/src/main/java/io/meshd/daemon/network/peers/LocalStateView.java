@@ -97,6 +97,10 @@ final class LocalStateView {
         .allMatch(task -> task.nodeId().equals(self) || live.isConfirmed(task));
   }
 
+  void setFollowsLeader(boolean now) {
+    assignments.setFollowsLeader(now);
+  }
+
   long rejectedAssignments() {
     return assignments.rejected();
   }

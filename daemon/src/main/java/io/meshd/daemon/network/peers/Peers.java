@@ -320,6 +320,7 @@ public final class Peers implements StateListener, AutoCloseable {
       if (given != null && given.version() >= firstCurrent.get()) {
         own.setCaughtUp();
       }
+      own.setFollowsLeader(followsLeader);
       listener.accept(own.view(newest, given, overruled ? facts.overruledBy(newest) : facts));
     }
   }

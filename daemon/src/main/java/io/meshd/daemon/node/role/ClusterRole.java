@@ -5,6 +5,7 @@ import io.meshd.daemon.cluster.control.AgentMessages;
 import io.meshd.daemon.cluster.control.ErrorText;
 import io.meshd.daemon.cluster.control.LeaderForwarder;
 import io.meshd.daemon.cluster.control.Managers;
+import io.meshd.daemon.cluster.history.HistoryConflict;
 import io.meshd.daemon.observe.metrics.MetricsSnapshot;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.NodeIdentity;
@@ -114,6 +115,11 @@ public abstract sealed class ClusterRole implements AutoCloseable
 
   /** Describes what is wrong with the role; empty when nothing is. */
   public abstract String error();
+
+  /** A second history of the cluster that this node knows of, or null. */
+  public @Nullable HistoryConflict historyConflict() {
+    return null;
+  }
 
   /** Delivers reports of this node's tasks, as {@link TaskReports.Sink} describes it. */
   public abstract void report(List<Command.Report> reports)

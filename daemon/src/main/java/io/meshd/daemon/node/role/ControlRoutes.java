@@ -18,6 +18,8 @@ import io.meshd.daemon.cluster.control.Managers;
 import io.meshd.daemon.cluster.control.NodeLiveness;
 import io.meshd.daemon.cluster.control.TaskReportHandler;
 import io.meshd.daemon.cluster.control.WhileActive;
+import io.meshd.daemon.cluster.history.RivalSearch;
+import io.meshd.daemon.cluster.history.VersionSkips;
 import io.meshd.daemon.cluster.join.JoinHandler;
 import io.meshd.daemon.cluster.watch.StateFeed;
 import io.meshd.daemon.cluster.watch.WatchStreams;
@@ -44,23 +46,18 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Serves {@code /mesh/v1/agent} on a manager's :2377. */
 public final class ControlRoutes {
-  private static final Logger LOG = LoggerFactory.getLogger(ControlRoutes.class);
 
   /** The ALPN name of the protocol that {@link #serveBeats} speaks. */
   public static final String BEATS = HeartbeatConnection.PROTOCOL;
 
   private static final Duration CONTACT_LIMIT = Duration.ofSeconds(1);
   private static final Duration CONTACT_POLL = Duration.ofMillis(20);
-
-  /** Bounds the work for a node that names a version which no cluster has had. */
-  private static final int MOST_SKIPS = 50;
 
   private final StateFeed feed;
   private final NodeLiveness liveness;
@@ -73,6 +70,7 @@ public final class ControlRoutes {
   private final LeaderForwarder forwarder;
   private final Supplier<List<String>> members;
   private final Supplier<@Nullable Managers> managers;
+  private final Consumer<String> askedByManager;
 
   /**
    * @param feed subscribed to the state machine
@@ -81,6 +79,7 @@ public final class ControlRoutes {
    * @param members of the managers' log
    * @param managers null while this node does not lead
    * @param hasLeader whether this manager applies a leader's log, so that its state is the newest
+   * @param askedByManager told the ID of a node that asks for the history as a manager
    */
   public ControlRoutes(
       StateFeed feed,
@@ -92,14 +91,17 @@ public final class ControlRoutes {
       LeaderForwarder forwarder,
       Supplier<List<String>> members,
       Supplier<@Nullable Managers> managers,
-      BooleanSupplier hasLeader) {
+      BooleanSupplier hasLeader,
+      VersionSkips skips,
+      Consumer<String> askedByManager) {
+    this.askedByManager = askedByManager;
     this.feed = feed;
     this.proposer = proposer;
     this.liveness = liveness;
     this.reports = reports;
     this.signer = signer;
     this.hasLeader = hasLeader;
-    this.watches = new WatchStreams(feed, liveness, hasLeader);
+    this.watches = new WatchStreams(feed, liveness, skips, hasLeader);
     this.forwarder = forwarder;
     this.members = members;
     this.managers = managers;
@@ -120,6 +122,7 @@ public final class ControlRoutes {
     routes.add(Access.NODES, "POST", AgentMessages.LEAVE, call -> of(parts).leave(call));
     routes.add(Access.NODES, "POST", AgentMessages.PAUSE, call -> of(parts).pause(call));
     routes.add(Access.NODES, "GET", AgentMessages.LEADER, call -> of(parts).leader(call));
+    routes.add(Access.NODES, "GET", AgentMessages.HISTORY, call -> of(parts).history(call));
     routes.add(Access.MANAGERS, "GET", AgentMessages.MEMBERS, call -> of(parts).members(call));
   }
 
@@ -182,39 +185,18 @@ public final class ControlRoutes {
   }
 
   private void watch(Exchange exchange) {
-    String nodeId = member(exchange);
-    skipForgottenVersions(WatchStreams.since(exchange));
-    watches.serve(exchange, nodeId);
+    watches.serve(exchange, member(exchange));
   }
 
-  /**
-   * Raises the version of the state above the one that a node has, if the only manager has a lower
-   * one. That manager's disk was set back to an older copy, as when a virtual machine returns to a
-   * snapshot. If it used the same version numbers again, nodes would take its new states for
-   * outdated and start no tasks.
-   *
-   * @param known the node's version
-   */
-  private synchronized void skipForgottenVersions(long known) {
-    Proposer leading = proposer.find();
-    ClusterState state = leading == null ? ClusterState.empty() : leading.state();
-    List<String> all =
-        state.nodes().values().stream().filter(NodeRecord::manager).map(NodeRecord::id).toList();
-    if (leading != null && known > state.version() && all.size() == 1) {
-      LOG.warn(
-          "a node has cluster state version {}, but this manager has only version {}: this"
-              + " manager's disk was rolled back to an older copy, and changes made after that"
-              + " copy are lost",
-          known,
-          state.version());
-      // Nodes that followed earlier returns to the same copy are several gaps ahead of it.
-      for (int i = 0; i < MOST_SKIPS && leading.state().version() <= known; i++) {
-        Command skip = new Command.TakeOver(Instant.now().toString(), all.getFirst());
-        if (leading.propose(skip) instanceof Outcome.Refused) {
-          return;
-        }
-      }
+  private void history(Exchange exchange) {
+    String nodeId = member(exchange);
+    if (!hasLeader.getAsBoolean()) {
+      throw new ApiException(503, RaftProposer.NO_LEADER);
     }
+    if ("true".equals(exchange.query(RivalSearch.MANAGER))) {
+      askedByManager.accept(nodeId);
+    }
+    exchange.respond(200, RivalSearch.Answer.of(feed.current()));
   }
 
   private void report(Exchange exchange) {

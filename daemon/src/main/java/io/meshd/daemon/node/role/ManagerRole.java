@@ -22,6 +22,11 @@ import io.meshd.daemon.cluster.control.NodeLiveness;
 import io.meshd.daemon.cluster.control.RemoteReports;
 import io.meshd.daemon.cluster.control.SelfDescription;
 import io.meshd.daemon.cluster.control.TaskReportHandler;
+import io.meshd.daemon.cluster.history.HistoryConflict;
+import io.meshd.daemon.cluster.history.Rival;
+import io.meshd.daemon.cluster.history.RivalSearch;
+import io.meshd.daemon.cluster.history.TermKeeper;
+import io.meshd.daemon.cluster.history.VersionSkips;
 import io.meshd.daemon.cluster.orchestrate.Orchestrator;
 import io.meshd.daemon.cluster.watch.StateFeed;
 import io.meshd.daemon.host.disk.DiskProbe;
@@ -50,6 +55,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -96,6 +102,10 @@ public final class ManagerRole extends ClusterRole {
   private final ManagerLock lock;
   private final DiskProbe disk;
   private final FallbackWatch fallback;
+  private final TermKeeper terms;
+  private final VersionSkips skips;
+  private final RivalSearch rivals;
+  private final Abdication abdication;
   private volatile String halted = "";
   private volatile boolean closed;
 
@@ -131,6 +141,11 @@ public final class ManagerRole extends ClusterRole {
     log = managersLog.log();
     log.abstain(RoleProbe.FIRST_LIMIT);
     proposer = new RaftProposer(log, machine::state);
+    terms = new TermKeeper(this::proposer);
+    skips = new VersionSkips(proposer);
+    rivals =
+        new RivalSearch(identity.nodeId(), states::state, this::followsLeader, managers, client);
+    abdication = new Abdication(rivals, proposer, log::isLeader, context.onRole());
     liveness = new NodeLiveness(identity.nodeId(), this::proposer, NODE_GRACE);
     liveness.onUnfit(log::resign);
     keys = new KeyRotator(this::proposer, InstantSource.system());
@@ -155,7 +170,9 @@ public final class ManagerRole extends ClusterRole {
             forwarder,
             log::members,
             this::managersSeen,
-            () -> !closed && hasLeader() && states.live());
+            () -> !closed && hasLeader() && states.live(),
+            skips,
+            rivals::askedBy);
     AuthorityFollower authority = new AuthorityFollower(credentials, context.store()::saveRoots);
     renewal = new CertificateRenewal(credentials, this::sign, context.store()::saveCertificate);
     rotation = new AuthorityRotation(this::proposer);
@@ -171,7 +188,7 @@ public final class ManagerRole extends ClusterRole {
     machine.subscribe(states);
     states.subscribe(state -> managersLog.transport().recheck());
     states.subscribe(_ -> followLock());
-    probe = new RoleProbe(this, log, context.onRole());
+    probe = new RoleProbe(this, log, rivals, context.onRole());
     fallback = new FallbackWatch(states, client, this::needsFallback);
     log.onBroken(
         words -> {
@@ -287,7 +304,10 @@ public final class ManagerRole extends ClusterRole {
 
   @Override
   public X509Certificate askCertificate(String request) throws IOException, InterruptedException {
-    return remote.renew(request);
+    List<String> successors = abdication.successors();
+    return successors == null
+        ? remote.renew(request)
+        : new RemoteReports(new ManagerAddresses(successors, _ -> {}), client).renew(request);
   }
 
   @Override
@@ -329,6 +349,8 @@ public final class ManagerRole extends ClusterRole {
     roles.start();
     probe.start();
     fallback.start();
+    terms.start();
+    rivals.start(abdication::decide);
     rotation.start();
     new ControlLoop("state-relay", "catch up with the leader", this::goLive)
         .untilSuccess()
@@ -351,6 +373,7 @@ public final class ManagerRole extends ClusterRole {
   }
 
   private void lead() {
+    terms.lead();
     liveness.lead();
     orchestrator.start();
     rotation.lead();
@@ -384,7 +407,7 @@ public final class ManagerRole extends ClusterRole {
 
   @Override
   public @Nullable Proposer proposer() {
-    return log.isLeader() ? proposer : null;
+    return log.isLeader() && !abdication.refusesChanges() ? proposer : null;
   }
 
   /**
@@ -435,7 +458,13 @@ public final class ManagerRole extends ClusterRole {
 
   @Override
   public List<String> managers() {
-    return managers.list();
+    return Objects.requireNonNullElse(abdication.successors(), managers.list());
+  }
+
+  @Override
+  public @Nullable HistoryConflict historyConflict() {
+    Rival refused = probe.refusedRival();
+    return refused == null ? rivals.conflict() : refused.conflict(state());
   }
 
   @Override
@@ -473,9 +502,9 @@ public final class ManagerRole extends ClusterRole {
     return halted;
   }
 
-  /** Whether the other managers have removed this one from the log. */
+  /** Whether the other managers have removed this one from the log, or it gives the log up. */
   public boolean removed() {
-    return exit.removed();
+    return exit.removed() || abdication.successors() != null;
   }
 
   /** Whether this node is surely no manager any more, by the log's members or the state. */
@@ -486,6 +515,10 @@ public final class ManagerRole extends ClusterRole {
 
   public void catchUp() {
     if (proposer.confirm()) {
+      if (!states.live()) {
+        // The state on disk is ahead of the log if only the log was set back.
+        var _ = skips.makeRoom(identity().nodeId(), states.loaded());
+      }
       states.goLive();
       followLock();
     }
@@ -505,7 +538,9 @@ public final class ManagerRole extends ClusterRole {
 
   /** Returns when the other managers have removed this one from the log, or after two seconds. */
   public void awaitRemoved() throws InterruptedException {
-    exit.awaitRemoved();
+    if (!removed()) {
+      exit.awaitRemoved();
+    }
   }
 
   @Override
@@ -526,6 +561,8 @@ public final class ManagerRole extends ClusterRole {
   public void close() {
     closed = true;
     fallback.close();
+    rivals.close();
+    terms.close();
     probe.close();
     roles.close();
     orchestrator.stop();

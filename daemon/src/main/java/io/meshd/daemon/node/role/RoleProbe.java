@@ -2,6 +2,8 @@ package io.meshd.daemon.node.role;
 
 import io.meshd.daemon.cluster.control.ErrorText;
 import io.meshd.daemon.cluster.control.RemovedNodeException;
+import io.meshd.daemon.cluster.history.Rival;
+import io.meshd.daemon.cluster.history.RivalSearch;
 import io.meshd.daemon.raft.AtomixLog;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.NodeKeys;
@@ -19,7 +21,8 @@ import org.slf4j.LoggerFactory;
  * The node may have been demoted or removed while it was away; then the others keep it out of the
  * log, and no state says so. Until the first answer the node takes no part in elections: after
  * {@code swarm init --force-new-cluster}, former managers that return together would form the old
- * cluster again. A removed node gets no other role, and stays out of elections.
+ * cluster again. A removed node gets no other role, and stays out of elections. A manager whose
+ * users have gone on changing the old cluster stays in it ({@link Rival#lacksLaterChangeOf}).
  */
 final class RoleProbe implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RoleProbe.class);
@@ -39,6 +42,7 @@ final class RoleProbe implements AutoCloseable {
 
   private final ManagerRole manager;
   private final AtomixLog log;
+  private final RivalSearch rivals;
   private final Consumer<NodeRole> onRole;
   private final ControlLoop loop =
       new ControlLoop("role-probe", "ask the managers for this node's role", this::probe)
@@ -52,8 +56,10 @@ final class RoleProbe implements AutoCloseable {
 
   private volatile String refusal = "";
   private volatile boolean removed;
+  private volatile @Nullable Rival refusedRival;
 
-  RoleProbe(ManagerRole manager, AtomixLog log, Consumer<NodeRole> onRole) {
+  RoleProbe(ManagerRole manager, AtomixLog log, RivalSearch rivals, Consumer<NodeRole> onRole) {
+    this.rivals = rivals;
     this.manager = manager;
     this.log = log;
     this.onRole = onRole;
@@ -66,6 +72,11 @@ final class RoleProbe implements AutoCloseable {
   /** Why the other managers refuse this node, or empty. */
   String refusal() {
     return refusal;
+  }
+
+  /** The manager whose worker this node refuses to become while it has no leader, or null. */
+  @Nullable Rival refusedRival() {
+    return refusedRival;
   }
 
   /** Whether this node has no leader, and a manager says that it was removed. */
@@ -93,6 +104,7 @@ final class RoleProbe implements AutoCloseable {
     }
     lastLeader = System.nanoTime();
     refusal = "";
+    refusedRival = null;
     if (removed) {
       removed = false;
       log.abstain(Duration.ZERO);
@@ -107,7 +119,8 @@ final class RoleProbe implements AutoCloseable {
   private boolean ask(String request) throws InterruptedException {
     try {
       NodeRole role = NodeCredentials.roleOf(manager.askCertificate(request));
-      if (role == null) {
+      refusedRival = role == NodeRole.WORKER ? rivalToRefuse() : null;
+      if (role == null || refusedRival != null) {
         return false;
       }
       removed = false;
@@ -124,6 +137,13 @@ final class RoleProbe implements AutoCloseable {
       LOG.debug("cannot get this node's role from a manager: {}", refusal);
       return false;
     }
+  }
+
+  private @Nullable Rival rivalToRefuse() throws InterruptedException {
+    return rivals.askManagers().stream()
+        .filter(rival -> rival.lacksLaterChangeOf(manager.state()))
+        .findFirst()
+        .orElse(null);
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.meshd.daemon.node.role;
 
 import io.meshd.daemon.cluster.watch.StateCache;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.History;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.dataplane.sys.thread.Failures;
 import java.util.ArrayList;
@@ -19,6 +20,7 @@ final class StateRelay implements StateListener, AutoCloseable {
 
   private final StateCache cache;
   private final List<StateListener> listeners = new ArrayList<>();
+  private final History.Position loaded;
   private volatile ClusterState newest;
   private ClusterState heldBack = ClusterState.empty();
   private volatile boolean live;
@@ -28,6 +30,12 @@ final class StateRelay implements StateListener, AutoCloseable {
   StateRelay(StateCache cache) {
     this.cache = cache;
     this.newest = cache.load();
+    this.loaded = History.of(newest).end();
+  }
+
+  /** The position of the state that was on disk. */
+  History.Position loaded() {
+    return loaded;
   }
 
   @Override
@@ -40,9 +48,13 @@ final class StateRelay implements StateListener, AutoCloseable {
     }
   }
 
-  /** Passes on a state of {@link FallbackWatch}. The machine's states wait until they reach it. */
+  /**
+   * Passes on a state of {@link FallbackWatch}. The machine's states wait until they reach it,
+   * which they never would if it were of another history.
+   */
   synchronized void onStreamed(ClusterState state) {
-    if (state.version() > newest.version()) {
+    if (state.version() > newest.version()
+        && History.of(state).mayContain(History.of(newest).end())) {
       streamedVersion = state.version();
       publish(state);
     }
@@ -87,7 +99,7 @@ final class StateRelay implements StateListener, AutoCloseable {
   /** Only a current state is kept: the next daemon starts tasks by it without asking a leader. */
   private void keep(ClusterState state) {
     if (live && state.version() > 0) {
-      cache.keep(state.redacted());
+      cache.keep(state.cached());
     }
   }
 

@@ -9,6 +9,8 @@ import io.meshd.daemon.cluster.control.LeaderForwarder;
 import io.meshd.daemon.cluster.control.ManagerAddresses;
 import io.meshd.daemon.cluster.control.RemoteReports;
 import io.meshd.daemon.cluster.control.SelfDescription;
+import io.meshd.daemon.cluster.history.HistoryConflict;
+import io.meshd.daemon.cluster.history.RivalSearch;
 import io.meshd.daemon.cluster.watch.StateWatch;
 import io.meshd.daemon.host.disk.DiskProbe;
 import io.meshd.daemon.host.disk.LatestWrite;
@@ -36,6 +38,7 @@ public final class WorkerRole extends ClusterRole {
   private final RemoteReports remote;
   private final Heartbeat heartbeat;
   private final LeaderForwarder forwarder;
+  private final RivalSearch rivals;
 
   public WorkerRole(NodeContext context) {
     super(context);
@@ -49,7 +52,8 @@ public final class WorkerRole extends ClusterRole {
     remote = new RemoteReports(managers, client);
     DiskProbe disk = new DiskProbe(context.files().dataDir());
     watch.subscribe(_ -> disk.request());
-    heartbeat = new Heartbeat(remote, disk::problem);
+    heartbeat = new Heartbeat(remote, () -> impairment(disk));
+    rivals = new RivalSearch(identity().nodeId(), watch::state, watch::connected, managers, client);
     authority = new AuthorityFollower(credentials, context.store()::saveRoots);
     renewal = new CertificateRenewal(credentials, remote::renew, context.store()::saveCertificate);
     self =
@@ -60,6 +64,18 @@ public final class WorkerRole extends ClusterRole {
             watch::state,
             remote::describe);
     forwarder = new LeaderForwarder(managers::list, () -> null, client);
+  }
+
+  /** Why this node cannot start tasks, or empty. */
+  private String impairment(DiskProbe disk) {
+    HistoryConflict refused = watch.conflict();
+    return refused == null ? disk.problem() : refused.text();
+  }
+
+  @Override
+  public @Nullable HistoryConflict historyConflict() {
+    HistoryConflict refused = watch.conflict();
+    return refused == null ? rivals.conflict() : refused;
   }
 
   @Override
@@ -80,6 +96,7 @@ public final class WorkerRole extends ClusterRole {
     heartbeat.start();
     renewal.start();
     self.start();
+    rivals.start(() -> {});
   }
 
   @Override
@@ -137,7 +154,7 @@ public final class WorkerRole extends ClusterRole {
 
   @Override
   public List<String> managers() {
-    return managers.list();
+    return managers.all();
   }
 
   @Override
@@ -173,6 +190,7 @@ public final class WorkerRole extends ClusterRole {
 
   @Override
   public void close() {
+    rivals.close();
     self.close();
     renewal.close();
     heartbeat.close();

@@ -1,6 +1,7 @@
 package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.Checkups;
+import io.meshd.daemon.cluster.history.HistoryConflict;
 import io.meshd.daemon.host.firewall.HostFirewall;
 import io.meshd.daemon.network.floating.FloatingStatus;
 import io.meshd.daemon.network.ingress.BindError;
@@ -42,6 +43,7 @@ import org.jspecify.annotations.Nullable;
  * @param leaderless whether this node is an unlocked manager that knows no leader
  * @param alone whether no other node is examined now
  * @param locked whether this node is a locked manager, which cannot ask other nodes
+ * @param historyConflict a second history of the cluster that this node knows of, or null
  */
 public record CheckContext(
     String nodeId,
@@ -66,7 +68,8 @@ public record CheckContext(
     String hold,
     BooleanSupplier leaderless,
     boolean alone,
-    boolean locked) {
+    boolean locked,
+    @Nullable HistoryConflict historyConflict) {
 
   private static final int MOST_PEERS = 8;
   private static final int PEERS_IN_LARGE_CLUSTERS = 3;

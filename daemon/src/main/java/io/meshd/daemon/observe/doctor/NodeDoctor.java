@@ -19,6 +19,7 @@ public final class NodeDoctor {
           new Named("gossip", new GossipCheck()),
           new Named("control", new ControlCheck()),
           new Named("quorum", new QuorumCheck()),
+          new Named("history", new HistoryCheck()),
           new Named("bulk", new BulkCheck()),
           new Named("address", new AddressCheck()),
           new Named("certificate", new CertificateCheck()),

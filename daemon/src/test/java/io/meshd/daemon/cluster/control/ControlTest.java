@@ -18,6 +18,7 @@ import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.History;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.NodeRecord.NodeState;
 import java.io.BufferedInputStream;
@@ -182,6 +183,34 @@ final class ControlTest extends ManagerAndNodes {
       manager = TestManager.reopen(folder.resolve(time));
       await().atMost(LIMIT).until(() -> watch.state().version() > seen);
     }
+  }
+
+  @Test
+  void nodeGetsNoDeltaFromManagerThatHasReusedItsVersion() throws Exception {
+    NodeIdentity node = manager.join("w1");
+    ClusterState base = manager.state();
+    addNetwork(manager, "later");
+
+    String target = AgentMessages.WATCH + "?since=" + base.version() + "&check=0";
+    try (var lines = new BufferedInputStream(call(client(node), "GET", target).body())) {
+      assertInstanceOf(WatchLine.Full.class, WatchLine.read(lines));
+    }
+  }
+
+  @Test
+  void claimedVersionsCauseOneBoundedSkipAndNoneIfImplausible() throws Exception {
+    ClusterClient client = client(manager.join("w1"));
+
+    for (long implausible : List.of(Long.MAX_VALUE, Long.MIN_VALUE, 100 * History.GAP)) {
+      call(client, "GET", AgentMessages.WATCH + "?since=" + implausible).body().close();
+    }
+    assertTrue(manager.state().version() < History.GAP);
+
+    for (long claim : List.of(History.GAP, 5 * History.GAP, 9 * History.GAP)) {
+      call(client, "GET", AgentMessages.WATCH + "?since=" + claim).body().close();
+    }
+    assertEquals(2, manager.state().version() / History.GAP);
+    assertEquals(1, History.of(manager.state()).terms().size());
   }
 
   private static void copy(Path from, Path to) throws IOException {

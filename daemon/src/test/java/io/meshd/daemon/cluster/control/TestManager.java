@@ -4,6 +4,7 @@ import io.meshd.api.Nodes;
 import io.meshd.daemon.cluster.command.Ids;
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.command.RaftProposer;
+import io.meshd.daemon.cluster.history.VersionSkips;
 import io.meshd.daemon.cluster.join.ClusterBootstrap;
 import io.meshd.daemon.cluster.join.JoinClient;
 import io.meshd.daemon.cluster.watch.StateFeed;
@@ -147,7 +148,9 @@ public final class TestManager implements AutoCloseable {
             new LeaderForwarder(List::of, () -> null, ClusterClient.ofManagers(credentials)),
             List::of,
             () -> null,
-            () -> true);
+            () -> true,
+            new VersionSkips(proposer),
+            _ -> {});
     ControlRoutes.register(server.routes(), () -> Optional.of(routes));
     liveness.start();
     String address = identity.controlAddress();

@@ -201,6 +201,18 @@ class GossipedAssignmentsTest {
   }
 
   @Test
+  void nodeWithLeaderIgnoresAssignmentsOfForcedCluster() {
+    cluster.done(new Command.TakeOver(TestCluster.AT, "n1"));
+    Presence forced = run("web", "n1", "web2");
+    peers.hear("n1", NET, "web2", forced);
+    assertWebIs(Map.of("web1", place("web1").address(), "web2", forced.address()));
+
+    peers.setFollowsLeader(true);
+
+    assertWebIs(Map.of("web1", place("web1").address()));
+  }
+
+  @Test
   void followsUpdateToAnotherTargetPort() {
     cluster.done(cluster.update("web", web(81)));
     Presence next = update();

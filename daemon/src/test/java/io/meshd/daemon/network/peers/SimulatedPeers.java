@@ -55,4 +55,8 @@ public final class SimulatedPeers {
   public long rejected() {
     return own.rejectedAssignments();
   }
+
+  public void setFollowsLeader(boolean now) {
+    own.setFollowsLeader(now);
+  }
 }

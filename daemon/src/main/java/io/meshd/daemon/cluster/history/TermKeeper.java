@@ -1,0 +1,62 @@
+package io.meshd.daemon.cluster.history;
+
+import io.meshd.daemon.cluster.command.Proposer;
+import io.meshd.daemon.cluster.command.WhileLeading;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.CommandFormat;
+import io.meshd.daemon.state.Outcome;
+import io.meshd.dataplane.sys.thread.ControlLoop;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Begins a term whenever this manager is elected, or later, when all managers know terms. */
+public final class TermKeeper implements AutoCloseable {
+  private final WhileLeading proposer;
+  private final ControlLoop loop =
+      new ControlLoop("term", "record this manager's election", this::begin)
+          .when(this::isDue)
+          .quiet();
+  private final AtomicLong elections = new AtomicLong();
+  private volatile long recorded;
+
+  public TermKeeper(WhileLeading proposer) {
+    this.proposer = proposer;
+  }
+
+  public void start() {
+    loop.start();
+  }
+
+  public void lead() {
+    elections.incrementAndGet();
+    loop.wake();
+  }
+
+  private boolean isDue() {
+    if (recorded == elections.get()) {
+      return false;
+    }
+    ClusterState state = proposer.state();
+    return state.cluster() != null && CommandFormat.agreed(state) >= CommandFormat.TERMS;
+  }
+
+  private void begin() throws IOException {
+    long election = elections.get();
+    Proposer leading = proposer.find();
+    if (leading == null || !isDue()) {
+      return;
+    }
+    Command command = new Command.BeginTerm(Instant.now().toString(), null);
+    if (leading.propose(command) instanceof Outcome.Refused refused) {
+      throw new IOException(refused.message());
+    }
+    recorded = election;
+  }
+
+  @Override
+  public void close() {
+    loop.close();
+  }
+}
