@@ -19,13 +19,14 @@ import io.meshd.daemon.rest.network.HostNetworks;
 import io.meshd.daemon.tasks.process.LocalTasks;
 import io.meshd.daemon.tasks.runtime.TaskStatus;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the parts of an active node for doctor, trace, the metrics and the dashboard. */
@@ -37,20 +38,28 @@ record NodeInspection(
         forwarding.dataplane(),
         forwarding.names(),
         forwarding.ingress(),
-        this::missingServer,
+        servers()::missing,
         this::runningNetns,
         forwarding.floating().statuses(),
         forwarding.plumbing().bridges().firewall());
   }
 
-  /** Says why no process of the task accepts packets to that port, or null if one does. */
-  private @Nullable String missingServer(
-      String taskId, String protocol, int port, @Nullable InetAddress destination) {
+  /** Reads each task's socket tables once, however many ports it is asked about. */
+  private CheckContext.Servers servers() {
+    Map<String, Optional<ListeningSockets>> byTask = new ConcurrentHashMap<>();
+    return (taskId, protocol, port, destination) ->
+        byTask
+            .computeIfAbsent(taskId, this::sockets)
+            .map(sockets -> sockets.missing(protocol, port, destination))
+            .orElse(null);
+  }
+
+  private Optional<ListeningSockets> sockets(String taskId) {
     Path netns = tasks.all().netns(taskId);
     try {
-      return netns == null ? null : ListeningSockets.of(netns).missing(protocol, port, destination);
+      return netns == null ? Optional.empty() : Optional.of(ListeningSockets.of(netns));
     } catch (IOException e) {
-      return null; // the task has just ended
+      return Optional.empty(); // the task has just ended
     }
   }
 
@@ -118,7 +127,7 @@ record NodeInspection(
                     .thenApply(reach -> new CheckContext.Reached(reach.packets(), reach.streams())),
             clocks,
             config.dataDir(),
-            this::missingServer,
+            servers(),
             new TaskHost(
                 null,
                 Path.of("/run"),
