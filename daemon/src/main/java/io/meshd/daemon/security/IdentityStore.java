@@ -195,7 +195,7 @@ public final class IdentityStore {
    * @throws IOException in words when the files cannot be read
    */
   public synchronized @Nullable NodeIdentity load() throws IOException {
-    if (!Files.exists(folder.resolve("identity.json"))) {
+    if (Files.notExists(folder.resolve("identity.json"))) { // false after an I/O error
       return null;
     }
     String own = read("node.pem");

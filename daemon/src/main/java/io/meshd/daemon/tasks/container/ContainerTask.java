@@ -135,13 +135,26 @@ final class ContainerTask extends ManagedTask {
         startIfUntouched();
       }
       while (isActive()) {
-        follow();
+        followDespiteBugs();
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // closed, or stopped before it started
     } catch (RuntimeException e) {
       Failures.record("task " + task().name(), e);
       end(Phase.FAILED, "internal error, see the meshd log", null);
+    }
+  }
+
+  /** An internal error says nothing about a container that runs, so it does not end the task. */
+  private void followDespiteBugs() throws InterruptedException {
+    try {
+      follow();
+    } catch (RuntimeException e) {
+      if (stored().hasProcessExited()) {
+        throw e;
+      }
+      Failures.record("task " + task().name(), e);
+      var _ = pause(limits.poll().toMillis());
     }
   }
 
@@ -335,7 +348,7 @@ final class ContainerTask extends ManagedTask {
     StoredTask now = stored();
     DesiredContainer container = now.task().container();
     boolean waits = !now.stopRequested() && container != null && container.needsExitCode();
-    if (lostNanos == null && now.runs() && !now.isProcessAlive()) {
+    if (lostNanos == null && now.runs() && now.hasProcessExited()) {
       lostNanos = System.nanoTime();
       if (waits) {
         change(now.withoutProcess());

@@ -18,6 +18,6 @@ final class EnginePolls {
 
   /** Whether to ask the Engine after another interval without an event. */
   boolean due(StoredTask task) {
-    return ++checks % ENGINE_CHECK == 0 || !task.isProcessAlive();
+    return ++checks % ENGINE_CHECK == 0 || task.hasProcessExited();
   }
 }

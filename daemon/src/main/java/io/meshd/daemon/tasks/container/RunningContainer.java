@@ -64,7 +64,7 @@ public final class RunningContainer implements RunningTask {
     try (EngineAnswer answer = engine.ask("POST", path, null, Map.of(), limit)) {
       var _ = answer.json();
     } catch (IOException | ApiException _) {
-      if (process.alive()) {
+      if (!process.hasExited()) {
         RunningTask.super.signal();
       }
     }

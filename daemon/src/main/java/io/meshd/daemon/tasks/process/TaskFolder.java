@@ -68,9 +68,9 @@ public record TaskFolder(Path path) {
     }
   }
 
-  /** Whether a shim has started; no other one starts after that. */
+  /** Whether a shim has started, or may have; no other one starts after that. */
   boolean begun() {
-    return Files.exists(path.resolve("run"));
+    return !Files.notExists(path.resolve("run"));
   }
 
   public @Nullable StoredTask read() throws IOException {

@@ -53,6 +53,11 @@ public final class Drain {
     return new Drain(gone, stored.task().stopGraceNanos());
   }
 
+  /** Whether the limit has passed, which ends the drain whatever the sockets show. */
+  boolean isOverdue() {
+    return System.nanoTime() - startNanos >= limitNanos;
+  }
+
   public boolean over(TaskSockets sockets) {
     return over(System.nanoTime() - startNanos, sockets);
   }

@@ -6,6 +6,7 @@ import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -91,7 +92,7 @@ public abstract class ManagedTask {
         .name("task-drain")
         .start(
             () -> {
-              awaitSockets(pid, Drain.POLL_INTERVAL, drain::over);
+              awaitSockets(pid, Drain.POLL_INTERVAL, drain::over, drain::isOverdue);
               stop();
             });
   }
@@ -123,20 +124,39 @@ public abstract class ManagedTask {
 
   /** Checks the task's sockets until {@code over} holds; false if the task ends before. */
   protected final boolean awaitSockets(int pid, Duration pause, Predicate<TaskSockets> over) {
-    try {
-      while (!over.test(TaskSockets.of(pid))) {
-        synchronized (this) {
-          if (!isEnding()) {
-            wait(pause.toMillis());
-          }
-          if (isEnding()) {
-            return false;
-          }
+    return awaitSockets(pid, pause, over, () -> false);
+  }
+
+  /** {@code giveUp}: whether to stop waiting while the sockets cannot be read. */
+  private boolean awaitSockets(
+      int pid, Duration pause, Predicate<TaskSockets> over, BooleanSupplier giveUp) {
+    boolean logged = false;
+    do {
+      try {
+        if (over.test(TaskSockets.of(pid))) {
+          return true;
+        }
+      } catch (IOException e) {
+        if (stored.hasProcessExited() || giveUp.getAsBoolean()) {
+          return false; // others report an exit
+        }
+        if (!logged && !(e instanceof NoSuchFileException)) { // an exiting process has no tables
+          logged = true;
+          LOG.warn("task {}: cannot read its sockets, will retry: {}", task().id(), messageOf(e));
         }
       }
-      return true;
-    } catch (IOException _) {
-      return false; // its process is gone, which others report
+    } while (outlasts(pause));
+    return false;
+  }
+
+  /** Waits for a change, at most for that time; false if the task is ending. */
+  @SuppressWarnings("WaitNotInLoop") // the caller's loop checks again after every wake-up
+  private synchronized boolean outlasts(Duration pause) {
+    try {
+      if (!isEnding()) {
+        wait(pause.toMillis());
+      }
+      return !isEnding();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;

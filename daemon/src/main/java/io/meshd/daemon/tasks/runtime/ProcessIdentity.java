@@ -1,9 +1,13 @@
 package io.meshd.daemon.tasks.runtime;
 
 import io.meshd.daemon.host.linux.ToolRun;
+import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
+import java.io.FileInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -37,7 +41,7 @@ public record ProcessIdentity(int pid, String startTicks, String bootId) {
     }
   }
 
-  /** The process that has this pid now; null if there is none. */
+  /** The process that has this pid now; null if there is none, or it cannot be read. */
   static @Nullable ProcessIdentity of(int pid) {
     try {
       return new ProcessIdentity(pid, stat(pid)[19], BOOT_ID);
@@ -48,7 +52,11 @@ public record ProcessIdentity(int pid, String startTicks, String bootId) {
 
   /** Fields of /proc/PID/stat from the third one on. */
   private static String[] stat(int pid) throws IOException {
-    String stat = Files.readString(Path.of("/proc/" + pid + "/stat"));
+    String stat;
+    // Unlike Files.readString, this survives an interrupt, and a name that is not UTF-8.
+    try (InputStream file = new FileInputStream("/proc/" + pid + "/stat")) {
+      stat = new String(file.readAllBytes(), StandardCharsets.ISO_8859_1);
+    }
     // The command's name is in parentheses and may contain any character; field 3 follows it.
     return stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
   }
@@ -58,13 +66,42 @@ public record ProcessIdentity(int pid, String startTicks, String bootId) {
     return !bootId.equals(BOOT_ID);
   }
 
-  public boolean alive() {
-    try {
-      String[] fields = stat(pid);
-      return fields[19].equals(startTicks) && !precedesBoot() && !fields[0].equals("Z");
-    } catch (IOException e) {
+  /**
+   * Whether the process runs.
+   *
+   * @throws IOException if that cannot be told, for example without a free file descriptor. Then
+   *     neither end the task, nor act on its pid, which may be another process's
+   */
+  public boolean alive() throws IOException {
+    if (precedesBoot()) {
       return false;
     }
+    String[] fields;
+    try {
+      fields = stat(pid);
+    } catch (IOException e) {
+      if (isUnused(pid)) {
+        return false;
+      }
+      throw new IOException("cannot tell whether process " + pid + " runs: " + e.getMessage(), e);
+    }
+    // A process whose first thread has exited shows as a zombie while its others run.
+    boolean exited = fields[0].equals("Z") && Integer.parseInt(fields[17]) <= 1;
+    return fields[19].equals(startTicks) && !exited;
+  }
+
+  /** Whether the process is known to have exited; false if that cannot be told. */
+  public boolean hasExited() {
+    try {
+      return !alive();
+    } catch (IOException _) {
+      return false;
+    }
+  }
+
+  /** Whether no process has this pid. Needs no file descriptor. */
+  static boolean isUnused(int pid) {
+    return pid <= 0 || Libc.kill(pid, 0) == -Errno.ESRCH;
   }
 
   /**
@@ -80,7 +117,7 @@ public record ProcessIdentity(int pid, String startTicks, String bootId) {
     }
     ToolRun run =
         ToolRun.run(List.of("/bin/sh", "-c", "kill -s \"$1\" \"$2\"", "sh", bare, "" + pid), "");
-    if (run.exit() != 0 && alive()) {
+    if (run.exit() != 0 && !hasExited()) {
       LOG.warn("process {}: cannot send signal {}: {}", pid, name, run.err().strip());
     }
   }

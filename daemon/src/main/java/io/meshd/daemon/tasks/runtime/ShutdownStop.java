@@ -39,13 +39,13 @@ public final class ShutdownStop {
     for (Thread thread : threads) {
       thread.join();
     }
-    return tasks.stream().noneMatch(task -> task.process().alive());
+    return tasks.stream().allMatch(task -> task.process().hasExited());
   }
 
   /** Kills the tasks that still run, when there is no more time. */
   public void abort() {
     for (RunningTask task : tasks) {
-      if (task.process().alive()) {
+      if (!task.process().hasExited()) {
         LOG.warn("no time is left for task {}: killing it", task.task().name());
         attempt(task, task::markInterrupted);
         attempt(task, () -> task.process().signal("KILL"));
@@ -58,7 +58,7 @@ public final class ShutdownStop {
     if (drain && !task.task().onHostNetwork()) {
       attempt(task, () -> drain(task));
     }
-    if (task.process().alive()) {
+    if (!task.process().hasExited()) {
       attempt(task, task::markInterrupted);
       Thread.ofVirtual().start(() -> attempt(task, task::signal));
       attempt(task, () -> awaitExitOrKill(task));
@@ -89,7 +89,7 @@ public final class ShutdownStop {
 
   private static boolean awaitExit(RunningTask task, long nanos) throws InterruptedException {
     long start = System.nanoTime();
-    while (task.process().alive()) {
+    while (!task.process().hasExited()) {
       if (System.nanoTime() - start >= nanos) {
         return false;
       }

@@ -2,6 +2,7 @@ package io.meshd.daemon.tasks.runtime;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
+import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -159,12 +160,22 @@ public record StoredTask(
     return phase == TaskStatus.Phase.RUNNING || (phase == TaskStatus.Phase.STARTING && pid != null);
   }
 
-  /** Whether the process is still there, which had the task's pid when the task started. */
+  /**
+   * Whether the process is known to be still there, which had the task's pid when the task started.
+   * If that cannot be told, both this and {@link #hasProcessExited} are false.
+   */
   @JsonIgnore
   public boolean isProcessAlive() {
-    return process != null
-        ? process.alive()
-        : pid != null && ProcessHandle.of(pid).map(ProcessHandle::isAlive).orElse(false);
+    try {
+      return process != null ? process.alive() : !hasProcessExited();
+    } catch (IOException _) {
+      return false;
+    }
+  }
+
+  /** Whether the task is known to have no process. */
+  public boolean hasProcessExited() {
+    return process != null ? process.hasExited() : pid == null || ProcessIdentity.isUnused(pid);
   }
 
   /** Whether the task runs and may have clients. */

@@ -1,7 +1,9 @@
 package io.meshd.daemon.tasks.runtime;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -18,6 +20,24 @@ class ProcessIdentityTest {
       assertNotNull(identity);
       identity.signal(name);
       assertEquals(128 + 10, process.waitFor(), name);
+    }
+  }
+
+  /** The kernel cuts a name after 15 bytes, also within a character. */
+  @Test
+  void processWhoseNameIsNotUtf8IsAlive() throws Exception {
+    String script = "printf '\\303' >/proc/$$/comm; echo; read line";
+    Process process = new ProcessBuilder("sh", "-c", script).start();
+    try {
+      assertEquals('\n', process.getInputStream().read());
+      ProcessIdentity identity = ProcessIdentity.of((int) process.pid());
+      assertNotNull(identity);
+      assertTrue(identity.alive());
+
+      process.destroyForcibly().waitFor();
+      assertFalse(identity.alive());
+    } finally {
+      process.destroyForcibly();
     }
   }
 }
