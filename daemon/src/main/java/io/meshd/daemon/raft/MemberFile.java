@@ -30,9 +30,13 @@ final class MemberFile {
     return Files.exists(file) ? Files.readString(file, StandardCharsets.US_ASCII).strip() : null;
   }
 
-  /** Whether the folder holds a log or an unfinished {@link Rejoin}. */
+  /**
+   * Whether the folder holds a log or an unfinished {@link Rejoin}. A log that cannot be checked
+   * counts, because a join would delete it.
+   */
   static boolean holdsLog(Path folder) {
-    return (Files.exists(folder.resolve(CONFIGURATION)) && !Files.exists(folder.resolve(JOINING)))
+    return (!Files.notExists(folder.resolve(CONFIGURATION))
+            && !Files.exists(folder.resolve(JOINING)))
         || Rejoin.isBegun(folder);
   }
 
