@@ -136,7 +136,7 @@ public record TaskRecord(
           state, timestamp, message, err, pid, exitCode, null, containerId, imageId, null);
     }
 
-    Status withError(@Nullable String other) {
+    public Status withError(@Nullable String other) {
       return new Status(
           state,
           timestamp,

@@ -219,10 +219,11 @@ final class NodePicker {
         .toList();
   }
 
-  /** Nodes that are eligible again as soon as their next daemon runs. */
+  /** Nodes that keep their tasks although they are not ready, and are eligible once they are. */
   List<NodeRecord> returning(ServiceRecord service) {
     return nodes().stream()
-        .filter(node -> node.status() == NodeRecord.NodeState.DISCONNECTED)
+        .filter(node -> node.status() != NodeRecord.NodeState.READY)
+        .filter(node -> node.status() != NodeRecord.NodeState.DOWN)
         .filter(node -> node.spec().availability().equals("active"))
         .filter(node -> matchesOrFails(service, node))
         .toList();

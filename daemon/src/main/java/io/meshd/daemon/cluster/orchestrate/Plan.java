@@ -187,6 +187,13 @@ final class Plan {
     }
   }
 
+  /** Reports what waits for a task's stop. The next report of its node replaces that. */
+  void explainStop(TaskRecord task, String why) {
+    if (!why.equals(task.status().err())) {
+      report(task.id(), task.status().withError(why));
+    }
+  }
+
   private void reportPending(String taskId, String message, @Nullable String why) {
     report(taskId, new TaskRecord.Status(TaskState.PENDING, at(), message, why, null, null));
   }

@@ -37,6 +37,9 @@ final class ServiceTasks {
   /** Tasks of a service that try for an address; the others wait until these have one. */
   private static final int MAX_ADDRESS_RETRIES = 100;
 
+  /** End of the message of an update that waits for a node. */
+  private static final String NOT_READY = ", which is not ready and has the old task";
+
   private final ClusterState state;
   private final ServiceRecord service;
   private final NodePicker picker;
@@ -210,14 +213,9 @@ final class ServiceTasks {
           .filter(task -> task.status().state().terminal())
           .forEach(task -> plan.end(task, TaskState.REMOVE));
     }
-    for (NodeRecord node : picker.returning(service)) {
-      Slot slot = all.get(node.id());
-      if (slot != null) {
-        slot.away = true;
-      }
-    }
+    NodeRecord unready = markAway(all);
     // Only eligible nodes take part in an update: a paused node would get no new task. The update
-    // waits for nodes that restart their daemon.
+    // waits for those that are away.
     Set<String> eligible =
         picker.eligible(service).stream().map(NodeRecord::id).collect(Collectors.toSet());
     List<Slot> inUse =
@@ -234,10 +232,48 @@ final class ServiceTasks {
         .advance(inUse);
     // Tasks are left if their node is not eligible any more, or no update waits for it.
     pending.values().forEach(left -> left.forEach(task -> plan.end(task, TaskState.REMOVE)));
+    explainUpdate(unready);
+    return all.values();
+  }
+
+  /**
+   * Marks the slots that an update has to wait for: their node restarts its daemon, or is not ready
+   * for another reason and has an outdated task.
+   *
+   * @return the first node of the second kind, or null
+   */
+  private @Nullable NodeRecord markAway(Map<String, Slot> byNode) {
+    NodeRecord first = null;
+    for (NodeRecord node : picker.returning(service)) {
+      Slot slot = byNode.get(node.id());
+      if (slot != null && node.status() == NodeRecord.NodeState.DISCONNECTED) {
+        slot.away = true;
+      } else if (slot != null && hasOutdatedTask(slot)) {
+        slot.away = true;
+        first = first == null ? node : first;
+      }
+    }
+    return first;
+  }
+
+  private boolean hasOutdatedTask(Slot slot) {
+    TaskRecord newest = slot.newest();
+    return newest != null && !newest.status().state().terminal() && !updated.isCurrent(newest);
+  }
+
+  /** Sets the message of a global service's update, unless the plan changes its state. */
+  private void explainUpdate(@Nullable NodeRecord unready) {
+    Services.UpdateStatus status = service.updateStatus();
+    String shown = status == null ? null : status.message();
     if (progress != null) {
       plan.explain(service, progress);
+    } else if (unready != null && plan.updates().isEmpty()) {
+      plan.explain(
+          service,
+          RollingUpdate.IN_PROGRESS + ", waiting for node " + unready.hostname() + NOT_READY);
+    } else if (shown != null && shown.endsWith(NOT_READY) && plan.updates().isEmpty()) {
+      plan.explain(service, RollingUpdate.IN_PROGRESS);
     }
-    return all.values();
   }
 
   /** Takes the task that waits for this node, or else one that names no node. */

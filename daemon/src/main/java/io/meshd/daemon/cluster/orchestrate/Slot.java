@@ -29,7 +29,7 @@ final class Slot {
   /** Whether no task may be created now: a restart delay runs, or the policy allows no restart. */
   boolean restartBlocked;
 
-  /** Whether its node restarts its daemon, so that its task can be replaced only afterwards. */
+  /** Whether its node is neither ready nor down, so that its task can be replaced only later. */
   boolean away;
 
   /** Whether this plan already creates a task for the slot. */

@@ -204,7 +204,13 @@ final class SlotBuilder {
 
   private void stop(Slot slot, TaskRecord task) {
     Instant until = plan.time(task.updatedAt()).plus(stopTimeout(task));
-    if (until.isAfter(plan.now())) {
+    boolean overdue = !until.isAfter(plan.now());
+    if (task.equals(slot.newest()) && mayWriteToMounts(task)) {
+      awaitStop(slot, task, overdue);
+      if (!overdue) {
+        plan.wakeAt(until);
+      }
+    } else if (!overdue) {
       if (!leftByScaling(task)
           && !hasSuccessor(slot, task)
           && !isStranded(task)
@@ -213,6 +219,35 @@ final class SlotBuilder {
       }
       plan.wakeAt(until);
     }
+  }
+
+  /**
+   * Lets the task's successor wait without a time limit, because two writers can corrupt a volume.
+   * The task's error says so once its stop is not an ordinary one.
+   */
+  private void awaitStop(Slot slot, TaskRecord task, boolean overdue) {
+    slot.stopping.add(task);
+    NodeRecord node = state.nodes().get(task.nodeId());
+    if (node != null && (overdue || node.impaired())) {
+      plan.explainStop(
+          task,
+          "node "
+              + node.hostname()
+              + " has not stopped this task, which can write to its mounts: a replacement starts"
+              + " only when it has stopped or the node is down");
+    }
+  }
+
+  private static boolean mayWriteToMounts(TaskRecord task) {
+    List<Containers.Mount> mounts = task.spec().containerSpec().mounts();
+    return task.status().state().compareTo(TaskState.STARTING) >= 0
+        && mounts != null
+        && mounts.stream()
+            .anyMatch(
+                mount ->
+                    !Boolean.TRUE.equals(mount.readOnly())
+                        && !"tmpfs".equalsIgnoreCase(mount.type())
+                        && !"image".equalsIgnoreCase(mount.type()));
   }
 
   /** Whether the slot has got another task since this one was told to end. */

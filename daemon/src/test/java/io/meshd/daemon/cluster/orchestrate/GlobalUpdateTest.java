@@ -256,4 +256,27 @@ class GlobalUpdateTest {
     sim.run(HOUR);
     assertEquals(List.of("n2"), awaitedNodes());
   }
+
+  @Test
+  void updateIsNotCompletedWhileLockedManagerRunsOldTask() {
+    cluster.done(createService("s", agent(0)));
+    sim.settle();
+    cluster.done(
+        new Command.SetNodeStatus(sim.at(), "n1", NodeRecord.NodeState.UNKNOWN, NodeRecord.LOCKED));
+
+    cluster.done(cluster.update("agent", agent(1)));
+    sim.run(HOUR);
+    assertEquals("updating", updateState());
+    assertEquals(
+        "update in progress, waiting for node host1, which is not ready and has the old task",
+        updateMessage());
+    assertEquals(1, outdated());
+
+    cluster.status(1, NodeRecord.NodeState.READY);
+    sim.settle();
+    assertEquals("update in progress", updateMessage());
+    sim.run(HOUR);
+    assertEquals("completed", updateState());
+    assertEquals(0, outdated());
+  }
 }
