@@ -52,6 +52,9 @@ public record NodeRecord(
   /** End of the status message of {@link #impaired} nodes. Stored in the log. */
   public static final String IMPAIRED = ": it keeps its tasks and gets no new ones";
 
+  /** In the status message of a node whose machine has lost its address, which follows. */
+  public static final String ADDRESS_GONE = "no interface has the node's address ";
+
   /** Status message of a manager with autolock that only gossips. */
   public static final String LOCKED =
       "the manager is locked, or cannot reach the leader" + IMPAIRED;
@@ -112,6 +115,11 @@ public record NodeRecord(
    */
   public boolean impaired() {
     return status == NodeState.UNKNOWN && statusMessage != null && statusMessage.endsWith(IMPAIRED);
+  }
+
+  /** Whether the node's heartbeats say that its machine has lost the node's address. */
+  public boolean lacksAddress() {
+    return statusMessage != null && statusMessage.contains(ADDRESS_GONE);
   }
 
   /** Whether the node sends heartbeats, so that a request to it is worth a try. */

@@ -1,6 +1,7 @@
 package io.meshd.daemon.cluster.control;
 
 import io.meshd.daemon.cluster.control.NodeLiveness.GossipStatus;
+import io.meshd.daemon.cluster.control.NodeLiveness.Port;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
@@ -39,6 +40,10 @@ import org.jspecify.annotations.Nullable;
  * likely cut off itself, and waits {@value #ISOLATION_FACTOR} times as long. One that has lost
  * gossip with most calling nodes ({@link GossipLoss}) judges them by their calls. In both cases
  * another manager should lead ({@link #reasonToResign}).
+ *
+ * <p>A node that was dead in gossip counts as dead until others can reach it ({@link
+ * ReachEvidence}). If the leader has gossip with no node and only one calls, nobody can tell whose
+ * gossip port is blocked. That node is judged by its calls for as long as its control port answers.
  *
  * <p>A DISCONNECTED node, the leader too, is READY only a second after gossip found it again: other
  * nodes may get the new state before gossip's news and would take the node for dead.
@@ -87,6 +92,9 @@ final class LivenessRule {
   /** The status that a node should have. */
   record Verdict(String nodeId, NodeState status, @Nullable String message) {}
 
+  /** A port that the leader should try, to pass a response to {@link #answered}. */
+  record Probe(String nodeId, Port port) {}
+
   /**
    * An announced stop of a node's daemon.
    *
@@ -101,6 +109,12 @@ final class LivenessRule {
   /** What the leader knows about one node. */
   private static final class Signs {
     @Nullable Long lastCall;
+
+    /** The first call after the last break. */
+    long callingSince;
+
+    /** Null until this leader has checked the node. */
+    @Nullable ReachEvidence reach;
 
     /** The last time that it gossiped as a locked manager. */
     @Nullable Long lastLocked;
@@ -147,7 +161,10 @@ final class LivenessRule {
   synchronized void begin(long now) {
     since = now;
     countedSince = now;
-    signs.values().forEach(node -> node.gossipSince = now);
+    for (Signs node : signs.values()) {
+      node.gossipSince = now;
+      node.reach = null;
+    }
   }
 
   synchronized void joined(String nodeId, long now) {
@@ -159,7 +176,42 @@ final class LivenessRule {
   synchronized void heard(String nodeId, long now) {
     Signs node = of(nodeId);
     node.starting = false;
+    if (!calledWithin(node, grace, now)) {
+      node.callingSince = now;
+    }
     node.lastCall = now;
+  }
+
+  /** The probes whose responses may change a node's status, as of the last {@link #check}. */
+  synchronized List<Probe> probes(long now) {
+    boolean alone = hasNoGossip();
+    List<Probe> due = new ArrayList<>();
+    signs.forEach(
+        (id, node) -> {
+          ReachEvidence reach = node.reach;
+          if (reach != null && reach.needsPing()) {
+            due.add(new Probe(id, Port.GOSSIP));
+          }
+          if (reach != null
+              && alone
+              && node.gossip != GossipStatus.UNKNOWN
+              && hasCalledFor(node, grace, now)
+              && reach.needsControlProbe(now)) {
+            due.add(new Probe(id, Port.CONTROL));
+          }
+        });
+    return due;
+  }
+
+  synchronized void answered(Probe probe, long now) {
+    ReachEvidence reach = of(probe.nodeId).reach;
+    if (reach != null) {
+      reach.answered(probe.port, now);
+    }
+  }
+
+  private boolean hasNoGossip() {
+    return signs.values().stream().noneMatch(node -> node.gossip == GossipStatus.ALIVE);
   }
 
   /** Records a watch or heartbeat, which a daemon that has announced its stop never sends. */
@@ -199,18 +251,7 @@ final class LivenessRule {
             calling.put(id, node.lastCall);
           }
         });
-    boolean distrusted = gossipLoss.update(calling, gossip, now);
-    for (String id : state.nodes().keySet()) {
-      Signs node = of(id);
-      GossipStatus status = gossip.apply(id);
-      if (distrusted && status == GossipStatus.DEAD && calling.containsKey(id)) {
-        status = GossipStatus.SUSPECT;
-      }
-      if (status != node.gossip) {
-        node.gossip = status;
-        node.gossipSince = now;
-      }
-    }
+    followGossip(state, gossip, calling, now);
     long period = Math.min(SwarmSettings.of(state).heartbeatPeriod().toNanos(), LONGEST_PERIOD);
     long limit = Math.max(PERIODS * period, grace);
     boolean isolated = isIsolated(state, limit, now);
@@ -232,6 +273,75 @@ final class LivenessRule {
       }
     }
     return changes;
+  }
+
+  /** Sets the gossip status by which each node is judged. */
+  private void followGossip(
+      ClusterState state,
+      Function<String, GossipStatus> gossip,
+      Map<String, Long> calling,
+      long now) {
+    Map<String, GossipStatus> proven = new HashMap<>();
+    for (NodeRecord record : state.nodes().values()) {
+      proven.put(record.id(), reach(record).update(gossip.apply(record.id()), now));
+    }
+    Function<String, GossipStatus> statusOf = id -> proven.getOrDefault(id, GossipStatus.UNKNOWN);
+    boolean distrusted = gossipLoss.update(calling, statusOf, now);
+    boolean noWitness = calling.size() == 1 && hasNoGossip();
+    for (NodeRecord record : state.nodes().values()) {
+      Signs node = of(record.id());
+      GossipStatus status = statusOf.apply(record.id());
+      if (status == GossipStatus.DEAD
+          && calling.containsKey(record.id())
+          && !lacksAddress(node)
+          && (distrusted || (noWitness && reach(record).controlAnswers(now)))) {
+        status = GossipStatus.SUSPECT;
+      }
+      if (status != node.gossip) {
+        node.gossip = status;
+        node.gossipSince = now;
+      }
+    }
+  }
+
+  private ReachEvidence reach(NodeRecord record) {
+    Signs node = of(record.id());
+    if (node.reach == null) {
+      node.reach = new ReachEvidence(grace, isDownWithoutGossip(record));
+    }
+    return node.reach;
+  }
+
+  private static boolean isDownWithoutGossip(NodeRecord record) {
+    String message = record.statusMessage();
+    return message != null && message.startsWith(NO_GOSSIP);
+  }
+
+  private static boolean lacksAddress(Signs node) {
+    return node.impairment != null && node.impairment.reason.startsWith(NodeRecord.ADDRESS_GONE);
+  }
+
+  /** The status message of a node that is down although it calls. */
+  private static String withoutGossip(Signs node) {
+    Impairment impairment = node.impairment;
+    return impairment != null && lacksAddress(node)
+        ? NO_GOSSIP + "; " + impairment.reason
+        : NO_GOSSIP;
+  }
+
+  /**
+   * Whether a manager has said for the grace period that it cannot store or apply the Raft log. It
+   * still answers the leader's empty appends then. A lost address says nothing about the log: it
+   * may be only that of the data path.
+   */
+  synchronized boolean cannotVote(String nodeId) {
+    Signs node = of(nodeId);
+    return node.impairment != null && hasLasted(node.impairment) && !lacksAddress(node);
+  }
+
+  /** During an election every manager is impaired for a moment. */
+  private boolean hasLasted(Impairment impairment) {
+    return impairment.last - later(since, impairment.first) >= grace;
   }
 
   /**
@@ -315,9 +425,7 @@ final class LivenessRule {
     }
     if (calling && !dead) {
       Impairment impairment = node.impairment;
-      // During an election every manager is impaired for a moment.
-      if (impairment != null
-          && (record.impaired() || impairment.last - later(since, impairment.first) >= grace)) {
+      if (impairment != null && (record.impaired() || hasLasted(impairment))) {
         return new Verdict(id, NodeState.UNKNOWN, impairment.reason + NodeRecord.IMPAIRED);
       }
       boolean early =
@@ -326,10 +434,14 @@ final class LivenessRule {
     }
     long silence = now - later(since, node.lastCall);
     if (record.status() == NodeState.DOWN) {
-      // The reason changes at most once: each change restarts the time until the node is lost.
+      if (hasCalledFor(node, limit, now)) {
+        return new Verdict(id, NodeState.DOWN, withoutGossip(node));
+      }
+      // Without calls the reason changes at most once: each change restarts the time until the node
+      // is lost.
       boolean outdated =
           (NO_CONTROL.equals(record.statusMessage()) && !alive && now - node.gossipSince > limit)
-              || (NO_GOSSIP.equals(record.statusMessage()) && silence > limit);
+              || (isDownWithoutGossip(record) && silence > limit);
       return outdated ? new Verdict(id, NodeState.DOWN, FAILURE) : unchanged;
     }
     if (alive && mayBeLocked(record, state)) {
@@ -346,7 +458,8 @@ final class LivenessRule {
             : limit;
     long failing = now - failingSince(node, now);
     if (failing > (isolated ? Math.max(allowed, ISOLATION_FACTOR * limit) : allowed)) {
-      String why = calling ? NO_GOSSIP : alive && !hasStopped(node) ? NO_CONTROL : FAILURE;
+      String why =
+          calling ? withoutGossip(node) : alive && !hasStopped(node) ? NO_CONTROL : FAILURE;
       return new Verdict(id, NodeState.DOWN, why);
     }
     holding |= failing > allowed;
@@ -377,6 +490,10 @@ final class LivenessRule {
 
   private static boolean calledWithin(Signs node, long time, long now) {
     return node.lastCall != null && now - node.lastCall <= time;
+  }
+
+  private boolean hasCalledFor(Signs node, long time, long now) {
+    return calledWithin(node, grace, now) && now - node.callingSince > time;
   }
 
   /** Whether gossip has had the time to tell every other node that this one is alive. */

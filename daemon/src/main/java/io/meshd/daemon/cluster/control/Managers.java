@@ -5,7 +5,7 @@ import java.util.Map;
 /**
  * The members of the managers' log that have a vote, as the leader sees them.
  *
- * @param reachable node ID of each member to whether it answers
+ * @param reachable node ID of each member to whether it answers, and can store the log
  */
 public record Managers(Map<String, Boolean> reachable) {
 

@@ -1,5 +1,6 @@
 package io.meshd.daemon.cluster.control;
 
+import io.meshd.api.Paths;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.security.TlsContexts;
 import java.io.IOException;
@@ -49,5 +50,17 @@ public final class NodeClient {
       throw new ApiException(answer.statusCode(), ErrorText.of(answer));
     }
     return answer.body();
+  }
+
+  /** Whether that very node responds at the address, even if with a refusal. */
+  public boolean responds(String nodeId, String address, Duration limit)
+      throws InterruptedException {
+    try (InputStream _ = open(nodeId, address, Paths.MESH + "/local/time", limit)) {
+      return true;
+    } catch (ApiException _) {
+      return true;
+    } catch (IOException _) {
+      return false;
+    }
   }
 }

@@ -37,6 +37,19 @@ public final class NodeLiveness implements AutoCloseable {
     DEAD
   }
 
+  /** The ports at which the leader probes a node. */
+  public enum Port {
+    GOSSIP,
+    CONTROL
+  }
+
+  /** Tries to reach a node at its address. */
+  @FunctionalInterface
+  public interface Prober {
+    /** Blocks for a few seconds at most. */
+    boolean answers(NodeRecord node, Port port) throws InterruptedException;
+  }
+
   /**
    * The heartbeats that a follower passes on to the leader.
    *
@@ -60,6 +73,8 @@ public final class NodeLiveness implements AutoCloseable {
   private final Map<String, String> impairmentsToRelay = new ConcurrentHashMap<>();
 
   private volatile Function<String, GossipStatus> gossip = id -> GossipStatus.UNKNOWN;
+  private volatile Prober prober = (_, _) -> false;
+  private final Set<LivenessRule.Probe> probing = ConcurrentHashMap.newKeySet();
   private volatile Consumer<String> resign = _ -> {};
   private final ControlLoop loop =
       new ControlLoop("node-liveness", "check the nodes' status", this::tick).onPlatformThread();
@@ -88,6 +103,16 @@ public final class NodeLiveness implements AutoCloseable {
    */
   public void useGossip(Function<String, GossipStatus> status) {
     gossip = status;
+  }
+
+  /** Sets how the leader finds out whether it can reach a node that gossip has lost. */
+  public void useProber(Prober chosen) {
+    prober = chosen;
+  }
+
+  /** Whether a manager's heartbeats say that it cannot take part in Raft; only the leader knows. */
+  public boolean cannotVote(String nodeId) {
+    return rule.cannotVote(nodeId);
   }
 
   /** Sets what ends this manager's leadership; it gets the reason. */
@@ -212,7 +237,26 @@ public final class NodeLiveness implements AutoCloseable {
           verdict.message() == null ? "" : verdict.message() + "; ",
           outcome);
     }
+    for (LivenessRule.Probe probe : rule.probes(now)) {
+      NodeRecord node = state.nodes().get(probe.nodeId());
+      if (node != null && probing.add(probe)) {
+        Thread.ofVirtual().name("node-probe").start(() -> probe(node, probe));
+      }
+    }
     calm = rule.isCalm(state, now);
+  }
+
+  private void probe(NodeRecord node, LivenessRule.Probe probe) {
+    try {
+      if (prober.answers(node, probe.port())) {
+        rule.answered(probe, System.nanoTime());
+        loop.wake();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } finally {
+      probing.remove(probe);
+    }
   }
 
   @Override

@@ -3,10 +3,12 @@ package io.meshd.daemon.cluster.control;
 import static io.meshd.daemon.state.TestCluster.AT;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Nodes;
 import io.meshd.daemon.cluster.control.NodeLiveness.GossipStatus;
+import io.meshd.daemon.cluster.control.NodeLiveness.Port;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.SwarmSettings;
@@ -29,6 +31,10 @@ final class LivenessRuleTest {
   private final TestCluster cluster = TestCluster.of(4);
   private final Map<String, GossipStatus> gossip = new HashMap<>();
   private final Set<String> calling = new HashSet<>();
+
+  /** Nodes that the leader's probes do not reach. */
+  private final Set<String> unreachable = new HashSet<>();
+
   private LivenessRule rule = new LivenessRule("n1", Duration.ofSeconds(3));
   private long now = -50 * SECOND; // System.nanoTime may be negative
 
@@ -50,16 +56,26 @@ final class LivenessRuleTest {
     for (int second = 1; second <= seconds; second++) {
       now += SECOND;
       calling.forEach(id -> rule.returned(id, now));
-      for (var verdict :
-          rule.check(cluster.state(), id -> gossip.getOrDefault(id, GossipStatus.UNKNOWN), now)) {
-        cluster.done(
-            new Command.SetNodeStatus(AT, verdict.nodeId(), verdict.status(), verdict.message()));
-        NodeRecord node = node(verdict.nodeId());
-        changes.add(
-            "%03d %s %s".formatted(second, node.id(), node.silent() ? "silent" : node.status()));
+      check(second, changes);
+      for (LivenessRule.Probe probe : rule.probes(now)) {
+        if (!unreachable.contains(probe.nodeId())) {
+          rule.answered(probe, now);
+          check(second, changes);
+        }
       }
     }
     return changes.stream().sorted().map(change -> change.replaceFirst("^0+", "")).toList();
+  }
+
+  private void check(int second, List<String> changes) {
+    for (var verdict :
+        rule.check(cluster.state(), id -> gossip.getOrDefault(id, GossipStatus.UNKNOWN), now)) {
+      cluster.done(
+          new Command.SetNodeStatus(AT, verdict.nodeId(), verdict.status(), verdict.message()));
+      NodeRecord node = node(verdict.nodeId());
+      changes.add(
+          "%03d %s %s".formatted(second, node.id(), node.silent() ? "silent" : node.status()));
+    }
   }
 
   private NodeRecord node(String id) {
@@ -292,5 +308,91 @@ final class LivenessRuleTest {
 
     gossip.put("n2", GossipStatus.ALIVE);
     assertEquals(List.of(), pass(10));
+  }
+
+  /** What gossip shows of n2 if it can only connect to others, for 30 s. */
+  private List<String> refutesAndDiesAgain() {
+    List<String> changes = new ArrayList<>();
+    gossip.put("n2", GossipStatus.ALIVE);
+    changes.addAll(pass(9));
+    gossip.put("n2", GossipStatus.SUSPECT);
+    changes.addAll(pass(8));
+    gossip.put("n2", GossipStatus.DEAD);
+    changes.addAll(pass(13));
+    return changes;
+  }
+
+  private void n2IsDownAndUnreachable() {
+    unreachable.add("n2");
+    set("n2", GossipStatus.DEAD, true);
+    assertEquals(List.of("1 n2 silent", "17 n2 DOWN"), pass(20));
+  }
+
+  @Test
+  void nodeThatRefutesItsDeathReturnsOnlyWhenItIsReached() {
+    n2IsDownAndUnreachable();
+    assertEquals(List.of(), refutesAndDiesAgain());
+
+    rule = new LivenessRule("n1", Duration.ofSeconds(3));
+    rule.begin(now);
+    gossip.remove("n2");
+    assertEquals(List.of(), pass(20), "a new leader whose gossip does not know the node");
+    assertEquals(List.of(), refutesAndDiesAgain());
+
+    unreachable.clear();
+    gossip.put("n2", GossipStatus.ALIVE);
+    assertEquals(List.of("1 n2 READY"), pass(60));
+  }
+
+  @Test
+  void refutationsDoNotPostponeDown() {
+    heartbeat(15 * SECOND);
+    unreachable.add("n2");
+    set("n2", GossipStatus.DEAD, true);
+    assertEquals(List.of("1 n2 silent"), pass(10));
+    assertEquals(List.of(), refutesAndDiesAgain());
+    assertEquals(List.of("7 n2 DOWN"), refutesAndDiesAgain());
+  }
+
+  @Test
+  void nodeThatOnlyTheLeaderCannotReachReturnsWhenNobodySuspectsIt() {
+    n2IsDownAndUnreachable();
+    gossip.put("n2", GossipStatus.ALIVE);
+    assertEquals(List.of("17 n2 READY"), pass(60));
+  }
+
+  @Test
+  void nodesWithoutTheirAddressesAreDownWithTheReasonEvenIfTheyAreTheMajority() {
+    for (String id : List.of("n2", "n3")) {
+      unreachable.add(id);
+      rule.setImpairment(id, NodeRecord.ADDRESS_GONE + "10.0.0.9", now);
+      set(id, GossipStatus.DEAD, true);
+    }
+    assertEquals(List.of("1 n2 silent", "1 n3 silent", "17 n2 DOWN", "17 n3 DOWN"), pass(60));
+    assertTrue(node("n2").lacksAddress());
+  }
+
+  @Test
+  void onlyOtherNodeIsJudgedByItsCallsWhileItsControlPortAnswers() {
+    List.of("n3", "n4").forEach(id -> cluster.done(new Command.RemoveNode(AT, id, true)));
+    calling.retainAll(Set.of("n2"));
+    gossip.put("n2", GossipStatus.SUSPECT);
+    assertEquals(List.of(), pass(4));
+    gossip.put("n2", GossipStatus.DEAD);
+    assertEquals(List.of(), pass(200));
+
+    unreachable.add("n2");
+    assertEquals(List.of("10 n2 silent", "26 n2 DOWN"), pass(60));
+    assertEquals(List.of(new LivenessRule.Probe("n2", Port.CONTROL)), rule.probes(now));
+  }
+
+  @Test
+  void onlyLastingImpairmentTakesManagersVote() {
+    rule.setImpairment("n2", "disk full", now);
+    assertFalse(rule.cannotVote("n2"));
+    rule.setImpairment("n2", "disk full", now + 3 * SECOND);
+    assertTrue(rule.cannotVote("n2"));
+    rule.setImpairment("n2", "", now + 4 * SECOND);
+    assertFalse(rule.cannotVote("n2"));
   }
 }
