@@ -28,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  * unlock replaces the role here, while forwarding and tasks keep running.
  */
 final class CurrentRole implements AutoCloseable {
+  private static final Duration PROBE_LIMIT = Duration.ofSeconds(2);
+
   private final Peers peers;
   private final ClusterClient nodes;
   private final NodeClient reader;
@@ -80,7 +82,7 @@ final class CurrentRole implements AutoCloseable {
     StateGate opened = new StateGate(peers, to::upToDate, tellPeers.andThen(onCurrent));
     gate = opened;
     if (to instanceof ManagerRole manager) {
-      manager.setLivenessSource(this::livenessOf);
+      manager.setLivenessSource(this::livenessOf, this::answers);
       manager.setKeyHolderSource(this::keyHoldingOf);
     }
     to.subscribe(opened);
@@ -153,6 +155,13 @@ final class CurrentRole implements AutoCloseable {
       case ALIVE -> NodeLiveness.GossipStatus.ALIVE;
       case SUSPECTED -> NodeLiveness.GossipStatus.SUSPECT;
       case GONE -> NodeLiveness.GossipStatus.DEAD;
+    };
+  }
+
+  private boolean answers(NodeRecord node, NodeLiveness.Port port) throws InterruptedException {
+    return switch (port) {
+      case GOSSIP -> peers.answersPing(node.id(), PROBE_LIMIT);
+      case CONTROL -> reader.responds(node.id(), node.controlAddress(), PROBE_LIMIT);
     };
   }
 

@@ -406,6 +406,17 @@ public final class Peers implements StateListener, AutoCloseable {
     return gossip.reach(nodeId, timeout);
   }
 
+  /** Waits for {@link #reach}. One protocol is enough, as for gossip's own probes. */
+  public boolean answersPing(String nodeId, Duration timeout) throws InterruptedException {
+    try {
+      Reachability ways =
+          reach(nodeId, timeout).get(timeout.multipliedBy(2).toMillis(), TimeUnit.MILLISECONDS);
+      return ways.packets() || ways.streams();
+    } catch (java.util.concurrent.ExecutionException | TimeoutException _) {
+      return false; // gossip is closed
+    }
+  }
+
   /**
    * The newest state as the managers agreed on it; null before there is one. After a restart it may
    * be only this node's part.

@@ -19,6 +19,7 @@ import io.meshd.daemon.cluster.control.LeaderForwarder;
 import io.meshd.daemon.cluster.control.ManagerAddresses;
 import io.meshd.daemon.cluster.control.Managers;
 import io.meshd.daemon.cluster.control.NodeLiveness;
+import io.meshd.daemon.cluster.control.OwnAddress;
 import io.meshd.daemon.cluster.control.RemoteReports;
 import io.meshd.daemon.cluster.control.SelfDescription;
 import io.meshd.daemon.cluster.control.TaskReportHandler;
@@ -157,7 +158,10 @@ public final class ManagerRole extends ClusterRole {
     reportHandler = new TaskReportHandler(this::reportProposer);
     disk = new DiskProbe(context.files().dataDir());
     states.subscribe(_ -> disk.request());
-    heartbeat = new Heartbeat(remote, this::impairment, log::isLeader, liveness::takeRelayed);
+    OwnAddress address = new OwnAddress(identity);
+    heartbeat =
+        new Heartbeat(
+            remote, () -> address.problemOr(impairment()), log::isLeader, liveness::takeRelayed);
     forwarder = new LeaderForwarder(this::leaderFirst, this::leaderAddress, client);
     controlRoutes =
         new ControlRoutes(
@@ -239,9 +243,11 @@ public final class ManagerRole extends ClusterRole {
     keys.observe(rings);
   }
 
-  /** Sets where the leader learns what gossip says of each node. */
-  public void setLivenessSource(Function<String, NodeLiveness.GossipStatus> status) {
+  /** Sets where the leader learns what gossip says of each node, and how it probes one. */
+  public void setLivenessSource(
+      Function<String, NodeLiveness.GossipStatus> status, NodeLiveness.Prober prober) {
     liveness.useGossip(status);
+    liveness.useProber(prober);
   }
 
   /**
@@ -453,6 +459,8 @@ public final class ManagerRole extends ClusterRole {
     Map<String, Boolean> nodes = new HashMap<>();
     voters.forEach(
         (member, answers) -> nodes.merge(RaftTransport.nodeOf(member), answers, (a, b) -> a || b));
+    nodes.replaceAll(
+        (id, answers) -> answers && (id.equals(identity().nodeId()) || !liveness.cannotVote(id)));
     return new Managers(nodes);
   }
 

@@ -7,6 +7,7 @@ import io.meshd.daemon.cluster.control.ClusterClient;
 import io.meshd.daemon.cluster.control.Heartbeat;
 import io.meshd.daemon.cluster.control.LeaderForwarder;
 import io.meshd.daemon.cluster.control.ManagerAddresses;
+import io.meshd.daemon.cluster.control.OwnAddress;
 import io.meshd.daemon.cluster.control.RemoteReports;
 import io.meshd.daemon.cluster.control.SelfDescription;
 import io.meshd.daemon.cluster.history.HistoryConflict;
@@ -52,7 +53,8 @@ public final class WorkerRole extends ClusterRole {
     remote = new RemoteReports(managers, client);
     DiskProbe disk = new DiskProbe(context.files().dataDir());
     watch.subscribe(_ -> disk.request());
-    heartbeat = new Heartbeat(remote, () -> impairment(disk));
+    OwnAddress address = new OwnAddress(identity());
+    heartbeat = new Heartbeat(remote, () -> address.problemOr(impairment(disk)));
     rivals = new RivalSearch(identity().nodeId(), watch::state, watch::connected, managers, client);
     authority = new AuthorityFollower(credentials, context.store()::saveRoots);
     renewal = new CertificateRenewal(credentials, remote::renew, context.store()::saveCertificate);
