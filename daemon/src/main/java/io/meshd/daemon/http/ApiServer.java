@@ -2,6 +2,7 @@ package io.meshd.daemon.http;
 
 import io.meshd.api.Paths;
 import io.meshd.daemon.host.epoll.HalfCloseIoHandler;
+import io.meshd.daemon.host.socket.SmallSegments;
 import io.meshd.dataplane.loop.EventLoopGuard;
 import io.meshd.dataplane.loop.IdleLoops;
 import io.netty.bootstrap.ServerBootstrap;
@@ -287,7 +288,7 @@ public final class ApiServer implements AutoCloseable {
     ConnectionLimiter limiter = new ConnectionLimiter(controlRefusals, limits, authorizer);
     Listener listener =
         open(
-            server -> bindTcp(server, address),
+            server -> bindTcp(server.option(SmallSegments.OPTION, SmallSegments.MSS), address),
             name,
             new ListenerOptions(engines, protocols, limiter, limiter::peer, _ -> null));
     tls = listener;

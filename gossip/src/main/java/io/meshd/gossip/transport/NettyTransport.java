@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * threads encode and decode streams, since they may wait for a slow peer.
  */
 public final class NettyTransport implements GossipTransport, AutoCloseable {
-  /** Largest datagram, with encryption and label; fits the usual MTU of Internet paths. */
-  public static final int MAX_DATAGRAM_BYTES = 1400;
+  /** Largest datagram, with encryption and label; fits IPv6's minimum MTU of 1280. */
+  public static final int MAX_DATAGRAM_BYTES = 1232;
 
   /**
    * How long to try to bind. A program that this process has just started keeps copies of all its

@@ -332,7 +332,7 @@ class RecordReplicatorTest {
             Duration.ofSeconds(2)));
     cluster.run(Duration.ofSeconds(5));
     assertEquals(0, cluster.member(0).records.depth());
-    assertTrue(cluster.members.stream().allMatch(m -> m.machine.largest() <= 1400));
+    assertTrue(cluster.members.stream().allMatch(m -> m.machine.largest() <= 1232));
     Bytes tooLarge = Bytes.of(new byte[70_000]);
     RecordReplicator records = cluster.member(0).records;
     assertThrows(IllegalArgumentException.class, () -> records.publish("net", "larger", tooLarge));

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * slow, paused as by SIGSTOP, or killed; after a kill it can run another member.
  */
 public final class SimMachine implements Timers, GossipTransport {
-  private static final int MAX_DATAGRAM_BYTES = 1400;
+  private static final int MAX_DATAGRAM_BYTES = 1232;
   private static final int CRC_AND_COMPOUND_BYTES = 5 + 2;
   private static final int IP_UDP_BYTES = 28;
 
