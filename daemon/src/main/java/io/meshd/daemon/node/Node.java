@@ -3,6 +3,7 @@ package io.meshd.daemon.node;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.meshd.daemon.cluster.control.SwarmControl;
 import io.meshd.daemon.cluster.control.WhileActive;
+import io.meshd.daemon.host.socket.SmallSegments;
 import io.meshd.daemon.host.systemd.Watchdog;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.ApiServer;
@@ -128,6 +129,14 @@ public final class Node implements AutoCloseable {
     activate(identity, factory, failed -> failed.leave(() -> {}));
   }
 
+  private void limitGossipSegments() {
+    try {
+      SmallSegments.setOnListener(config.gossipPort());
+    } catch (IOException e) {
+      LOG.warn("gossip may stall on paths that drop large packets: {}", e.getMessage());
+    }
+  }
+
   private void activate(
       NodeIdentity identity, CurrentRole.Factory factory, Consumer<NodeForwarding> undo)
       throws IOException, InterruptedException {
@@ -137,6 +146,8 @@ public final class Node implements AutoCloseable {
     forwarding = traffic;
     OpenParts opened = new OpenParts();
     try {
+      limitGossipSegments();
+
       // 2. The role, after :2377, which a manager's Raft log needs.
       NodeContext context = roleChanges.begin(identity);
       roles.listen(identity, context.credentials());
