@@ -15,13 +15,13 @@ sealed interface NameRecords {
   /** A PTR record (RFC 1035). */
   record Pointer(DomainName target) implements NameRecords {}
 
-  /** SRV records (RFC 2782). */
-  record Ports(List<Port> ports) implements NameRecords {}
+  /** SRV records (RFC 2782). The ports of a service share one list of targets. */
+  record Ports(int port, List<Target> targets) implements NameRecords {}
 
   /**
    * One target of an SRV name.
    *
-   * @param address of {@code target}, sent as an additional record
+   * @param address of {@code name}, sent as an additional record
    */
-  record Port(int port, DomainName target, int address) {}
+  record Target(DomainName name, int address) {}
 }

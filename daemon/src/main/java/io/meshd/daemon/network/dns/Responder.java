@@ -5,7 +5,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.dns.DnsRecord;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
-import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
@@ -150,10 +149,10 @@ final class Responder {
           target.write(out);
         }
       }
-      case NameRecords.Ports(List<NameRecords.Port> ports) -> {
+      case NameRecords.Ports(int port, List<NameRecords.Target> targets) -> {
         if (any || query.type() == DnsRecordType.SRV.intValue()) {
-          wanted = ports.size();
-          written = ports(ports, room, out);
+          wanted = targets.size();
+          written = ports(port, targets, room, out);
         }
       }
     }
@@ -206,22 +205,21 @@ final class Responder {
   }
 
   /** SRV records, with their targets' addresses as additional records (RFC 2782). */
-  private static int ports(List<NameRecords.Port> ports, int room, ByteBuf out) {
-    NameRecords.Port[] all = ports.toArray(NameRecords.Port[]::new);
+  private static int ports(int port, List<NameRecords.Target> all, int room, ByteBuf out) {
     int written = 0;
-    int[] targets = new int[all.length];
-    for (NameRecords.Port port : all) {
-      int length = 6 + port.target().length();
+    int[] targets = new int[all.size()];
+    for (NameRecords.Target target : all) {
+      int length = 6 + target.name().length();
       if (out.writerIndex() + 12 + length + ADDRESS_RECORD > room) {
         break;
       }
       record(DnsRecordType.SRV, length, out);
-      out.writeShort(0).writeShort(0).writeShort(port.port()); // priority, weight, port
+      out.writeShort(0).writeShort(0).writeShort(port); // priority, weight, port
       targets[written++] = out.writerIndex();
-      port.target().write(out);
+      target.name().write(out);
     }
     int callback = 0;
-    for (NameRecords.Port port : Arrays.copyOf(all, written)) {
+    for (NameRecords.Target target : all.subList(0, written)) {
       // A compression pointer reaches only the first 16 KiB.
       if (targets[callback] > 0x3fff || out.writerIndex() + ADDRESS_RECORD > room) {
         break;
@@ -231,7 +229,7 @@ final class Responder {
           .writeShort(DnsRecord.CLASS_IN)
           .writeInt(TTL)
           .writeShort(4)
-          .writeInt(port.address());
+          .writeInt(target.address());
     }
     out.setShort(10, callback);
     return written;

@@ -124,10 +124,17 @@ final class ServiceNames {
     List<Integer> answer = vip == null ? addresses : List.of(vip);
     boolean elsewhere = places.isEmpty() && ready.contains(service.id());
     Zone.Builder names = elsewhere ? zone.lastResort() : zone;
-    for (String name : called) {
-      names.name(name, answer);
-      names.name("tasks." + name, addresses);
-      ports(names, service, name, vip, places);
+    names.names(called, answer);
+    names.names(called.stream().map(name -> "tasks." + name).toList(), addresses);
+    if (!service.ports().isEmpty()) {
+      List<NameRecords.Target> tasks = vip == null ? targets(names, places) : List.of();
+      for (String name : called) {
+        ports(
+            names,
+            service,
+            name,
+            vip == null ? tasks : targets(names, List.of(new ServiceBackend(name, vip, false))));
+      }
     }
     if (vip != null) {
       zone.pointer(vip, service.name());
@@ -157,31 +164,24 @@ final class ServiceNames {
 
   /** Adds _80._tcp.web for each published target port, and _http._tcp.web for a named one. */
   private static void ports(
-      Zone.Builder names,
-      ServiceRecord service,
-      String name,
-      @Nullable Integer vip,
-      List<ServiceBackend> places) {
+      Zone.Builder names, ServiceRecord service, String name, List<NameRecords.Target> targets) {
     for (PortConfig port : service.ports()) {
-      List<NameRecords.Port> records = new ArrayList<>();
-      if (vip != null) {
-        add(records, port.targetPort(), names.full(name), vip);
-      } else {
-        places.forEach(
-            place -> add(records, port.targetPort(), names.full(place.name()), place.address()));
-      }
       String suffix = "._" + ServiceSpecs.protocol(port) + "." + name;
-      names.ports("_" + port.targetPort() + suffix, records);
+      names.ports("_" + port.targetPort() + suffix, port.targetPort(), targets);
       if (port.name() != null && !port.name().isEmpty()) {
-        names.ports("_" + port.name() + suffix, records);
+        names.ports("_" + port.name() + suffix, port.targetPort(), targets);
       }
     }
   }
 
-  private static void add(
-      List<NameRecords.Port> records, int port, @Nullable DomainName target, int address) {
-    if (target != null) {
-      records.add(new NameRecords.Port(port, target, address));
+  private static List<NameRecords.Target> targets(Zone.Builder names, List<ServiceBackend> places) {
+    List<NameRecords.Target> targets = new ArrayList<>();
+    for (ServiceBackend place : places) {
+      DomainName name = names.full(place.name());
+      if (name != null) {
+        targets.add(new NameRecords.Target(name, place.address()));
+      }
     }
+    return List.copyOf(targets);
   }
 }

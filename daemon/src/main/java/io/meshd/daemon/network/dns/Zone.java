@@ -1,12 +1,15 @@
 package io.meshd.daemon.network.dns;
 
+import com.google.common.collect.Maps;
 import io.meshd.ipam.Cidr;
 import io.meshd.ipam.Cidr6;
 import io.meshd.ipam.DualStackSubnet;
 import io.meshd.ipam.Ipv6;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -89,7 +92,7 @@ public final class Zone {
   public static final class Builder {
     private final String network;
     private final List<String> subnets;
-    private final Map<String, Set<Integer>> chosenNames = new HashMap<>();
+    private final Map<String, NameRecords> chosenNames = new HashMap<>();
     private final Map<String, Set<Integer>> generatedNames = new HashMap<>();
     private final Map<DomainName, NameRecords> others = new HashMap<>();
     private @Nullable Ipv6Mapping ipv6Mapping;
@@ -124,7 +127,13 @@ public final class Zone {
 
     /** Adds addresses, perhaps none, to a name that a user chose. */
     public void name(String name, List<Integer> addresses) {
-      chosenNames.computeIfAbsent(name, n -> new LinkedHashSet<>()).addAll(addresses);
+      names(List.of(name), addresses);
+    }
+
+    /** The same for several names, which share their records. */
+    void names(Collection<String> names, List<Integer> addresses) {
+      NameRecords shared = records(new HashSet<>(addresses));
+      names.forEach(name -> chosenNames.merge(name, shared, ZonePart::union));
     }
 
     /** Adds an address to a generated name, which gives way to a chosen one. */
@@ -141,8 +150,8 @@ public final class Zone {
     }
 
     /** {@code service}: _port._proto.name. */
-    void ports(String service, List<NameRecords.Port> ports) {
-      putBoth(others, service, new NameRecords.Ports(List.copyOf(ports)));
+    void ports(String service, int port, List<NameRecords.Target> targets) {
+      putBoth(others, service, new NameRecords.Ports(port, targets));
     }
 
     /** {@code name} with the network's name appended. */
@@ -173,14 +182,14 @@ public final class Zone {
     ZonePart part() {
       return new ZonePart(
           others,
-          parsed(generatedNames),
+          parsed(Maps.transformValues(generatedNames, Builder::records)),
           parsed(chosenNames),
           lastResort == null ? null : lastResort.part());
     }
 
-    private Map<DomainName, NameRecords> parsed(Map<String, Set<Integer>> byName) {
+    private Map<DomainName, NameRecords> parsed(Map<String, NameRecords> byName) {
       Map<DomainName, NameRecords> names = HashMap.newHashMap(2 * byName.size());
-      byName.forEach((name, addresses) -> putBoth(names, name, records(addresses)));
+      byName.forEach((name, records) -> putBoth(names, name, records));
       return names;
     }
 

@@ -49,7 +49,7 @@ record ZonePart(
     return names;
   }
 
-  private static NameRecords union(NameRecords one, NameRecords other) {
+  static NameRecords union(NameRecords one, NameRecords other) {
     return new NameRecords.Addresses(
         IntStream.concat(addresses(one), addresses(other)).sorted().distinct().toArray());
   }
