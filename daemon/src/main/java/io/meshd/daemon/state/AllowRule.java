@@ -94,4 +94,21 @@ public record AllowRule(
   public boolean everybody() {
     return kind == null && pattern.equals("*");
   }
+
+  /**
+   * Whether a name matches a pattern with stars.
+   *
+   * @param parts the texts between the stars; the name begins with the first
+   */
+  public static boolean matches(String[] parts, String name) {
+    int at = parts[0].length();
+    for (int i = 1; i < parts.length - 1; i++) {
+      int found = name.indexOf(parts[i], at);
+      if (found < 0) {
+        return false;
+      }
+      at = found + parts[i].length();
+    }
+    return name.substring(at).endsWith(parts[parts.length - 1]);
+  }
 }

@@ -149,22 +149,9 @@ final class NetworkMembers {
     String[] parts = pattern.split("\\*", -1);
     String last = parts.length == 1 ? pattern : parts[0] + Character.MAX_VALUE;
     return names(kind).subMap(parts[0], true, last, true).entrySet().stream()
-        .filter(named -> parts.length == 1 || matches(parts, named.getKey()))
+        .filter(named -> parts.length == 1 || AllowRule.matches(parts, named.getKey()))
         .flatMap(named -> named.getValue().stream())
         .sorted(Comparator.comparing(member -> member.label))
         .toList();
-  }
-
-  /** {@code parts}: the texts between the stars; the name begins with the first. */
-  private static boolean matches(String[] parts, String name) {
-    int at = parts[0].length();
-    for (int i = 1; i < parts.length - 1; i++) {
-      int found = name.indexOf(parts[i], at);
-      if (found < 0) {
-        return false;
-      }
-      at = found + parts[i].length();
-    }
-    return name.substring(at).endsWith(parts[parts.length - 1]);
   }
 }
