@@ -5,9 +5,11 @@ import io.meshd.ipam.PortAllocator;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /**
  * Assigns published ports and refuses conflicts between services. An ingress port belongs to one
@@ -29,7 +31,8 @@ final class PublishedPorts {
     if (wanted.isEmpty()) {
       return List.of();
     }
-    wanted.forEach(port -> refuseConflict(draft, serviceId, port));
+    Map<Integer, List<OwnedPort>> others = ofOthers(draft, serviceId);
+    wanted.forEach(port -> refuseConflict(others, port));
     // Numbers that the user chose are taken first, so that none is allocated to another port.
     PortAllocator tcp = allocator(draft, serviceId, wanted, "tcp");
     PortAllocator udp = allocator(draft, serviceId, wanted, "udp");
@@ -98,35 +101,38 @@ final class PublishedPorts {
     return taken;
   }
 
+  private record OwnedPort(ServiceRecord service, Services.PortConfig port) {}
+
+  /** The ports of all other services by their numbers, in the order of the services' IDs. */
+  private static Map<Integer, List<OwnedPort>> ofOthers(Draft draft, String serviceId) {
+    return draft.services.values().stream()
+        .filter(service -> !service.ports().isEmpty() && !service.id().equals(serviceId))
+        .sorted(Comparator.comparing(ServiceRecord::id))
+        .flatMap(service -> service.ports().stream().map(port -> new OwnedPort(service, port)))
+        .collect(Collectors.groupingBy(owned -> ServiceSpecs.publishedPort(owned.port)));
+  }
+
   /** Swarm's rules and words (swarmkit checkPortConflicts). */
-  private static void refuseConflict(Draft draft, String serviceId, Services.PortConfig port) {
+  private static void refuseConflict(
+      Map<Integer, List<OwnedPort>> others, Services.PortConfig port) {
     int number = ServiceSpecs.publishedPort(port);
     if (number == 0) {
       return;
     }
-    List<ServiceRecord> others =
-        draft.services.values().stream()
-            .filter(service -> !service.ports().isEmpty() && !service.id().equals(serviceId))
-            .sorted(Comparator.comparing(ServiceRecord::id))
-            .toList();
-    for (ServiceRecord service : others) {
-      for (Services.PortConfig other : service.ports()) {
-        boolean same =
-            ServiceSpecs.publishedPort(other) == number
-                && ServiceSpecs.protocol(other).equals(ServiceSpecs.protocol(port))
-                && ServiceSpecs.shareAddress(other, port);
-        boolean bothHost = ServiceSpecs.host(other) && ServiceSpecs.host(port);
-        if (same && !bothHost) {
-          throw Refusal.invalid(
-              "port '"
-                  + number
-                  + "' is already in use by service '"
-                  + service.name()
-                  + "' ("
-                  + service.id()
-                  + ") as "
-                  + (ServiceSpecs.host(other) ? "a host-published port" : "an ingress port"));
-        }
+    for (OwnedPort owned : others.getOrDefault(number, List.of())) {
+      Services.PortConfig other = owned.port;
+      boolean same =
+          ServiceSpecs.protocol(other).equals(ServiceSpecs.protocol(port))
+              && ServiceSpecs.shareAddress(other, port);
+      boolean bothHost = ServiceSpecs.host(other) && ServiceSpecs.host(port);
+      if (same && !bothHost) {
+        throw Refusal.invalid(
+            "port '%s' is already in use by service '%s' (%s) as %s"
+                .formatted(
+                    number,
+                    owned.service.name(),
+                    owned.service.id(),
+                    ServiceSpecs.host(other) ? "a host-published port" : "an ingress port"));
       }
     }
   }

@@ -1,9 +1,11 @@
 package io.meshd.daemon.state;
 
+import com.google.common.collect.MapMaker;
 import io.meshd.api.Services;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +40,13 @@ public record ServiceRecord(
     @Nullable RegistryAuth previousRegistryAuth,
     Services.@Nullable JobStatus jobStatus,
     @Nullable Map<Long, List<Services.PortConfig>> earlierPorts) {
+
+  /**
+   * Earlier ports by their numbers: during an update, nodes look up each port for each task. The
+   * keys are compared by reference.
+   */
+  private static final Map<List<Services.PortConfig>, Map<Integer, List<Services.PortConfig>>>
+      BY_NUMBER = new MapMaker().weakKeys().makeMap();
 
   public String name() {
     return spec.name();
@@ -86,8 +95,11 @@ public record ServiceRecord(
   }
 
   private static int targetPort(List<Services.PortConfig> before, Services.PortConfig port) {
-    return before.stream()
-        .filter(other -> ServiceSpecs.publishedPort(other) == ServiceSpecs.publishedPort(port))
+    return BY_NUMBER
+        .computeIfAbsent(
+            before, all -> all.stream().collect(Collectors.groupingBy(ServiceSpecs::publishedPort)))
+        .getOrDefault(ServiceSpecs.publishedPort(port), List.of())
+        .stream()
         .filter(other -> ServiceSpecs.protocol(other).equals(ServiceSpecs.protocol(port)))
         .filter(other -> Objects.equals(other.hostIp(), port.hostIp()))
         .findFirst()
