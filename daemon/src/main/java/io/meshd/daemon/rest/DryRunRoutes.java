@@ -20,6 +20,8 @@ import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Outcome;
+import io.meshd.daemon.state.StateGrowth;
+import io.meshd.daemon.state.StateLimit;
 import io.meshd.daemon.state.StateMachine;
 import java.util.ArrayList;
 import java.util.List;
@@ -121,6 +123,7 @@ final class DryRunRoutes {
                 null,
                 null)));
     Map<String, String> labels = new TreeMap<>(CommandFormat.labels());
+    labels.putAll(StateLimit.labels());
     labels.put(NodeRecord.DOCKER, Paths.API_VERSION);
     require(
         machine.apply(
@@ -149,9 +152,11 @@ final class DryRunRoutes {
     @Override
     public Outcome propose(Command command) {
       int agreed = CommandFormat.agreed(state());
-      return command.format() > agreed
-          ? CommandFormat.tooNew(command.format(), agreed)
-          : machine.apply(command);
+      if (command.format() > agreed) {
+        return CommandFormat.tooNew(command.format(), agreed);
+      }
+      Outcome.Refused refusal = new StateGrowth().admit(state(), command).refusal();
+      return refusal == null ? machine.apply(command) : refusal;
     }
 
     @Override

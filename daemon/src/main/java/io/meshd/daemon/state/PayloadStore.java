@@ -35,6 +35,15 @@ public record PayloadStore(PMap<String, PayloadRecord> records, PMap<String, Pay
     return PayloadPart.join(content);
   }
 
+  /** About the length of a payload's content; 0 for an unknown ID. */
+  long bytes(String id) {
+    long base64 = 0;
+    for (int i = 0; parts.containsKey(key(id, i)); i++) {
+      base64 += Objects.requireNonNull(parts.get(key(id, i))).base64().length();
+    }
+    return base64 / 4 * 3;
+  }
+
   static String key(String id, int part) {
     return id + "/" + part;
   }

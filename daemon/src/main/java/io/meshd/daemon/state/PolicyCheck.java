@@ -25,7 +25,7 @@ final class PolicyCheck {
       Draft draft, Services.ServiceSpec spec, List<Services.NetworkAttachmentConfig> networks) {
     ServiceAccess access = ServiceAccess.of(spec);
     if (access != null) {
-      checkSyntax(access);
+      checkSyntax(spec);
       checkEffect(
           spec.name(),
           access,
@@ -35,7 +35,11 @@ final class PolicyCheck {
     }
   }
 
-  private static void checkSyntax(ServiceAccess access) {
+  static void checkSyntax(Services.ServiceSpec spec) {
+    ServiceAccess access = ServiceAccess.of(spec);
+    if (access == null) {
+      return;
+    }
     String mode = access.policy() == null ? null : access.policy().mode();
     if (mode != null && !mode.equals("enforce") && !mode.equals("audit")) {
       throw Refusal.invalid(

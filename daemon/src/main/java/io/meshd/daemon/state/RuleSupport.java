@@ -61,7 +61,42 @@ public final class RuleSupport {
           checkNode(draft, node.description(), "runs tasks");
         }
       }
-      default -> {}
+      case Command.InitCluster _,
+          Command.RotateToken _,
+          Command.SetUnlockKey _,
+          Command.UpsertNode _,
+          Command.SetNodeStatus _,
+          Command.UpdateNodeSpec _,
+          Command.RemoveNode _,
+          Command.RemoveNetwork _,
+          Command.RemoveIngress _,
+          Command.SetUpdateStatus _,
+          Command.RemoveService _,
+          Command.CreateTasks _,
+          Command.AssignTasks _,
+          Command.SetDesiredState _,
+          Command.ReportTasks _,
+          Command.RemoveTasks _,
+          Command.AttachEndpoint _,
+          Command.DetachEndpoint _,
+          Command.AttachContainer _,
+          Command.NameContainers _,
+          Command.UpdateCluster _,
+          Command.RequestKeyRotation _,
+          Command.AdvanceKeyRotation _,
+          Command.RestoreState _,
+          Command.TakeOver _,
+          Command.RotateAuthority _,
+          Command.FinishAuthority _,
+          Command.DescribeNode _,
+          Command.AdoptNetwork _,
+          Command.FollowServices _,
+          Command.CreatePayload _,
+          Command.AddPayloadPart _,
+          Command.UpdatePayload _,
+          Command.RemovePayload _,
+          Command.CreateNodeLocalNetwork _,
+          Command.RemoveNodeLocalNetwork _ -> {}
     }
   }
 

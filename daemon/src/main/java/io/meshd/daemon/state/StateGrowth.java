@@ -3,16 +3,19 @@ package io.meshd.daemon.state;
 import com.google.common.math.LongMath;
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Admits commands to the log as long as the state stays within its {@link StateLimit}.
+ * Admits commands to the log as long as the state stays within its {@link StateLimit}, and the
+ * services within the {@link NodeCapacity}.
  *
- * <p>Only what users add counts as growth. Removals, scaling down, rollbacks, small edits, all that
- * nodes report, and tasks that replace others always pass, so a full cluster goes on running and
- * can be repaired. Thread-safe.
+ * <p>Only what users add counts as growth. Removals, scaling down, rollbacks, small edits, the
+ * status of nodes and tasks, and tasks that replace others always pass, so a full cluster goes on
+ * running and can be repaired. Thread-safe.
  */
 public final class StateGrowth {
   /** An edit that adds no more JSON than this passes: another image, or a client's defaults. */
@@ -21,21 +24,65 @@ public final class StateGrowth {
   /** Growth of the commands that are on their way through the log. */
   private long reserved;
 
+  /** The specs of these commands. */
+  private final List<Services.ServiceSpec> pending = new ArrayList<>();
+
   /**
    * The decision on a command.
    *
    * @param bytes reserved until {@link #release}
+   * @param spec counts as the service's until then
    */
-  public record Admission(long bytes, Outcome.@Nullable Refused refusal) {}
+  public record Admission(
+      long bytes, Services.@Nullable ServiceSpec spec, Outcome.@Nullable Refused refusal) {}
 
-  private static final Admission PASSES = new Admission(0, null);
+  private static final Admission PASSES = new Admission(0, null, null);
 
   /** Decides on a command for the newest state. */
   public Admission admit(ClusterState state, Command command) {
-    Nodes.NodeDescription manager = newManager(state, command);
-    if (manager != null) {
-      return admitManager(state, manager);
+    if (command instanceof Command.UpsertNode join && !state.nodes().containsKey(join.nodeId())) {
+      String tooSmall = new NodeCapacity(state, List.of()).refusal(join.description());
+      if (tooSmall != null) {
+        return refused(tooSmall);
+      }
+      return isManager(join.spec()) ? admitManager(state, join.description()) : PASSES;
     }
+    if (command instanceof Command.UpdateNodeSpec update && isManager(update.spec())) {
+      NodeRecord node = state.nodes().get(update.nodeId());
+      if (node != null && !node.manager()) {
+        return admitManager(state, node.description());
+      }
+    }
+    Admission size = admitSize(state, command);
+    Services.ServiceSpec spec = size.refusal == null ? newSpec(state, command) : null;
+    return spec == null ? size : admitSpec(state, spec, size);
+  }
+
+  /** The spec that a user gives a service; null for other commands, and for an invalid one. */
+  private static Services.@Nullable ServiceSpec newSpec(ClusterState state, Command command) {
+    if (command instanceof Command.CreateService create) {
+      return NodeCapacity.valid(state, create.spec());
+    }
+    return command instanceof Command.UpdateService update && update.rollback() == null
+        ? NodeCapacity.valid(state, update.spec())
+        : null;
+  }
+
+  private Admission admitSpec(ClusterState state, Services.ServiceSpec spec, Admission size) {
+    String refusal;
+    // Not the lock of the reserved bytes, for which the creation of tasks would wait.
+    synchronized (pending) {
+      refusal = new NodeCapacity(state, pending).refusal(spec);
+      if (refusal == null) {
+        pending.add(spec);
+        return new Admission(size.bytes, spec, null);
+      }
+    }
+    release(size);
+    return refused(refusal);
+  }
+
+  private Admission admitSize(ClusterState state, Command command) {
     long growth = growth(state, command);
     if (growth <= 0) {
       return PASSES;
@@ -45,7 +92,7 @@ public final class StateGrowth {
     synchronized (this) {
       if (growth <= limit.bytes() - size - reserved) {
         reserved += growth;
-        return new Admission(growth, null);
+        return new Admission(growth, null, null);
       }
     }
     if (command instanceof Command.CreateTasks create && onlyReplaces(state, create)) {
@@ -61,26 +108,23 @@ public final class StateGrowth {
   }
 
   /** To be called when the command has been applied, or has failed. */
-  public synchronized void release(Admission admission) {
-    reserved -= admission.bytes;
+  public void release(Admission admission) {
+    synchronized (this) {
+      reserved -= admission.bytes;
+    }
+    if (admission.spec != null) {
+      synchronized (pending) {
+        pending.remove(admission.spec);
+      }
+    }
   }
 
   private static Admission refused(String message) {
-    return new Admission(0, new Outcome.Refused(Outcome.Reason.NO_SPACE, message));
+    return new Admission(0, null, new Outcome.Refused(Outcome.Reason.NO_SPACE, message));
   }
 
-  /** The description of the node that the command makes a manager, or null. */
-  private static Nodes.@Nullable NodeDescription newManager(ClusterState state, Command command) {
-    return switch (command) {
-      case Command.UpsertNode c
-          when "manager".equals(c.spec().role()) && !state.nodes().containsKey(c.nodeId()) ->
-          c.description();
-      case Command.UpdateNodeSpec c when "manager".equals(c.spec().role()) -> {
-        NodeRecord node = state.nodes().get(c.nodeId());
-        yield node == null || node.manager() ? null : node.description();
-      }
-      default -> null;
-    };
+  private static boolean isManager(Nodes.NodeSpec spec) {
+    return "manager".equals(spec.role());
   }
 
   private static Admission admitManager(ClusterState state, Nodes.NodeDescription node) {
@@ -119,10 +163,65 @@ public final class StateGrowth {
         NodeRecord old = state.nodes().get(c.nodeId());
         yield old == null ? 0 : ofEdit(old.spec(), c.spec());
       }
-      case Command.CreateNetwork _, Command.CreateNodeLocalNetwork _, Command.AttachEndpoint _ ->
+      case Command.CreateNetwork _,
+          Command.CreateNodeLocalNetwork _,
+          Command.AttachEndpoint _,
+          Command.AttachContainer _ ->
           StateSize.ofRecord(command);
-      default -> 0;
+      case Command.AdoptNetwork c -> isAdopted(state, c.swarmId()) ? 0 : StateSize.ofRecord(c);
+      case Command.FollowServices c -> {
+        NetworkRecord network = Draft.find(state.networks(), NetworkRecord::name, c.network());
+        AdoptedNetwork old = network == null ? null : network.swarm();
+        yield old == null ? 0 : ofEdit(old.services(), c.services());
+      }
+      case Command.NameContainers c ->
+          c.containers().stream().mapToLong(named -> ofNames(state, named)).sum();
+      // Counted with the command that came before: CreatePayload, or the service's.
+      case Command.AddPayloadPart _, Command.AssignTasks _ -> 0;
+      // At most one entry's size for each node or task, and needed to repair a full cluster.
+      case Command.UpsertNode _, Command.DescribeNode _, Command.ReportTasks _ -> 0;
+      // The cluster's own record, which has the limit, and a backup of any size.
+      case Command.InitCluster _,
+          Command.UpdateCluster _,
+          Command.RotateToken _,
+          Command.SetUnlockKey _,
+          Command.RequestKeyRotation _,
+          Command.AdvanceKeyRotation _,
+          Command.RotateAuthority _,
+          Command.FinishAuthority _,
+          Command.RestoreState _,
+          Command.TakeOver _ ->
+          0;
+      // These replace a short value, or remove.
+      case Command.SetNodeStatus _,
+          Command.SetDefaultPolicy _,
+          Command.SetUpdateStatus _,
+          Command.SetDesiredState _,
+          Command.RemoveNode _,
+          Command.RemoveNetwork _,
+          Command.RemoveIngress _,
+          Command.RemoveNodeLocalNetwork _,
+          Command.RemoveService _,
+          Command.RemoveTasks _,
+          Command.RemovePayload _,
+          Command.DetachEndpoint _ ->
+          0;
     };
+  }
+
+  private static boolean isAdopted(ClusterState state, String swarmId) {
+    return state.networks().values().stream()
+        .anyMatch(network -> network.swarm() != null && network.swarm().id().equals(swarmId));
+  }
+
+  private static long ofNames(ClusterState state, Command.ContainerName named) {
+    EndpointRecord endpoint = state.endpoints().get(named.endpointId());
+    EndpointRecord.Container old = endpoint == null ? null : endpoint.container();
+    return endpoint == null || old == null
+        ? 0
+        : ofEdit(
+            new Command.ContainerName(endpoint.id(), old.id(), endpoint.name(), old.aliases()),
+            named);
   }
 
   private static long ofEdit(Object old, Object next) {
@@ -145,9 +244,12 @@ public final class StateGrowth {
 
   /** The size of a service's tasks. A job keeps one for each completion. */
   private static long ofTasks(ClusterState state, Services.ServiceSpec spec) {
-    return spec.taskTemplate() == null
-        ? 0 // the state machine refuses it
-        : LongMath.saturatedMultiply(tasks(state, spec), StateSize.ofNewTask(spec.taskTemplate()));
+    if (spec.taskTemplate() == null) {
+      return 0; // the state machine refuses it
+    }
+    long addresses = (long) ServiceSpecs.attachments(spec).size() * StateSize.ATTACHMENT_BYTES;
+    return LongMath.saturatedMultiply(
+        tasks(state, spec), StateSize.ofNewTask(spec.taskTemplate()) + addresses);
   }
 
   private static long tasks(ClusterState state, Services.ServiceSpec spec) {

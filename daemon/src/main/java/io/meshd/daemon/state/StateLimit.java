@@ -23,6 +23,8 @@ public record StateLimit(long bytes, String remedy) {
    */
   static final long OF_EARLIER_NODES = 8L << 20;
 
+  private static final long HEAP_OF_EARLIER_NODES = 160L << 20;
+
   private static final String HEAP_LABEL = "meshd.heap-bytes";
   private static final Pattern NUMBER = Pattern.compile("\\d{1,18}");
 
@@ -59,12 +61,18 @@ public record StateLimit(long bytes, String remedy) {
     if (isEarlier(node)) {
       return OF_EARLIER_NODES;
     }
+    return manager ? Heap.capacity(heap(node)) : Long.MAX_VALUE;
+  }
+
+  /** The heap that a node announces; {@link Long#MAX_VALUE} if it is unknown. */
+  static long heap(Nodes.NodeDescription node) {
     Nodes.Engine engine = node.engine();
     Map<String, String> labels = engine == null ? null : engine.labels();
     String heap = labels == null ? null : labels.get(HEAP_LABEL);
-    return manager && heap != null && NUMBER.matcher(heap).matches()
-        ? Heap.capacity(Long.parseLong(heap))
-        : Long.MAX_VALUE;
+    if (heap != null && NUMBER.matcher(heap).matches()) {
+      return Long.parseLong(heap);
+    }
+    return isEarlier(node) ? HEAP_OF_EARLIER_NODES : Long.MAX_VALUE;
   }
 
   private static boolean isEarlier(Nodes.NodeDescription node) {

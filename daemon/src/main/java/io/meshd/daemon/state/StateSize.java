@@ -15,7 +15,7 @@ public final class StateSize {
   /** A task's record without its spec, addresses and messages. */
   private static final int TASK_BYTES = 800;
 
-  private static final int ATTACHMENT_BYTES = 200;
+  static final int ATTACHMENT_BYTES = 200;
   private static final int PORT_BYTES = 100;
   private static final int PART_KEY_BYTES = 64;
 

@@ -22,6 +22,12 @@ import org.jspecify.annotations.Nullable;
  * as in Docker Swarm (docker service create, "Create services using templates").
  */
 public final class TaskTemplates {
+  /** More than Linux passes to a program as its environment (execve(2)). */
+  private static final int MAX_SPEC_CHARS = 8 << 20;
+
+  /** No DNS name is longer. Every node of a network holds the hostname of each task. */
+  private static final int MAX_HOSTNAME_CHARS = 255;
+
   private static final Nodes.Platform UNKNOWN = new Nodes.Platform("", "");
 
   private static final SpecDialect SPEC = new SpecDialect(Map.of(), false);
@@ -211,7 +217,28 @@ public final class TaskTemplates {
    * @throws IllegalArgumentException with a message for the user
    */
   public Services.TaskSpec fill(Services.TaskSpec spec) {
-    return each(spec, this::filled);
+    long[] total = {0};
+    Services.TaskSpec filled =
+        each(
+            spec,
+            text -> {
+              String result = filled(text);
+              total[0] += result.length();
+              requireAtMost(MAX_SPEC_CHARS, total[0], "the templates of the spec");
+              return result;
+            });
+    String hostname = filled.containerSpec().hostname();
+    if (hostname != null && !hostname.equals(spec.containerSpec().hostname())) {
+      requireAtMost(MAX_HOSTNAME_CHARS, hostname.length(), "the hostname's template");
+    }
+    return filled;
+  }
+
+  private static void requireAtMost(int limit, long chars, String what) {
+    if (chars > limit) {
+      throw new IllegalArgumentException(
+          "expanding %s: the result has more than %,d characters".formatted(what, limit));
+    }
   }
 
   /**

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -128,6 +129,38 @@ final class StateLimitTest {
     passes(new Command.AddPayloadPart(AT, "large", 1, new PayloadPart("AAAA")));
     passes(new Command.RemoveTasks(AT, List.of("t1")));
     passes(new Command.RemoveService(AT, "s"));
+  }
+
+  @Test
+  void containersAndAdoptedNetworksCountAsGrowth() {
+    passes(TestCluster.createNetwork("net", "net"));
+    passes(new Command.AttachContainer(AT, "e1", "n2", "net", null));
+    passes(adopt("a", "172.30.0.0/24"));
+    passes(config("large", 9));
+    setLimit(MIB);
+
+    refusal(new Command.AttachContainer(AT, "e2", "n2", "net", null));
+    refusal(adopt("b", "172.31.0.0/24"));
+    refusal(name(Collections.nCopies(1000, "alias")));
+    refusal(follow(100));
+
+    passes(adopt("a", "172.30.0.0/24"));
+    passes(name(List.of("alias")));
+    passes(follow(1));
+  }
+
+  private static Command adopt(String name, String subnet) {
+    return new Command.AdoptNetwork(AT, name, "swarm-" + name, name, subnet, null, Map.of());
+  }
+
+  private static Command name(List<String> aliases) {
+    return new Command.NameContainers(
+        AT, "n2", List.of(new Command.ContainerName("e1", "c1", "box", aliases)));
+  }
+
+  private static Command follow(int services) {
+    var service = new AdoptedNetwork.Service("s", "web", "172.30.0.9", List.of(), List.of());
+    return new Command.FollowServices(AT, "a", Collections.nCopies(services, service));
   }
 
   @Test
