@@ -2,6 +2,7 @@ package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.FindingCode;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeCapacity;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.StateLimit;
 import io.meshd.daemon.state.StateSize;
@@ -21,6 +22,11 @@ final class StateSizeCheck implements Check {
   }
 
   static void judge(ClusterState state, Notes notes) {
+    String excess = NodeCapacity.excess(state);
+    if (excess != null) {
+      notes.warning(
+          "a node may run out of memory, and changes that add to its tables are refused", excess);
+    }
     long size = StateSize.of(state);
     StateLimit limit = StateLimit.of(state);
     String text =
