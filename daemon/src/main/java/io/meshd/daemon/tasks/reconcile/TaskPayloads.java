@@ -8,6 +8,7 @@ import io.meshd.api.Json;
 import io.meshd.api.Services;
 import io.meshd.daemon.host.linux.ResolvConf;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.Heap;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.PayloadKind;
 import io.meshd.daemon.state.PayloadRecord;
@@ -49,6 +50,10 @@ public record TaskPayloads(Supplier<ClusterState> state) implements PayloadFolde
     if (task != null) {
       for (PayloadReference reference : PayloadReference.of(task.spec())) {
         byte[] content = content(payload(reference, now), task, now);
+        if (!Heap.hasRoom(content.length)) { // templates can multiply what was admitted
+          throw new IOException(
+              new Heap.TooSmallException("the task's secrets and configs").getMessage());
+        }
         files.add(file(reference, () -> content));
       }
       String resolvConf = resolvConf(task, now);
