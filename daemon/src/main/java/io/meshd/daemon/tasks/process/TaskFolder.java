@@ -41,7 +41,7 @@ public record TaskFolder(Path path) {
     return path.resolve("etc");
   }
 
-  /** Writes the shim's list of bind mounts: on each line the source, a blank and the target. */
+  /** Writes the shim's list of bind mounts: a line with the source, then one with the target. */
   void writeBindings(List<PayloadFolders.Binding> bindings) throws IOException {
     Path file = path.resolve("bindings");
     if (bindings.isEmpty()) {
@@ -49,7 +49,7 @@ public record TaskFolder(Path path) {
     } else {
       Files.write(
           file,
-          bindings.stream().map(binding -> binding.source() + " " + binding.target()).toList());
+          bindings.stream().map(binding -> binding.source() + "\n" + binding.target()).toList());
     }
   }
 

@@ -141,10 +141,11 @@ public final class PayloadFolders {
         List.of(ToolRun.find("mount"), "-t", "tmpfs", "-o", options, "meshd", root.toString()), "");
   }
 
-  /** Whether the file system is mounted; the mount point is field 5 of mountinfo (proc(5)). */
+  /** Whether the file system is mounted: its root is then on another device than its parent. */
   private boolean mounted() throws IOException {
-    return Files.readAllLines(Path.of("/proc/self/mountinfo")).stream()
-        .anyMatch(line -> line.split(" ", 6)[4].equals(root.toString()));
+    return Files.isDirectory(root)
+        && !Files.getAttribute(root, "unix:dev")
+            .equals(Files.getAttribute(root.resolve(".."), "unix:dev"));
   }
 
   /**

@@ -19,11 +19,11 @@ reset_oom_score() {
   { echo 0 >/proc/self/oom_score_adj; } 2>/dev/null
 }
 
-# secrets FILE: binds what its lines name, "SOURCE TARGET", to be read only. A target that the node does not
+# secrets FILE: binds each pair of lines, source and target, to be read only. A target that the node does not
 # have is made, empty, for all of the node: there is no other place to bind to.
 secrets() {
   [ -e "$1" ] || return 0
-  while read -r _source _target; do
+  while IFS= read -r _source && IFS= read -r _target; do
     if [ -d "$_source" ]; then
       /bin/mkdir -p "$_target" || return 1
     elif [ ! -e "$_target" ]; then
