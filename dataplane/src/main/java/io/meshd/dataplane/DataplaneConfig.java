@@ -35,6 +35,9 @@ public record DataplaneConfig(
     Duration flowCache,
     Duration hold) {
 
+  /** VXLAN is sent from the highest free UDP ports, down to this one. */
+  public static final int LOWEST_SOURCE_PORT = 65_000;
+
   /** Flow capacity of a node by default. */
   public static final int DEFAULT_FLOWS = 1 << 20;
 

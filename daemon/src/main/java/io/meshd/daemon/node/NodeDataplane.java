@@ -11,7 +11,10 @@ import io.meshd.dataplane.DataplaneConfig;
 import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.PathTiming;
 import io.meshd.dataplane.loop.LoopDataplane;
+import java.io.Closeable;
 import java.io.IOException;
+import java.net.DatagramSocket;
+import java.net.SocketException;
 import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,6 +66,21 @@ final class NodeDataplane {
       throw lost == null
           ? PortConflict.explain(e, identity.dataPathPort(), "swarm init --data-path-port", "udp")
           : new IOException(lost, e);
+    }
+  }
+
+  /**
+   * Holds the gossip port until the result is closed, if the data plane could take it as one of its
+   * source ports. A port that another program has is reported when gossip binds it.
+   */
+  static Closeable reserve(int gossipPort) {
+    if (gossipPort < DataplaneConfig.LOWEST_SOURCE_PORT) {
+      return () -> {};
+    }
+    try {
+      return new DatagramSocket(gossipPort);
+    } catch (SocketException _) {
+      return () -> {};
     }
   }
 

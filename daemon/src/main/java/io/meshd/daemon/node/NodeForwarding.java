@@ -117,6 +117,7 @@ final class NodeForwarding implements AutoCloseable {
       CompletableFuture<Previous> reading =
           CompletableFuture.supplyAsync(() -> previous(successor ? cached : ClusterState::empty));
       String local = NodeDataplane.localAddress(identity);
+      var gossipPort = opened.add(NodeDataplane.reserve(config.gossipPort()));
       dataplane = opened.add(NodeDataplane.open(config, identity, local, keeper));
       Previous previous = reading.join();
       stored = previous.view;
@@ -155,6 +156,7 @@ final class NodeForwarding implements AutoCloseable {
                   keeper,
                   InetAddress.ofLiteral(identity.advertiseAddress())));
       ingress.reportPortsTo(firewall::filter);
+      gossipPort.close();
       peers = opened.add(openPeers(config, identity, this::onView));
       var _ = opened.add(PeriodicCheck.start(this::checkPaths));
       loop = opened.add(new ForwardingLoop(nodeId, plumbing, dataplane, ingress, names, this::onTables));

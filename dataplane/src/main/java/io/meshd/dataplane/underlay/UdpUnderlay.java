@@ -1,5 +1,6 @@
 package io.meshd.dataplane.underlay;
 
+import io.meshd.dataplane.DataplaneConfig;
 import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.Ipv6Address;
 import io.meshd.dataplane.PathTiming;
@@ -43,8 +44,6 @@ public final class UdpUnderlay implements AutoCloseable {
    * taken here until the daemon ends.
    */
   private static final int HIGHEST_SOURCE_PORT = 65_535;
-
-  private static final int LOWEST_SOURCE_PORT = 65_000;
 
   private static final long PAUSE_NANOS = 20_000_000;
 
@@ -296,7 +295,7 @@ public final class UdpUnderlay implements AutoCloseable {
 
   private void bindToSourcePort(UdpSocket socket, InetAddress address) throws IOException {
     String name = address.getHostAddress() + "/udp";
-    while (nextSourcePort >= LOWEST_SOURCE_PORT) {
+    while (nextSourcePort >= DataplaneConfig.LOWEST_SOURCE_PORT) {
       try {
         socket.bindTo(address, nextSourcePort--, name);
         return;
