@@ -59,7 +59,7 @@ public final class Meshd {
         System.out.print(answer.get());
         return;
       }
-      MeshdConfig config = reader.read(arguments);
+      MeshdConfig config = reader.read(warning -> LOG.warn("{}", warning), arguments);
       if (reader.stopsTasks(arguments)) {
         System.exit(NodeShutdown.stopTasks(config) ? 0 : 1);
       }

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -27,6 +28,9 @@ final class UnixSocketFile {
 
   /** The group whose members may use the socket besides root, where it exists. */
   static final String GROUP = "meshd";
+
+  /** sun_path of unix(7), without its final zero. */
+  private static final int MAX_PATH_BYTES = 107;
 
   private static final Logger LOG = LoggerFactory.getLogger(UnixSocketFile.class);
 
@@ -53,7 +57,12 @@ final class UnixSocketFile {
 
   /** The temporary path to bind. */
   Path bindPath() {
-    return path.resolveSibling("." + path.getFileName() + "." + ProcessHandle.current().pid());
+    String name = String.valueOf(path.getFileName());
+    Path hidden = path.resolveSibling("." + name + "." + ProcessHandle.current().pid());
+    // A name that is no longer than the real one fits wherever that does.
+    return hidden.toString().getBytes(StandardCharsets.UTF_8).length <= MAX_PATH_BYTES
+        ? hidden
+        : path.resolveSibling((name.startsWith("~") ? "_" : "~") + name.substring(1));
   }
 
   /**

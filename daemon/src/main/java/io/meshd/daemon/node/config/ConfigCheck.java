@@ -14,6 +14,8 @@ import java.util.Optional;
  * two keys use the same port, and no other program serves there. A meshd may run beside the check.
  */
 final class ConfigCheck {
+  private static final int NAME_MAX = 255;
+
   private ConfigCheck() {}
 
   /**
@@ -66,6 +68,13 @@ final class ConfigCheck {
   }
 
   private static void checkDirectory(ConfigKey key, Path directory) throws StartupException {
+    for (Path name : directory) {
+      if (ConfigLimits.bytes(name.toString()) > NAME_MAX) {
+        throw new StartupException(
+            "%s must have names of at most %d bytes, not \"%s\""
+                .formatted(key.key(), NAME_MAX, name));
+      }
+    }
     if (Files.exists(directory) && !Files.isDirectory(directory)) {
       throw new StartupException(key.key() + " must be a directory, but " + directory + " is not");
     }

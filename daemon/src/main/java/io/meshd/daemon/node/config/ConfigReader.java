@@ -3,15 +3,18 @@ package io.meshd.daemon.node.config;
 import io.meshd.api.HostAndPort;
 import io.meshd.api.HostPermissions;
 import io.meshd.api.Version;
+import io.meshd.daemon.host.linux.DescriptorLimit;
 import io.meshd.daemon.host.linux.Sysctls;
 import io.meshd.daemon.network.peers.Peers;
 import io.meshd.daemon.node.config.ConfigFile.Value;
 import io.meshd.daemon.node.config.MeshdConfig.FlowCache;
 import io.meshd.daemon.node.config.MeshdConfig.LogLevel;
 import io.meshd.daemon.node.config.MeshdConfig.TaskSocket;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.EnumMap;
@@ -19,6 +22,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -38,16 +42,30 @@ public final class ConfigReader {
   private final Path defaultFile;
   private final String machineName;
   private final int processors;
+  private final long descriptors;
 
   /** Reads for this machine. */
   public ConfigReader() {
-    this(DEFAULT_FILE, Sysctls.hostname(), Runtime.getRuntime().availableProcessors());
+    this(
+        DEFAULT_FILE,
+        Sysctls.hostname(),
+        Runtime.getRuntime().availableProcessors(),
+        descriptors());
   }
 
-  ConfigReader(Path defaultFile, String machineName, int processors) {
+  ConfigReader(Path defaultFile, String machineName, int processors, long descriptors) {
     this.defaultFile = defaultFile;
     this.machineName = machineName;
     this.processors = processors;
+    this.descriptors = descriptors;
+  }
+
+  private static long descriptors() {
+    try {
+      return DescriptorLimit.ofThisProcess();
+    } catch (IOException _) {
+      return Long.MAX_VALUE; // doctor reports that
+    }
   }
 
   /**
@@ -74,9 +92,11 @@ public final class ConfigReader {
   }
 
   private String check(String... arguments) throws StartupException {
-    ConfigCheck.check(read(arguments));
+    StringBuilder warnings = new StringBuilder();
+    ConfigCheck.check(read(text -> warnings.append("warning: " + text + "\n"), arguments));
     Path file = Path.of(flags(arguments).getOrDefault(CONFIG, defaultFile.toString()));
-    return "the configuration is valid: "
+    return warnings
+        + "the configuration is valid: "
         + (Files.exists(file) ? file : file + " does not exist, using the defaults")
         + "\n";
   }
@@ -84,9 +104,10 @@ public final class ConfigReader {
   /**
    * Reads file and flags.
    *
+   * @param warnings gets a sentence for each value that is lowered, or works only in part
    * @throws StartupException naming the flag, or the file, line and key, that is wrong
    */
-  public MeshdConfig read(String... arguments) throws StartupException {
+  public MeshdConfig read(Consumer<String> warnings, String... arguments) throws StartupException {
     Map<String, String> flags = flags(arguments);
     Map<ConfigKey, Value> values = new EnumMap<>(ConfigKey.class);
     String named = flags.get(CONFIG);
@@ -101,7 +122,31 @@ public final class ConfigReader {
         values.put(key, new Value(text, key.flag()));
       }
     }
-    return typed(values);
+    ConfigLimits limits = new ConfigLimits(descriptors, warnings);
+    MeshdConfig config = typed(values, limits);
+    checkSockets(config);
+    limits.checkPaths(config);
+    return config;
+  }
+
+  /** Reads file and flags, and ignores warnings. */
+  public MeshdConfig read(String... arguments) throws StartupException {
+    return read(_ -> {}, arguments);
+  }
+
+  /** Refuses sockets with which meshd cannot start. */
+  private static void checkSockets(MeshdConfig config) throws StartupException {
+    if (ConfigLimits.bytes(config.socket().toString()) > ConfigLimits.SOCKET_BYTES) {
+      throw new StartupException(
+          "socket must be a path of at most %d bytes, not \"%s\""
+              .formatted(ConfigLimits.SOCKET_BYTES, config.socket()));
+    }
+    if (config.socket().getParent() == null || config.pluginSocket().getParent() == null) {
+      throw new StartupException("socket and plugin-socket must be paths of files, not \"/\"");
+    }
+    if (config.socket().equals(config.pluginSocket())) {
+      throw new StartupException("socket and plugin-socket must be different paths");
+    }
   }
 
   private Map<String, String> flags(String... arguments) throws StartupException {
@@ -170,10 +215,11 @@ public final class ConfigReader {
         .description(help);
   }
 
-  private MeshdConfig typed(Map<ConfigKey, Value> values) throws StartupException {
+  private MeshdConfig typed(Map<ConfigKey, Value> values, ConfigLimits limits)
+      throws StartupException {
     Path runDir = path(values.get(ConfigKey.RUN_DIR), Path.of("/run/meshd"));
     int dataLoops =
-        loops(values.get(ConfigKey.DATA_LOOPS), Math.clamp(processors, 1, DEFAULT_LOOPS));
+        loops(values.get(ConfigKey.DATA_LOOPS), Math.clamp(processors, 1, DEFAULT_LOOPS), limits);
     return new MeshdConfig(
         path(values.get(ConfigKey.DATA_DIR), Path.of("/var/lib/meshd")),
         runDir,
@@ -181,7 +227,7 @@ public final class ConfigReader {
         address(values.get(ConfigKey.LISTEN_ADDR)),
         number(values.get(ConfigKey.GOSSIP_PORT), Peers.PORT, LAST_PORT, "a port"),
         dataLoops,
-        loops(values.get(ConfigKey.INGRESS_LOOPS), dataLoops),
+        loops(values.get(ConfigKey.INGRESS_LOOPS), dataLoops, limits),
         word(values.get(ConfigKey.LOG_LEVEL), LogLevel.INFO, "error, warn, info, debug or trace"),
         name(values.get(ConfigKey.HOSTNAME)),
         optionalAddress(values.get(ConfigKey.HEALTH_ADDR)),
@@ -193,11 +239,12 @@ public final class ConfigReader {
         word(values.get(ConfigKey.FLOW_CACHE), FlowCache.OFF, "off or kernel"),
         isTrue(values.get(ConfigKey.IP_FORWARD_NO_DROP)),
         new HostPermissions(
-            devices(values.get(ConfigKey.ALLOW_DEVICES)),
+            devices(values.get(ConfigKey.ALLOW_DEVICES), limits),
             isTrue(values.get(ConfigKey.ALLOW_PRIVILEGED))));
   }
 
-  private static List<String> devices(@Nullable Value value) throws StartupException {
+  private static List<String> devices(@Nullable Value value, ConfigLimits limits)
+      throws StartupException {
     if (value == null) {
       return List.of();
     }
@@ -211,7 +258,7 @@ public final class ConfigReader {
                 + " /dev/ttyUSB* or nvidia.com/gpu=*");
       }
     }
-    return patterns;
+    return limits.devices(value, patterns);
   }
 
   private static boolean isTrue(@Nullable Value value) throws StartupException {
@@ -228,7 +275,11 @@ public final class ConfigReader {
     if (!value.text().startsWith("/") || value.text().indexOf('\0') >= 0) {
       throw error(value, "an absolute path");
     }
-    return Path.of(value.text());
+    try {
+      return Path.of(value.text());
+    } catch (InvalidPathException _) {
+      throw error(value, "a path of ASCII characters, unless meshd runs with LANG=C.UTF-8");
+    }
   }
 
   /** A number from 1 to {@code most}; {@code noun} names it in the error. */
@@ -245,8 +296,9 @@ public final class ConfigReader {
     return number;
   }
 
-  private static int loops(@Nullable Value value, int otherwise) throws StartupException {
-    return number(value, otherwise, MAX_LOOPS, "a whole number");
+  private static int loops(@Nullable Value value, int otherwise, ConfigLimits limits)
+      throws StartupException {
+    return limits.loops(value, number(value, otherwise, MAX_LOOPS, "a whole number"));
   }
 
   private static @Nullable InetSocketAddress optionalAddress(@Nullable Value value)

@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
  *     in a cluster; default 0.0.0.0:2377
  * @param gossipPort {@code gossip-port}: UDP and TCP port of the gossip between nodes, the same on
  *     every node of a cluster; default 7946
- * @param dataLoops {@code data-loops}: threads that forward frames, 1-64; default one per processor
- *     and at most 4, because more than that contend for one underlay
+ * @param dataLoops {@code data-loops}: threads that forward frames, within {@link ConfigLimits};
+ *     default one per processor and at most 4, because more than that contend for one underlay
  * @param ingressLoops {@code ingress-loops}: threads that carry connections to published ports,
- *     1-64; default as data-loops
+ *     likewise; default as data-loops
  * @param logLevel {@code log-level}: the least severe message that is logged; default info
  * @param hostname {@code hostname}: this node's name in the cluster; default the machine's
  * @param healthAddr {@code health-addr}: literal IP:port where load balancers ask whether this node

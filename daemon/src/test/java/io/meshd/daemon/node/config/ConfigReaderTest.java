@@ -45,7 +45,7 @@ class ConfigReaderTest {
             false,
             HostPermissions.NONE),
         read());
-    assertEquals(4, new ConfigReader(file(), "m", 16).read().dataLoops());
+    assertEquals(4, new ConfigReader(file(), "m", 16, 1 << 20).read().dataLoops());
   }
 
   @Test
@@ -186,6 +186,35 @@ class ConfigReaderTest {
   }
 
   @Test
+  void lowersLoopsToWhatMemoryAndDescriptorsAllow() throws Exception {
+    write("data-loops: 64\n");
+    assertEquals(24, read().ingressLoops());
+    assertEquals(
+        "warning: %s line 1: data-loops is lowered from 64 to 24: the buffers of more threads would"
+                .formatted(file())
+            + " not fit into meshd's direct memory",
+        check().lines().findFirst().orElseThrow());
+    assertEquals(8, new ConfigReader(file(), "m", 2, 1024).read().dataLoops());
+  }
+
+  @Test
+  void refusesPathsWithWhichMeshdCannotStartAndWarnsOfOthers() throws Exception {
+    String tooLong = "/" + "x".repeat(106);
+    assertTrue(failure("--socket", tooLong).startsWith("socket must be a path of at most 106"));
+    assertTrue(failure("--run-dir", tooLong).startsWith("socket must be a path of at most 106"));
+    assertTrue(failure("--plugin-socket", "/").contains("must be paths of files"));
+    assertTrue(failure("--socket=/s", "--plugin-socket=/s").contains("must be different"));
+    write("data-dir: /" + "x".repeat(256));
+    assertTrue(refused().startsWith("data-dir must have names of at most 255 bytes"));
+    for (String key : List.of("run-dir", "docker-socket", "plugin-socket")) {
+      write("socket: /s\n" + key + ": " + tooLong);
+      assertTrue(check().startsWith("warning: " + key + " is longer than"), check());
+    }
+    write("data-dir: /same\nrun-dir: /same/\n");
+    assertTrue(check().startsWith("warning: data-dir and run-dir are the same"), check());
+  }
+
+  @Test
   void acceptsLogLevelInCapitals() throws Exception {
     write("log-level: DEBUG\n");
     assertEquals(LogLevel.DEBUG, read().logLevel());
@@ -252,7 +281,7 @@ class ConfigReaderTest {
   }
 
   private String check() throws StartupException {
-    return new ConfigReader(file(), "machine", 2).answer("--check").orElseThrow();
+    return new ConfigReader(file(), "machine", 2, 1 << 20).answer("--check").orElseThrow();
   }
 
   private String refused() {
@@ -265,7 +294,7 @@ class ConfigReaderTest {
   }
 
   private MeshdConfig read(String... flags) throws StartupException {
-    return new ConfigReader(file(), "machine", 2).read(flags);
+    return new ConfigReader(file(), "machine", 2, 1 << 20).read(flags);
   }
 
   private String failure(String... flags) {
