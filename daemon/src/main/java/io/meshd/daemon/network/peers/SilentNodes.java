@@ -110,8 +110,21 @@ final class SilentNodes implements AutoCloseable {
       }
     }
 
+    /** False without a free file descriptor or source port. */
+    private static boolean opens(Socket socket) {
+      try {
+        socket.bind(null);
+        return true;
+      } catch (IOException _) {
+        return false;
+      }
+    }
+
     private boolean answers() {
       try (Socket socket = new Socket()) {
+        if (!opens(socket)) {
+          return true; // cannot tell
+        }
         socket.connect(gossip, ANSWER_MILLIS);
         return true;
       } catch (ConnectException e) {

@@ -162,7 +162,10 @@ final class Replicas {
           describe(task) + (forGood ? "; its restart policy allows no other" : ""));
     }
     if (stops(task)) {
-      return new Gap(Gap.Kind.STOPPING, changed, "task " + task.name() + " is stopping");
+      // The leader sets the error of a task that its node does not stop.
+      return task.status().err() == null
+          ? new Gap(Gap.Kind.STOPPING, changed, "task " + task.name() + " is stopping")
+          : new Gap(Gap.Kind.STOPPING, changed, describe(task));
     }
     if (task.nodeId().isEmpty()) {
       Gap.Kind kind = anyStops ? Gap.Kind.STOPPING : Gap.Kind.BLOCKED;

@@ -55,7 +55,7 @@ public record TaskSockets(
               .filter(socket -> !socket.address().isLoopbackAddress())
               .count();
     } catch (IOException _) {
-      return 0; // the process is gone
+      return 1; // cannot tell; if the process is gone, the next reading fails
     }
   }
 
