@@ -108,7 +108,7 @@ class PackageArrowsTest {
       node.role:          cluster.backup cluster.certs cluster.command cluster.control cluster.join
                           cluster.orchestrate cluster.watch host.disk http node.config
                           observe.metrics raft raft.transport security state tasks.reconcile
-                          cluster.history
+                          cluster.history host.linux
       observe.access:     network.forwarding network.ingress state
       observe.dashboard:  host.disk http
       observe.doctor:     cluster.certs cluster.command cluster.control host.firewall host.link

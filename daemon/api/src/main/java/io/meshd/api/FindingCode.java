@@ -36,6 +36,7 @@ public enum FindingCode {
   HISTORY_CONFLICT("The cluster is split, or a node refuses the state that the managers offer"),
   MANAGER_LOCKED("A manager waits for its unlock key"),
   STATE_LIMIT("The cluster state is at or near its size limit"),
+  TABLES_TOO_LARGE("The services' tables need more heap than the smallest node has for them"),
   SCHEDULER_FAILING("The leader cannot create or change a service's tasks"),
 
   // Services and networks

@@ -159,8 +159,11 @@ final class NodeForwarding implements AutoCloseable {
       gossipPort.close();
       peers = opened.add(openPeers(config, identity, this::onView));
       var _ = opened.add(PeriodicCheck.start(this::checkPaths));
-      loop = opened.add(new ForwardingLoop(nodeId, plumbing, dataplane, ingress, names, this::onTables));
-      ingress.judgePathsBy(() -> CutOffTasks.in(loop.served().get(), dataplane.watchPaths(DEAD_PROBES)));
+      loop =
+          opened.add(
+              new ForwardingLoop(nodeId, plumbing, dataplane, ingress, names, this::onTables));
+      ingress.judgePathsBy(
+          () -> CutOffTasks.in(loop.served().get(), dataplane.watchPaths(DEAD_PROBES)));
       assignments = opened.add(new OwnAssignments(nodeId, loop::repeat));
       presences = new OwnPresences(nodeId, assignments);
       floating =

@@ -25,8 +25,8 @@ final class NodeCost {
   enum Unit {
     LISTENER(6144, "listeners (published ports times their addresses)"),
     ALLOW_ENTRY(48, "allow-list entries (entries times ports, addresses and tasks)"),
-    AFFINITY_TABLE(257 << 10, "tables for client-ip affinity (one or two for each virtual IP)"),
-    PRESERVED_TARGET(128, "targets that see clients' addresses (preserving ports times tasks)"),
+    AFFINITY_TABLE(257 << 10, "tables for client-ip affinity (up to four for each service)"),
+    PORT_BACKEND(1024, "backends of published ports (listeners times tasks)"),
     POLICY_RULE(160, "policy rules (allow-from rules times the clients that they match)"),
     ROUTE(160, "routes (routed subnets times tasks and networks)"),
     DNS_NAME(512, "DNS names (names and aliases times published ports)"),
@@ -105,16 +105,14 @@ final class NodeCost {
     long ownTasks = Math.ceilDiv(tasks, Math.max(1, state.nodes().size()));
     long listeners = 0;
     long entries = 0;
-    long preserving = 0;
     for (PortConfig port : ServiceSpecs.ports(spec)) {
       long addresses = ServiceSpecs.ingress(port) ? Math.max(1, size(port.floatingIps())) : 0;
       listeners += addresses;
       entries += size(port.allow()) * (addresses + ownTasks);
-      preserving += ServiceSpecs.preserves(port) ? 1 : 0;
     }
     add(spec, Unit.LISTENER, listeners);
     add(spec, Unit.ALLOW_ENTRY, entries);
-    add(spec, Unit.PRESERVED_TARGET, preserving * tasks);
+    add(spec, Unit.PORT_BACKEND, listeners * tasks);
   }
 
   private void addNetworks(ServiceSpec spec, long tasks) {
@@ -139,12 +137,15 @@ final class NodeCost {
     }
   }
 
-  /** The proxy has a table too, and prefer-local doubles each. */
+  /** The virtual IPs share a table, the ports another, and prefer-local doubles each. */
   private void addAffinity(ServiceSpec spec) {
     var balancing = ServiceSpecs.balancing(spec);
     if ("client-ip".equals(balancing.affinity())) {
       long published = ServiceSpecs.publishesIngress(ServiceSpecs.ports(spec)) ? 1 : 0;
-      long vips = ServiceSpecs.dnsrr(spec) ? 0 : ServiceSpecs.networks(spec).size() + published;
+      long vips =
+          ServiceSpecs.dnsrr(spec)
+              ? 0
+              : Math.min(1, ServiceSpecs.networks(spec).size() + published);
       long each = Boolean.TRUE.equals(balancing.preferLocal()) ? 2 : 1;
       add(spec, Unit.AFFINITY_TABLE, (vips + published) * each);
     }

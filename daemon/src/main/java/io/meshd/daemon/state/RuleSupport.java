@@ -86,6 +86,7 @@ public final class RuleSupport {
           Command.AdvanceKeyRotation _,
           Command.RestoreState _,
           Command.TakeOver _,
+          Command.BeginTerm _,
           Command.RotateAuthority _,
           Command.FinishAuthority _,
           Command.DescribeNode _,

@@ -194,6 +194,7 @@ public final class StateGrowth {
           0;
       // These replace a short value, or remove.
       case Command.SetNodeStatus _,
+          Command.BeginTerm _,
           Command.SetDefaultPolicy _,
           Command.SetUpdateStatus _,
           Command.SetDesiredState _,

@@ -44,8 +44,9 @@ final class NodeCapacityTest {
     return TestCluster.createService(spec.name(), spec);
   }
 
-  private static ServiceSpec sticky(String name, int networks) {
-    return spec(name, 1, networks, 0, Map.of("Balancing", AFFINITY));
+  /** A service that needs so many quarters of a MiB, for its tasks' second addresses. */
+  private static ServiceSpec large(String name, int quarters) {
+    return spec(name, 128 * quarters, 2, 0, Map.of());
   }
 
   private void passes(Command command) {
@@ -64,21 +65,21 @@ final class NodeCapacityTest {
   @Test
   void admitsLargePortRangeWithAffinityAndManyReplicas() {
     var range = ports(10_000, 1000, "Protocol", "udp");
-    passes(create(spec("media", 500, 2, 3, Map.of("Balancing", AFFINITY, "Ports", range))));
+    passes(create(spec("media", 50, 2, 3, Map.of("Balancing", AFFINITY, "Ports", range))));
     passes(create(spec("many", 60_000, 1, 0, Map.of())));
   }
 
   @Test
   void refusalSaysWhatNeedsHowMuchOnWhichNode() {
-    passes(create(sticky("a", 150)));
+    passes(create(large("a", 150)));
     assertRefused(
-        "with this change, the services' tables need 66 MiB of a node's heap, but node host2 has"
-            + " only 64 MiB for them; service b needs 27.6 MiB for 110 tables for client-ip"
-            + " affinity (one or two for each virtual IP): reduce that, remove other services, or"
+        "with this change, the services' tables need 65 MiB of a node's heap, but node host2 has"
+            + " only 64 MiB for them; service b needs 27.5 MiB for 14,080 further addresses"
+            + " (tasks times networks): reduce that, remove other services, or"
             + " give host2 more memory or a larger heap (-Xmx in MESHD_OPTS)",
-        create(sticky("b", 110)));
+        create(large("b", 110)));
     cluster.describe("n2", heap(1024));
-    passes(create(sticky("b", 110)));
+    passes(create(large("b", 110)));
   }
 
   @Test
@@ -91,7 +92,7 @@ final class NodeCapacityTest {
     Map.of(
             "40,000 listeners", spec("s", 1, 1, 0, Map.of("Ports", floating)),
             "allow-list entries", spec("s", 1000, 1, 0, Map.of("Ports", allowed)),
-            "1,000,000 targets", spec("s", 1000, 1, 0, Map.of("Ports", preserving)),
+            "1,000,000 backends", spec("s", 1000, 1, 0, Map.of("Ports", preserving)),
             "1,000,000 routes", spec("s", 5000, 2, 0, Map.of("Routes", routes)),
             "DNS names", spec("s", 1, 1, 1000, Map.of("Ports", plain)),
             "DNS addresses", spec("s", 2000, 1, 5000, Map.of()),
@@ -127,33 +128,33 @@ final class NodeCapacityTest {
 
   @Test
   void clusterPastTheLimitCanUpdateShrinkAndRollBack() {
-    cluster.done(create(sticky("a", 150)));
-    cluster.done(create(sticky("b", 150)));
+    cluster.done(create(large("a", 150)));
+    cluster.done(create(large("b", 150)));
     assertNotNull(NodeCapacity.excess(cluster.state()));
-    passes(cluster.update("a", sticky("a", 150)));
+    passes(cluster.update("a", large("a", 150)));
     passes(create(spec("plain", 3, 0, 0, Map.of())));
-    passes(cluster.update("a", sticky("a", 140)));
-    assertRefused("service a", cluster.update("a", sticky("a", 150)));
+    passes(cluster.update("a", large("a", 140)));
+    assertRefused("service a", cluster.update("a", large("a", 150)));
     passes(
         new Command.UpdateService(
-            AT, "a", cluster.service("a").version(), sticky("a", 150), "update failed"));
+            AT, "a", cluster.service("a").version(), large("a", 150), "update failed"));
     passes(new Command.RemoveService(AT, "a"));
     assertNull(NodeCapacity.excess(cluster.state()));
   }
 
   @Test
   void concurrentRequestsShareTheCapacity() {
-    StateGrowth.Admission first = growth.admit(cluster.state(), create(sticky("a", 150)));
-    assertRefused("service b", create(sticky("b", 150)));
+    StateGrowth.Admission first = growth.admit(cluster.state(), create(large("a", 150)));
+    assertRefused("service b", create(large("b", 150)));
     growth.release(first);
-    passes(create(sticky("b", 150)));
+    passes(create(large("b", 150)));
   }
 
   @Test
   void nodeThatIsTooSmallCannotJoin() {
-    passes(create(sticky("a", 150)));
+    passes(create(large("a", 150)));
     assertRefused("node small has only 32 MiB", join(256));
-    cluster.done(create(sticky("b", 150)));
+    cluster.done(create(large("b", 150)));
     passes(join(512));
   }
 

@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.meshd.api.Services.ServiceSpec;
 import io.meshd.daemon.network.dns.TestZones;
 import io.meshd.daemon.network.forwarding.ForwardingCompiler;
+import io.meshd.daemon.network.forwarding.TestForwarding;
+import io.meshd.daemon.network.ingress.TestPorts;
 import io.meshd.dataplane.ForwardingSpec;
 import io.meshd.dataplane.lb.LoadBalancer;
 import io.meshd.dataplane.switching.ForwardingTables;
@@ -20,7 +22,10 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Compares the estimates with the heap that the switch's tables and the DNS zones really take. */
+/**
+ * Compares the estimates with the heap that the switch's tables, the DNS zones and the ports'
+ * backends really take.
+ */
 @Timeout(300)
 final class NodeCostTest {
   @Test
@@ -58,12 +63,13 @@ final class NodeCostTest {
       Map<String, ?> policy = Map.of("AllowFrom", List.of("web*:80", "web*:443"));
       return switch (unit) {
         case LISTENER, ALLOW_ENTRY -> List.of();
-        case AFFINITY_TABLE -> List.of(spec("web", 2, 15, 0, Map.of("Balancing", affinity)));
-        case PRESERVED_TARGET ->
+        case AFFINITY_TABLE ->
+            times(15, i -> spec("web" + i, 2, 3, 0, Map.of("Balancing", affinity)));
+        case PORT_BACKEND ->
             List.of(
                 spec(
                     "web",
-                    330,
+                    40,
                     1,
                     0,
                     Map.of("Ports", ports(1000, 200, "ClientAddress", "preserve"))));
@@ -120,7 +126,8 @@ final class NodeCostTest {
           spec,
           balancer,
           ForwardingTables.compile(spec, _ -> ForwardingTables.NO_SLOT, balancer),
-          TestZones.compile(state, "n1"));
+          TestZones.compile(state, "n1"),
+          TestPorts.pools(TestForwarding.ports(state, "n1")));
     }
 
     /** The first task of the first service runs on n1, and all others on n2. */

@@ -171,11 +171,13 @@ final class ClusterCheckup {
 
   private void addUnchecked(NodeRecord node, String failure, boolean busy) {
     if (node.lacksAddress()) {
-      notes.on(node).error(
-          FindingCode.ADDRESS_MISSING,
-          status(node),
-          "restore the address on its interface, or let the node leave the swarm and rejoin with"
-              + " its new address");
+      notes
+          .on(node)
+          .error(
+              FindingCode.ADDRESS_MISSING,
+              status(node),
+              "restore the address on its interface, or let the node leave the swarm and rejoin with"
+                  + " its new address");
       return;
     }
     ControlFailure cause = ControlFailure.of(failure, busy);

@@ -25,7 +25,9 @@ final class StateSizeCheck implements Check {
     String excess = NodeCapacity.excess(state);
     if (excess != null) {
       notes.warning(
-          "a node may run out of memory, and changes that add to its tables are refused", excess);
+          FindingCode.TABLES_TOO_LARGE,
+          "a node may run out of memory, and changes that add to its tables are refused",
+          excess);
     }
     long size = StateSize.of(state);
     StateLimit limit = StateLimit.of(state);

@@ -4,6 +4,7 @@ import io.meshd.daemon.network.ingress.IngressPort.Backend;
 import io.meshd.daemon.network.ingress.IngressPort.Balancing;
 import io.meshd.daemon.network.ingress.IngressPort.ClientAddress;
 import io.meshd.daemon.network.ingress.IngressPort.Protocol;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -54,6 +55,16 @@ public final class TestPorts {
   public static Backend backend(
       String taskId, String address, int port, int weight, boolean local, long readySinceMillis) {
     return new Backend(taskId, address, null, port, weight, local, readySinceMillis);
+  }
+
+  /** The proxy's tables of these ports' backends, for measuring them. */
+  public static List<?> pools(List<IngressPort> ports) {
+    List<BackendPool> pools = new ArrayList<>();
+    for (IngressPort port : ports) {
+      pools.add(new BackendPool());
+      pools.getLast().replace(port.backends(), port.balancing());
+    }
+    return pools;
   }
 
   /** A backend with all defaults. */
