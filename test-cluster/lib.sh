@@ -299,12 +299,13 @@ start_program() {
 # start_meshd NODE: starts it; does not wait. It logs into the FIFO meshd.pipe, if a test has made one.
 # MESHD_LAUNCHER names bin/meshd of another checkout to start instead.
 start_meshd() {
-  local piped=()
+  local piped=() listeners=(--metrics-addr "$(at "$(ip_of "$1")" 9323)" --page-addr "$(at "$(ip_of "$1")" 7980)")
+  ! grep -qs -e --metrics-addr "$RUN/flags" || listeners=() # the cluster has its own
   [ ! -p "$RUN/$1/meshd.pipe" ] || piped=(sh -c 'exec "$@" >"$0" 2>&1' "$RUN/$1/meshd.pipe")
   # shellcheck disable=SC2207
   local VARIABLES=(JAVA_HOME="$JAVA_HOME" ${MESHD_OPTS:+"MESHD_OPTS=$MESHD_OPTS"} $(cat "$RUN/env" 2>/dev/null || true))
   # shellcheck disable=SC2046
-  start_program "$1" meshd "${piped[@]}" "${MESHD_LAUNCHER:-$TC/bin/meshd}" --metrics-addr "$(at "$(ip_of "$1")" 9323)" --page-addr "$(at "$(ip_of "$1")" 7980)" $(cat "$RUN/flags" 2>/dev/null || true) $(flow_cache "$1")
+  start_program "$1" meshd "${piped[@]}" "${MESHD_LAUNCHER:-$TC/bin/meshd}" "${listeners[@]}" $(cat "$RUN/flags" 2>/dev/null || true) $(flow_cache "$1")
 }
 
 # flow_cache NODE: the flag that has its kernel carry frames, if `up --flow-cache` named the node.

@@ -24,6 +24,11 @@ final class ClientSocket implements Closeable {
   private boolean waiting;
 
   ClientSocket(String address, int port) throws IOException {
+    this("0.0.0.0", address, port);
+  }
+
+  ClientSocket(String source, String address, int port) throws IOException {
+    socket.bind(new InetSocketAddress(InetAddress.ofLiteral(source), 0));
     socket.setSoTimeout(LIMIT_MILLIS);
     socket.connect(new InetSocketAddress(InetAddress.ofLiteral(address), port), LIMIT_MILLIS);
   }

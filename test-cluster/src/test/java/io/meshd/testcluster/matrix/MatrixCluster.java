@@ -3,26 +3,34 @@ package io.meshd.testcluster.matrix;
 import io.meshd.api.Paths;
 import io.meshd.testcluster.faults.FaultInjector;
 import io.meshd.testcluster.harness.Cluster;
+import io.meshd.testcluster.harness.CommandResult;
 import io.meshd.testcluster.harness.NodeApi;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
-/** Three managers and two workers, each with a disk and a log pipe that can fail. */
+/** Nodes with a disk and a log pipe that can fail; by default three managers and two workers. */
 final class MatrixCluster implements AutoCloseable {
   static final List<String> NODES = List.of("n1", "n2", "n3", "n4", "n5");
   static final List<String> MANAGERS = NODES.subList(0, 3);
-  static final String ADDRESSES = Cluster.address("n1") + "-" + Cluster.address("n5");
+
+  /** Includes the addresses of renumbered nodes. */
+  static final String ADDRESSES = Cluster.address("n1") + "-" + Cluster.address("n15");
+
+  static final String CLIENT_ADDRESS = "10.99.0.254";
   static final int HEALTH_PORT = 7981;
 
-  private static final String RELEASE = System.getProperty("meshd.matrix.release", "");
+  static final String RELEASE = System.getProperty("meshd.matrix.release", "");
 
   /** The reader drops the empty lines with which a fault fills the pipe. */
   private static final String LOG_THROUGH_PIPE =
       """
-      mkfifo meshd.pipe && ln -s "$PWD/meshd.pipe" /run/log-pipe || exit
+      { [ -p meshd.pipe ] || mkfifo meshd.pipe; } && ln -s "$PWD/meshd.pipe" /run/log-pipe || exit
       setsid grep --line-buffered -a . <>meshd.pipe >>meshd.log 2>&1 &
       echo $! >/run/log-reader.pid
       """;
@@ -36,15 +44,25 @@ final class MatrixCluster implements AutoCloseable {
 
   private final Cluster cluster;
   private final Equipment equipment;
+  private final List<String> names;
+  private final Set<String> renumbered = ConcurrentHashMap.newKeySet();
 
   /**
    * @param name of the directory in target/logs
    */
   MatrixCluster(String name, Equipment equipment) {
+    this(name, equipment, NODES.size(), MANAGERS.size(), MatrixServices::deploy);
+  }
+
+  MatrixCluster(
+      String name, Equipment equipment, int nodes, int managers, Consumer<Cluster> deploy) {
     this.equipment = equipment;
-    List<String> options = new ArrayList<>(List.of("--bare", "--nodes", "" + NODES.size()));
-    options.addAll(
-        List.of("--flow-cache", "n2 n4", "--flags", "--health-addr 0.0.0.0:" + HEALTH_PORT));
+    names = NODES.subList(0, nodes);
+    List<String> options = new ArrayList<>(List.of("--bare", "--nodes", "" + nodes));
+    options.addAll(List.of("--flow-cache", nodes < 4 ? "n2" : "n2 n4"));
+    // On all addresses, because a node can get another one.
+    String listeners = "--metrics-addr 0.0.0.0:9323 --health-addr 0.0.0.0:" + HEALTH_PORT;
+    options.addAll(List.of("--flags", listeners));
     options.addAll(
         switch (equipment) {
           case PLAIN -> List.<String>of();
@@ -53,10 +71,10 @@ final class MatrixCluster implements AutoCloseable {
         });
     cluster = Cluster.up(name, options.toArray(String[]::new));
     try {
-      concurrently(NODES, this::boot);
+      concurrently(names, this::boot);
       cluster.meshctl(List.of("swarm", "init", "--advertise-addr", Cluster.address("n1")));
-      concurrently(NODES.subList(1, NODES.size()), this::join);
-      MatrixServices.deploy(cluster);
+      concurrently(names.subList(1, nodes), n -> join(n, names.indexOf(n) < managers, "n1"));
+      deploy.accept(cluster);
     } catch (RuntimeException | AssertionError e) {
       cluster.close();
       throw e;
@@ -80,11 +98,43 @@ final class MatrixCluster implements AutoCloseable {
     start(node);
   }
 
-  private void join(String node) {
-    String role = MANAGERS.contains(node) ? "manager" : "worker";
-    String token = cluster.meshctl(List.of("swarm", "join-token", "-q", role));
-    cluster.meshctl(
-        node, List.of("swarm", "join", "--token", token, Cluster.address("n1") + ":2377"));
+  /** Starts a node that has lost its power. */
+  void powerOn(String node) {
+    cluster.script("start", "--power", node).orFail();
+    setAddress(node);
+    if (equipment == Equipment.ENGINES) {
+      cluster.script("start", "--docker", node).orFail();
+    }
+    boot(node);
+  }
+
+  void join(String node, boolean asManager, String manager) {
+    String role = asManager ? "manager" : "worker";
+    String token = cluster.meshctl(manager, List.of("swarm", "join-token", "-q", role));
+    cluster.meshctl(node, List.of("swarm", "join", "--token", token, address(manager) + ":2377"));
+  }
+
+  /** Gives the node the other one of its two addresses, which survives a reboot. */
+  void renumber(String node) {
+    if (!renumbered.remove(node)) {
+      renumbered.add(node);
+    }
+    setAddress(node);
+  }
+
+  private void setAddress(String node) {
+    cluster.sh(
+        node,
+        "ip -4 addr flush dev eth0 && ip addr add %s/24 brd + dev eth0 && ip route replace default via %s"
+            .formatted(address(node), CLIENT_ADDRESS));
+  }
+
+  String address(String node) {
+    return Cluster.address(renumbered.contains(node) ? "n1" + node.substring(1) : node);
+  }
+
+  List<String> names() {
+    return names;
   }
 
   Cluster cluster() {
@@ -103,15 +153,16 @@ final class MatrixCluster implements AutoCloseable {
     }
   }
 
+  /** Asks the first node that has power and knows a leader. */
   String leader() {
-    return cluster
-        .meshctl(
-            List.of(
-                "node",
-                "ls",
-                "--format",
-                "{{if eq .ManagerStatus \"Leader\"}}{{.Hostname}}{{end}}"))
-        .strip();
+    String format = "{{if eq .ManagerStatus \"Leader\"}}{{.Hostname}}{{end}}";
+    return names.stream()
+        .filter(node -> Files.exists(cluster.state().resolve(node).resolve("holder")))
+        .map(node -> cluster.meshctl(node, "node", "ls", "--format", format))
+        .filter(CommandResult::ok)
+        .map(result -> result.out().strip())
+        .findFirst()
+        .orElseThrow(() -> new AssertionError("no node knows a leader"));
   }
 
   String nodeWith(Row.Role role) {

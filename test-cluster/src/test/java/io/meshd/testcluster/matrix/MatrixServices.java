@@ -58,7 +58,7 @@ final class MatrixServices {
     return "--network net --hostname {{.Node.Hostname}} --stop-signal SIGQUIT -p " + port + ":80";
   }
 
-  private static List<String> words(String line) {
+  static List<String> words(String line) {
     return List.of(line.split(" ", -1));
   }
 

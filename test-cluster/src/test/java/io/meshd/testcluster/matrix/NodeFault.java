@@ -122,8 +122,14 @@ interface NodeFault {
     return "meta l4proto { tcp, udp } th dport " + port + " drop";
   }
 
+  /** The leader itself is cut from the next node. */
   static NodeFault cutFromLeader() {
-    return (nodes, sick) -> between(Cluster.address(nodes.leader()), "drop").begin(nodes, sick);
+    return (nodes, sick) -> {
+      String leader = nodes.leader();
+      List<String> names = nodes.names();
+      String next = names.get((names.indexOf(sick) + 1) % names.size());
+      return between(nodes.address(leader.equals(sick) ? next : leader), "drop").begin(nodes, sick);
+    };
   }
 
   /** Clients still reach the node. */
