@@ -1,5 +1,6 @@
 package io.meshd.daemon.state;
 
+import io.meshd.daemon.state.History.UserChange;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -57,7 +58,7 @@ public record ClusterRecord(
     long keysVersion,
     @Nullable SwarmSettings settings,
     @Nullable List<History.Term> terms,
-    History.@Nullable UserChange userChange) {
+    @Nullable UserChange userChange) {
   /** 90 days, as Swarm. */
   public static final long DEFAULT_CERT_EXPIRY = Duration.ofDays(90).toNanos();
 
@@ -125,7 +126,7 @@ public record ClusterRecord(
   }
 
   /** This record with another last change by a user, or with none. */
-  public ClusterRecord withUserChange(History.@Nullable UserChange change) {
+  public ClusterRecord withUserChange(@Nullable UserChange change) {
     Edit edit = new Edit();
     edit.userChange = change;
     return edit.build();
@@ -137,7 +138,7 @@ public record ClusterRecord(
     private String updatedAt = ClusterRecord.this.updatedAt;
     private long keysVersion = ClusterRecord.this.keysVersion;
     private @Nullable List<History.Term> terms = ClusterRecord.this.terms;
-    private History.@Nullable UserChange userChange = ClusterRecord.this.userChange;
+    private @Nullable UserChange userChange = ClusterRecord.this.userChange;
     String workerToken = ClusterRecord.this.workerToken;
     String managerToken = ClusterRecord.this.managerToken;
     int taskHistoryLimit = ClusterRecord.this.taskHistoryLimit;
