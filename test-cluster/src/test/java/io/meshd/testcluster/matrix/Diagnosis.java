@@ -15,6 +15,9 @@ import java.util.regex.Pattern;
  * @param falseCause no finding may have this
  */
 record Diagnosis(String observation, String checks, String falseCause) {
+  /** Checks that say what has stopped working, and name no cause of their own. */
+  private static final String EFFECTS = "loops|traffic";
+
   /** For a fault of the node itself, for which no firewall may be blamed. */
   static Diagnosis ofNode(String observation, String checks) {
     return new Diagnosis(
@@ -57,7 +60,7 @@ record Diagnosis(String observation, String checks, String falseCause) {
       }
       if (!text.contains("SICK")) {
         violations.add("doctor does not name the sick node: " + finding);
-      } else if (!has(text, "^\\w+ (" + checks + "):") || has(text, falseCause)) {
+      } else if (!has(text, "^\\w+ (" + checks + "|" + EFFECTS + "):") || has(text, falseCause)) {
         violations.add("doctor gives a false cause: " + finding);
       }
     }

@@ -112,7 +112,7 @@ final class FailureTable {
   }
 
   private static List<Row> disks() {
-    String checks = "disk|nodes|internal|loops";
+    String checks = "disk|nodes|internal";
     Diagnosis hung = ofNode("SICK disk: .*write.* has not finished", checks);
     return List.of(
         new Row("disk-hung", disk("freeze", "thaw"), PAST_GRACE, WORKER, FOLLOWER)

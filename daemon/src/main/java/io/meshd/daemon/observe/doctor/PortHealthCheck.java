@@ -5,18 +5,24 @@ import io.meshd.api.FindingCode;
 import io.meshd.daemon.network.ingress.PortProblem;
 import io.meshd.daemon.network.ingress.PortStatus;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskState;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Reports the bound ports of this node that reach no task, as {@code /healthz} does. */
 final class PortHealthCheck implements Check {
   /** By then every node has heard of a task that runs. */
   private static final Duration SETTLED = Duration.ofSeconds(10);
+
+  private static final int MOST_NODES = 5;
 
   @Override
   public void run(CheckContext context, Notes notes) {
@@ -35,6 +41,7 @@ final class PortHealthCheck implements Check {
             .filter(task -> isBefore(task.status().timestamp(), now.minus(SETTLED)))
             .map(task -> task.serviceName())
             .collect(Collectors.toSet());
+    Map<String, String> nodes = new HashMap<>();
     for (PortStatus port : ports) {
       PortProblem problem = port.problem();
       // Other checks report ports that are not bound, and services without tasks.
@@ -49,12 +56,25 @@ final class PortHealthCheck implements Check {
                 working.contains(port.service()) ? Result.WARNING : Result.ERROR,
                 code(problem.cause()),
                 "service %s: %s".formatted(port.service(), problem.text()),
-                fix(problem.cause()));
+                fix(
+                    problem.cause(),
+                    nodes.computeIfAbsent(port.service(), name -> nodesOf(name, state))));
       }
     }
     if (notes.isEmpty()) {
       notes.ok("no published port fails its connections");
     }
+  }
+
+  private static String nodesOf(String service, ClusterState state) {
+    return state.tasks().values().stream()
+        .filter(task -> task.serviceName().equals(service) && task.serving())
+        .flatMap(task -> Stream.ofNullable(state.nodes().get(task.nodeId())))
+        .map(NodeRecord::hostname)
+        .distinct()
+        .sorted()
+        .limit(MOST_NODES)
+        .collect(Collectors.joining(", ", "the tasks' nodes (", ")"));
   }
 
   private static boolean isBefore(String timestamp, Instant limit) {
@@ -73,7 +93,7 @@ final class PortHealthCheck implements Check {
     };
   }
 
-  private static String fix(PortProblem.Cause cause) {
+  private static String fix(PortProblem.Cause cause, String nodes) {
     return switch (cause) {
       case NO_SERVER ->
           "see `meshctl service logs`; the server must listen on 0.0.0.0 at the target port";
@@ -81,10 +101,10 @@ final class PortHealthCheck implements Check {
           "list the clients with `meshctl flows`, and spread them over more nodes; more replicas"
               + " give more source ports, and LimitNOFILE= in meshd.service more descriptors";
       case NO_TASK ->
-          "this node can use none of the service's running tasks: see the findings about its"
-              + " links to their nodes, and check the service's weights";
+          "this node can use none of the service's running tasks: see the findings about its links to %s, and check the service's weights"
+              .formatted(nodes);
       case NOT_BOUND, STOPPING, UNREACHABLE ->
-          "see the findings about the tasks' nodes, and run `meshctl trace client NODE:PORT`";
+          "see the findings about %s, and run `meshctl trace client NODE:PORT`".formatted(nodes);
     };
   }
 }
