@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class BackendPool {
   private final Map<BackendHealth.Key, BackendHealth> known = new HashMap<>();
-  private List<Backend> given = List.of();
+  private volatile List<Backend> given = List.of();
   private volatile Balancing balancing = Balancing.DEFAULT;
   private volatile BackendPicker all = new BackendPicker(List.of(), Balancing.DEFAULT);
 
@@ -72,6 +72,11 @@ final class BackendPool {
   /** Whether a backend that refuses connections is avoided. */
   boolean ejects() {
     return balancing.ejectOutliers();
+  }
+
+  /** Whether a ready backend is left out because of its weight. */
+  boolean hasWeightless() {
+    return given.stream().anyMatch(backend -> backend.weight() <= 0);
   }
 
   int size() {

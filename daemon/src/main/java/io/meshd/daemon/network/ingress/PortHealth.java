@@ -76,7 +76,7 @@ public final class PortHealth {
     }
     PortProblem problem = ofNode(now.port, nowNanos);
     if (problem == null && usable.isEmpty()) {
-      problem = ofTasks(now, backends, errno);
+      problem = ofTasks(now, backends, pool.hasWeightless(), errno);
     }
     return new Verdict(now.port, usable, problem);
   }
@@ -97,10 +97,12 @@ public final class PortHealth {
             "port %s fails most connections: this node has run out of %s".formatted(port, lacking));
   }
 
-  private static PortProblem ofTasks(Facts facts, List<BackendHealth> backends, int errno) {
+  private static PortProblem ofTasks(
+      Facts facts, List<BackendHealth> backends, boolean weightless, int errno) {
     String port = "port " + facts.port;
     if (backends.isEmpty()) {
-      return new PortProblem(Cause.NO_TASK, port + " has no ready task");
+      String weight = weightless ? " with a weight above 0" : "";
+      return new PortProblem(Cause.NO_TASK, port + " has no ready task" + weight);
     }
     if (facts.withoutServer || BackendHealth.isRefusal(errno)) {
       return new PortProblem(

@@ -62,7 +62,7 @@ final class PortHealthCheck implements Check {
       }
     }
     if (notes.isEmpty()) {
-      notes.ok("no published port fails its connections");
+      notes.ok("no ingress port keeps failing its connections");
     }
   }
 
@@ -101,10 +101,12 @@ final class PortHealthCheck implements Check {
           "list the clients with `meshctl flows`, and spread them over more nodes; more replicas"
               + " give more source ports, and LimitNOFILE= in meshd.service more descriptors";
       case NO_TASK ->
-          "this node can use none of the service's running tasks: see the findings about its links to %s, and check the service's weights"
+          "see the findings about %s, and check that the service's weights are not all 0"
               .formatted(nodes);
       case NOT_BOUND, STOPPING, UNREACHABLE ->
-          "see the findings about %s, and run `meshctl trace client NODE:PORT`".formatted(nodes);
+          ("see the findings about %s; if there are none, the server hangs or the task's firewall"
+                  + " drops the connections")
+              .formatted(nodes);
     };
   }
 }

@@ -98,6 +98,11 @@ public final class HealthRoutes {
         ServiceSpecs.publishesIngress(service.ports())
             ? judgePorts(service, served, exchange.flag("local"), answer)
             : judgeTasks(service, state, served.nodeId, answer);
+    if (!isActive(served)) {
+      answer.put("problems", List.of("this node is drained"));
+    } else if (!works) {
+      answer.putIfAbsent("problems", List.of("this node has no task that takes connections"));
+    }
     exchange.respond(isActive(served) && works ? 200 : 503, answer);
   }
 

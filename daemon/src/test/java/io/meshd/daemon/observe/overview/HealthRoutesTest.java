@@ -140,6 +140,7 @@ class HealthRoutesTest {
     assertEquals(200, status("/healthz/web"));
     availability("drain");
     assertEquals(503, status("/healthz/web"));
+    assertTrue(get("/healthz/web").contains("\"problems\":[\"this node is drained\"]"));
     assertEquals(503, status("/healthz"));
   }
 

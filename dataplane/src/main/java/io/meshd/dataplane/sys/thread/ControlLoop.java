@@ -1,6 +1,7 @@
 package io.meshd.dataplane.sys.thread;
 
 import java.io.IOException;
+import java.net.ConnectException;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -232,7 +233,7 @@ public final class ControlLoop implements AutoCloseable {
       return true;
     } catch (IOException | InterruptedException e) {
       if (!stopped) {
-        health.failed(Objects.requireNonNullElse(e.getMessage(), e.toString()), quiet);
+        health.failed(textOf(e), quiet);
       }
     } catch (RuntimeException | Error e) {
       Failures.record("thread " + name, e);
@@ -241,6 +242,12 @@ public final class ControlLoop implements AutoCloseable {
       health.busy(false);
     }
     return false;
+  }
+
+  /** Java's HTTP client reports a refused connection without a message. */
+  private static String textOf(Exception e) {
+    String text = Objects.requireNonNullElse(e.getMessage(), e.toString());
+    return text.equals(ConnectException.class.getName()) ? "connection refused" : text;
   }
 
   private long delay(boolean done) {
