@@ -44,7 +44,12 @@ final class BackendState {
 
   BackendFlows flows(long nowMillis) {
     return new BackendFlows(
-        id, openFlows(), begun.sum(), failed.sum(), ejections.isAnyEjected(nowMillis));
+        id,
+        openFlows(),
+        begun.sum(),
+        failed.sum(),
+        ejections.isAnyEjected(nowMillis),
+        ejections.failingPorts(nowMillis));
   }
 
   void closed() {

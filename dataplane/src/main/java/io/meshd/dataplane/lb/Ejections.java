@@ -1,5 +1,8 @@
 package io.meshd.dataplane.lb;
 
+import java.util.ArrayList;
+import java.util.List;
+
 /**
  * The ejections of one backend, by protocol and port, since it may refuse one port and accept
  * another, or refuse a port only over IPv6. At most {@link #MOST}, so that trying all ports costs
@@ -8,6 +11,8 @@ package io.meshd.dataplane.lb;
 final class Ejections {
   static final int MOST = 16;
 
+  private static final int TCP = 6;
+  private static final int UDP = 17;
   private static final Entry[] NONE = {};
 
   private volatile Entry[] all = NONE;
@@ -41,6 +46,21 @@ final class Ejections {
       }
     }
     return false;
+  }
+
+  /**
+   * The ports that {@linkplain Ejection#keepsFailing keep failing}, such as 80/tcp. IPv6 is left
+   * out: many servers refuse it, and their clients then use IPv4.
+   */
+  List<String> failingPorts(long nowMillis) {
+    List<String> ports = new ArrayList<>();
+    for (Entry entry : all) {
+      int protocol = entry.port >>> Short.SIZE;
+      if (entry.ejection.keepsFailing(nowMillis) && (protocol == TCP || protocol == UDP)) {
+        ports.add((entry.port & 0xffff) + (protocol == TCP ? "/tcp" : "/udp"));
+      }
+    }
+    return ports;
   }
 
   /**

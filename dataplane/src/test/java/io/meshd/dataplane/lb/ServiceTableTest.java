@@ -118,6 +118,8 @@ class ServiceTableTest {
       millis += 1;
       assertTrue(open(service, 50).containsKey(1), "tried again after " + backOff);
     }
+    assertEquals(List.of("1/tcp"), service.candidates()[0].load().flows(millis).failingPorts());
+    assertEquals(List.of(), service.candidates()[0].load().flows(millis + 2000).failingPorts());
     fail(service, 1);
     fail(service, 2);
     assertEquals(2, open(service, 200).size(), "if all are ejected, all are used");

@@ -55,7 +55,7 @@ record Diagnosis(String observation, String checks, String falseCause) {
     for (String finding : findings) {
       String text = finding.replaceAll("\\b" + sick + "\\b", "SICK");
       observed |= has(text, observation);
-      if (has(text, "^\\w+ services: service (late|shared)[ :]")) {
+      if (has(text, "^\\w+ (services|traffic): service (late|shared)[ :]")) {
         continue; // these have a task for the sick node, so this is an effect of the fault
       }
       if (!text.contains("SICK")) {

@@ -26,6 +26,7 @@ public final class NodeDoctor {
           new Named("subnets", new SubnetCheck()),
           new Named("ports", new PortCheck()),
           new Named("traffic", new PortHealthCheck()),
+          new Named("traffic", new VirtualIpCheck()),
           new Named("ports", new HostPortCheck()),
           new Named("services", new ServiceCheck()),
           new Named("floating", new FloatingCheck()),

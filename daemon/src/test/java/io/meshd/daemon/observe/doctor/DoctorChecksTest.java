@@ -25,6 +25,7 @@ import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
+import io.meshd.dataplane.BackendFlows;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -329,6 +330,25 @@ class DoctorChecksTest {
     assertEquals(
         List.of("ERROR service web: no server", "WARNING service ftp: no server"),
         notes.findings().stream().map(each -> each.result() + " " + each.text()).toList());
+  }
+
+  @Test
+  void virtualIpFailsOnlyOnPortsThatAllTasksFail() {
+    TestCluster cluster = TestCluster.of(1);
+    cluster.done(TestCluster.createService("db", TestCluster.spec("db", 2)));
+    cluster.tasks("db", "n1", "t1", "t2");
+    cluster.report(TaskState.RUNNING, "t1", "t2");
+
+    VirtualIpCheck.judge(
+        List.of(
+            new BackendFlows("t1", 0, 9, 9, true, List.of("80/tcp", "81/tcp")),
+            new BackendFlows("t2", 0, 9, 9, true, List.of("80/tcp"))),
+        cluster.state(),
+        notes);
+
+    assertEquals(
+        "service db: all its tasks refuse or ignore connections to port 80/tcp of its virtual IP",
+        only().text());
   }
 
   private static PortStatus port(String name, String service, @Nullable PortProblem problem) {
