@@ -41,6 +41,7 @@ final class HealthJudge {
   private long windowBegan = began;
   private boolean awaitsDiagnosis;
   private List<String> violations = List.of("a client has no result");
+  private List<String> lastViolations = List.of();
   private List<Client> failing = List.of();
   private List<String> findings = List.of();
 
@@ -108,6 +109,7 @@ final class HealthJudge {
     }
     violations = found;
     if (!found.isEmpty()) {
+      lastViolations = found;
       windowBegan = System.nanoTime();
     }
     return found.isEmpty() && longEnough;
@@ -187,10 +189,15 @@ final class HealthJudge {
     return (System.nanoTime() - nanoTime) / 1e9;
   }
 
-  /** Says what the last round saw. */
+  /** Says what the last round saw, and what kept the step from settling sooner. */
   @Override
   public String toString() {
-    return "%.0f s, %s; failing clients: %s; doctor: %s"
-        .formatted(secondsSince(began), model.isSound() ? "sound" : "not sound", failing, findings);
+    return "%.0f s, %s; failing clients: %s; doctor: %s; delayed by: %s"
+        .formatted(
+            secondsSince(began),
+            model.isSound() ? "sound" : "not sound",
+            failing,
+            findings,
+            lastViolations);
   }
 }
