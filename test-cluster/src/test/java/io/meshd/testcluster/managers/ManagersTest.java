@@ -12,6 +12,7 @@ import io.meshd.testcluster.harness.NodeApi;
 import io.meshd.testcluster.harness.PortClient;
 import io.meshd.testcluster.harness.RequestLoad;
 import io.meshd.testcluster.harness.ServiceCommands;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
+import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
@@ -108,15 +110,34 @@ class ManagersTest {
 
   private void awaitManagers(String askedNode, String... wanted) {
     List<String> managing = List.of("Leader", "Reachable");
-    awaitTrue(
-        "managers " + List.of(wanted),
-        () ->
-            status(askedNode).entrySet().stream()
-                .filter(each -> managing.contains(each.getValue()))
-                .map(Map.Entry::getKey)
-                .sorted()
-                .toList()
-                .equals(List.of(wanted)));
+    try {
+      awaitTrue(
+          "managers " + List.of(wanted),
+          () ->
+              status(askedNode).entrySet().stream()
+                  .filter(each -> managing.contains(each.getValue()))
+                  .map(Map.Entry::getKey)
+                  .sorted()
+                  .toList()
+                  .equals(List.of(wanted)));
+    } catch (ConditionTimeoutException e) {
+      throw new AssertionError(
+          "the managers are not %s, but %s%s"
+              .formatted(List.of(wanted), status(askedNode), diagnosis()),
+          e);
+    }
+  }
+
+  /** What each node finds wrong with itself, and the end of its log. */
+  private String diagnosis() {
+    StringBuilder all = new StringBuilder();
+    for (String node : NODES) {
+      Path log = cluster.state().resolve(node).resolve("meshd.log");
+      String end = cluster.sh("client", "grep -vi audit " + log + " | tail -n 8 | cut -c 12-240");
+      String findings = cluster.meshctl(node, "doctor", "--local").out();
+      all.append("\n%s:\n%s\n%s".formatted(node, findings, end));
+    }
+    return all.toString();
   }
 
   private static void awaitTrue(String what, BooleanSupplier condition) {
