@@ -44,10 +44,12 @@ public record NodePlumbing(
     NodeNamespace node = new NodeNamespace(namespaces);
     node.ensure();
     Path origin = netnsBase.resolveSibling(netnsBase.getFileName() + ".ip-forward");
+    Path dockerBridges = netnsBase.resolveSibling(netnsBase.getFileName() + ".docker-bridges");
     FilteredBridges bridges =
-        new FilteredBridges(hostNetns, dataDir.resolve("bridges.json"), origin, noDrop);
+        new FilteredBridges(
+            hostNetns, dataDir.resolve("bridges.json"), origin, dockerBridges, noDrop);
     AllowListFilter allowLists =
-        new AllowListFilter(hostNetns, bridges.tables(), dataDir.resolve("allow-lists.json"));
+        AllowListFilter.beside(bridges, hostNetns, dataDir.resolve("allow-lists.json"));
     try {
       return new NodePlumbing(namespaces, node, bridges, hostNetns, bridges.ensure(), allowLists);
     } catch (IOException | RuntimeException e) {

@@ -49,6 +49,7 @@ public final class AllowListFilter implements AutoCloseable {
   // Guarded by this.
   private final LockedTable locked;
   private Lists stored;
+  private Set<String> bridges;
 
   /** The ports in the kernel's table; null if unknown. */
   private @Nullable Set<Port> installed;
@@ -92,8 +93,19 @@ public final class AllowListFilter implements AutoCloseable {
     }
   }
 
-  /** Installs the lists of the previous daemon, before any port is led to a task. */
-  public AllowListFilter(@Nullable Path hostNetns, HostTables tables, Path file) {
+  /**
+   * Installs the lists of the previous daemon, before any port is led to a task. They follow the
+   * Engine's bridges that the firewall finds.
+   */
+  public static AllowListFilter beside(FilteredBridges node, @Nullable Path hostNetns, Path file) {
+    AllowListFilter filter =
+        new AllowListFilter(hostNetns, node.tables(), file, node.firewall().dockerBridges());
+    node.firewall().reportBridgesTo(filter::cover);
+    return filter;
+  }
+
+  AllowListFilter(@Nullable Path hostNetns, HostTables tables, Path file, Set<String> bridges) {
+    this.bridges = bridges;
     this.hostNetns = hostNetns;
     this.tables = tables;
     this.file = file;
@@ -134,6 +146,19 @@ public final class AllowListFilter implements AutoCloseable {
       installed = null;
       throw new IOException(
           "cannot apply the allow-lists of published ports: " + e.getMessage(), e);
+    }
+  }
+
+  /** Sets the Engine's bridges, on which the target ports of containers are checked. */
+  private synchronized void cover(Set<String> names) throws IOException {
+    if (!names.equals(bridges)) {
+      bridges = names;
+      if (installed != null && !installed.isEmpty()) {
+        installed = null;
+      }
+    }
+    if (installed == null && !stored.tasks().isEmpty()) {
+      enforce(stored);
     }
   }
 
@@ -192,11 +217,12 @@ public final class AllowListFilter implements AutoCloseable {
     if (ports.isEmpty()) {
       tables.remove(Table.ALLOW);
     } else {
-      tables.replace(Table.ALLOW, AllowListRules.of(hostNetns, ports, PRIORITY));
+      tables.replace(Table.ALLOW, AllowListRules.of(hostNetns, ports, bridges, PRIORITY));
     }
     droppedBefore = dropped;
     List<Port> exposed = ports.stream().filter(p -> p.container() && p.published() != 0).toList();
-    locked.replace(exposed.isEmpty() ? "" : AllowListRules.of(hostNetns, exposed, PRIORITY + 1));
+    locked.replace(
+        exposed.isEmpty() ? "" : AllowListRules.of(hostNetns, exposed, bridges, PRIORITY + 1));
     installed = ports;
   }
 

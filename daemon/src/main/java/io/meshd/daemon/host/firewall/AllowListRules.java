@@ -1,6 +1,7 @@
 package io.meshd.daemon.host.firewall;
 
 import io.meshd.daemon.host.firewall.AllowListFilter.Port;
+import io.meshd.daemon.host.link.NodeBridges;
 import io.meshd.daemon.host.linux.NetworkNamespaces;
 import io.meshd.daemon.host.socket.PortHolder;
 import io.meshd.daemon.host.socket.ServersByPort;
@@ -15,8 +16,10 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,8 +30,9 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * translated  host-mode ports that destination NAT leads to a process or a container
  * local       host-mode ports of containers on which the Engine's userland proxy listens
- * routed      a container's target port on its egress address, which Engines before 28 forward to.
- *             The address is unknown until the container runs, so the rule is for the whole bridge
+ * routed      a container's target port on its own address, which Engines before 28 forward to.
+ *             The address is unknown until the container runs, so the rule is for all of the
+ *             Engine's bridges. Packets within one bridge are not checked
  * </pre>
  */
 final class AllowListRules {
@@ -45,8 +49,15 @@ final class AllowListRules {
 
   private AllowListRules() {}
 
-  /** The body of a table of the family inet. {@code priority}: of its hooks. */
-  static String of(@Nullable Path netns, Collection<Port> ports, int priority) throws IOException {
+  /**
+   * The body of a table of the family inet.
+   *
+   * @param bridges see {@link KnownBridges#names}. A wildcard for br-* would also match a router's
+   *     br-lan
+   * @param priority of its hooks
+   */
+  static String of(@Nullable Path netns, Collection<Port> ports, Set<String> bridges, int priority)
+      throws IOException {
     AllowListRules rules = new AllowListRules();
     ServersByPort servers = new ServersByPort(netns);
     for (Port port : ports) {
@@ -55,10 +66,16 @@ final class AllowListRules {
     rules.dispatch("translated", "ct original proto-dst", rules.translated);
     rules.dispatch("local", "th dport", rules.local);
     rules.dispatch("routed", "th dport", rules.routed);
-    return rules.body + hooks(priority);
+    return rules.body + hooks(bridges, priority);
   }
 
-  private static String hooks(int priority) {
+  private static String hooks(Set<String> bridges, int priority) {
+    List<String> names =
+        Stream.concat(Stream.of("docker0", NodeBridges.DOCKER_GATEWAY), bridges.stream())
+            .distinct()
+            .map(name -> '"' + name + '"')
+            .toList();
+    List<String> within = names.stream().map(name -> name + " . " + name).toList();
     return """
       chain input {
         type filter hook input priority %2$d; policy accept;
@@ -73,10 +90,11 @@ final class AllowListRules {
         type filter hook forward priority %2$d; policy accept;
         ct direction reply accept
         ct status dnat goto translated
-        iifname != %1$s oifname %1$s goto routed
+        iifname . oifname %3$s accept
+        oifname %1$s goto routed
       }
     """
-        .formatted("{ \"docker0\", \"docker_gwbridge\" }", priority);
+        .formatted(braces(names), priority, braces(within));
   }
 
   private void add(ServersByPort servers, Port port) throws IOException {

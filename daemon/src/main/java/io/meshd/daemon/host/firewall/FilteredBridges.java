@@ -37,19 +37,23 @@ public final class FilteredBridges {
         hostNetns,
         file,
         new IpForwarding(hostNetns, file.resolveSibling("ip-forward"), false),
+        file.resolveSibling("docker-bridges"),
         Iptables.DEFAULT);
   }
 
   /**
    * @param origin records who turned forwarding on, in a directory that a reboot empties
+   * @param dockerBridges records the names of the Engine's bridges, in such a directory too
    * @param noDrop the setting {@code ip-forward-no-drop}
    */
-  public FilteredBridges(@Nullable Path hostNetns, Path file, Path origin, boolean noDrop) {
+  public FilteredBridges(
+      @Nullable Path hostNetns, Path file, Path origin, Path dockerBridges, boolean noDrop) {
     this(
         hostNetns,
         file,
         new IpForwarding(
             hostNetns, origin, noDrop || IpForwarding.dockerDoesNotDrop(DOCKER_CONFIG)),
+        dockerBridges,
         Iptables.DEFAULT);
   }
 
@@ -58,11 +62,18 @@ public final class FilteredBridges {
    * @param file where the subnets are kept
    * @param iptables the host's default program for IPv4
    */
-  FilteredBridges(@Nullable Path hostNetns, Path file, IpForwarding forwarding, String iptables) {
+  FilteredBridges(
+      @Nullable Path hostNetns,
+      Path file,
+      IpForwarding forwarding,
+      Path dockerBridges,
+      String iptables) {
     this.devices = new NodeBridges(hostNetns, file);
     this.isolationFile = file.resolveSibling("isolate-containers");
     this.tables = new HostTables(hostNetns);
-    this.firewall = new HostFirewall(hostNetns, tables, forwarding, iptables);
+    this.firewall =
+        new HostFirewall(
+            hostNetns, tables, forwarding, new KnownBridges(hostNetns, dockerBridges), iptables);
   }
 
   public HostFirewall firewall() {

@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -51,6 +50,12 @@ public final class HostFirewall implements AutoCloseable {
   /** Differs after a change of any rule. */
   private record Revision(int nftables, long legacy, long legacyIpv6) {}
 
+  /** Keeps rules that name the Engine's bridges. */
+  @FunctionalInterface
+  public interface BridgeListener {
+    void onBridges(Set<String> names) throws IOException;
+  }
+
   private final @Nullable Path netns;
   private final HostTables tables;
   private final IpForwarding forwarding;
@@ -77,10 +82,17 @@ public final class HostFirewall implements AutoCloseable {
   // Guarded by this.
   private boolean active;
   private @Nullable VxlanGuard vxlanGuard;
-  private Set<String> dockerBridges = Set.of();
+  private final KnownBridges dockerBridges;
+  private BridgeListener bridgeListener = _ -> {};
 
   /** {@code program}: the host's default iptables for IPv4. */
-  HostFirewall(@Nullable Path netns, HostTables tables, IpForwarding forwarding, String program) {
+  HostFirewall(
+      @Nullable Path netns,
+      HostTables tables,
+      IpForwarding forwarding,
+      KnownBridges dockerBridges,
+      String program) {
+    this.dockerBridges = dockerBridges;
     this.netns = netns;
     this.tables = tables;
     this.forwarding = forwarding;
@@ -101,7 +113,23 @@ public final class HostFirewall implements AutoCloseable {
   /** Adds the guard's rules, and keeps them. Call it before any task starts. */
   public synchronized void guard(VxlanGuard guard) throws IOException {
     vxlanGuard = guard;
-    tables.ensure(Table.UNDERLAY, guard.rules(dockerBridges));
+    tables.ensure(Table.UNDERLAY, guard.rules(dockerBridges.names()));
+  }
+
+  /** The names of the Engine's bridges; before the first update, those of the previous daemon. */
+  public synchronized Set<String> dockerBridges() {
+    return dockerBridges.names();
+  }
+
+  /** Sets who gets the names of the Engine's bridges at each update. */
+  public synchronized void reportBridgesTo(BridgeListener listener) {
+    bridgeListener = listener;
+  }
+
+  /** Covers a bridge that the Engine has just created, without the watcher's delay. */
+  public synchronized void coverNewBridges() {
+    checked = null; // an Engine without iptables changes no rule
+    attempt(() -> refresh(false));
   }
 
   /** Starts the thread that follows changes, until {@link #close}. */
@@ -238,21 +266,15 @@ public final class HostFirewall implements AutoCloseable {
     }
     policy.finish(byIptables, engine);
     errors.attempt(() -> filterIngress(all, errors));
-    errors.attempt(() -> guardDockerBridges(all, engine));
+    errors.attempt(() -> guardDockerBridges(all, engine, errors));
     errors.attempt(() -> Firewalld.admitBridges(netns, all));
   }
 
-  private void guardDockerBridges(List<FilterTable> all, EngineBridges engine) throws IOException {
-    // A reload of the firewall removes the Engine's rules, but not its bridges.
-    Set<String> bridges = new TreeSet<>(dockerBridges);
-    if (!bridges.isEmpty()) {
-      bridges.retainAll(Link.list(netns).stream().map(Link::name).toList());
-    }
-    for (FilterTable table : all) {
-      bridges.addAll(ForwardFilter.dockerBridges(table));
-    }
-    bridges.addAll(engine.nftables());
-    dockerBridges = bridges;
+  private void guardDockerBridges(List<FilterTable> all, EngineBridges engine, ErrorList errors)
+      throws IOException {
+    dockerBridges.learn(all, engine);
+    errors.attempt(() -> bridgeListener.onBridges(dockerBridges.names()));
+    errors.attempt(dockerBridges::save);
     if (vxlanGuard != null) {
       guard(vxlanGuard);
     }

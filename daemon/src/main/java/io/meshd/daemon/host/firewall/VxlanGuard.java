@@ -31,11 +31,11 @@ public record VxlanGuard(String address, int port) {
   /** The Engine's default name for the bridge of a network begins with this. */
   private static final String NETWORK_PREFIX = "br-";
 
-  /** {@code dockerBridges}: the Engine's bridges, which users may have given other names. */
+  /** {@code dockerBridges}: see {@link KnownBridges#names}. */
   String rules(Set<String> dockerBridges) {
     String bridges =
         Stream.concat(BRIDGES.stream(), dockerBridges.stream())
-            .filter(name -> !name.startsWith(NETWORK_PREFIX) && name.matches("[^\"\\\\*]+"))
+            .filter(name -> !name.startsWith(NETWORK_PREFIX))
             .distinct()
             .map(name -> '"' + name + '"')
             .collect(Collectors.joining(", "));

@@ -18,6 +18,11 @@ public final class DockerBridges {
   private List<HostAddress> addresses = List.of();
   private List<Cidr> subnets = List.of();
 
+  /** Whether the Engine gives a bridge such a name by default. */
+  public static boolean isDefaultName(String device) {
+    return NAME.matcher(device).matches();
+  }
+
   /** Reads the subnets again. */
   public void refresh() throws IOException {
     List<HostAddress> now =
@@ -27,7 +32,7 @@ public final class DockerBridges {
     }
     Set<Integer> bridges =
         Link.list(null).stream()
-            .filter(link -> NAME.matcher(link.name()).matches())
+            .filter(link -> isDefaultName(link.name()))
             .map(Link::index)
             .collect(Collectors.toSet());
     subnets =

@@ -43,7 +43,7 @@ class AllowListFilterTest {
   }
 
   private static AllowListFilter start(FirewallHost node) {
-    return new AllowListFilter(node.host, new HostTables(node.host), file(node));
+    return new AllowListFilter(node.host, new HostTables(node.host), file(node), Set.of());
   }
 
   private static Path file(FirewallHost node) {
@@ -115,6 +115,46 @@ class AllowListFilterTest {
       assertOpen(node.neighbour, paths);
       assertFalse(node.sh("nft list tables").contains("meshd_allow"));
       assertFalse(Files.exists(file(node)));
+    }
+  }
+
+  @Test
+  void directRouteToEveryBridgeOfTheEngineIsChecked() throws Exception {
+    try (FirewallHost node = new FirewallHost(Iptables.DEFAULT)) {
+      String[] containers = {"10.88.0.2:80", "10.89.0.2:80"};
+      String lan = "10.77.0.2:80";
+      node.serve(node.behind("br-lan", "10.77.0"), 80);
+      FilteredBridges bridges = node.start(true);
+      try (AllowListFilter filter = AllowListFilter.beside(bridges, node.host, file(node))) {
+        filter.apply(lists(true, 8080, List.of("192.0.2.7")));
+        Path other = node.behind("br-0123456789ab", "10.88.0");
+        node.serve(other, 80);
+        node.sh(
+            """
+            ip link add shop0 up type bridge nf_call_iptables 1
+            ip address add 10.89.0.1/24 dev shop0
+            iptables -N DOCKER-BRIDGE; iptables -A DOCKER-BRIDGE -o shop0 -j RETURN
+            """);
+        node.serve(node.onBridge("web", "shop0", "10.89.0.2/24", "10.89.0.1"), 80, 82);
+        Path sibling = node.onBridge("app", "shop0", "10.89.0.3/24", "10.89.0.1");
+        assertOpen(node.neighbour, containers);
+
+        bridges.firewall().coverNewBridges();
+        assertOpen(node.neighbour, lan, "10.89.0.2:82");
+        assertOpen(sibling, containers[1]);
+        assertOpen(node.host, containers);
+        assertClosed(node.neighbour, containers);
+        assertClosed(other, containers[1]);
+        node.sh("nft flush ruleset; iptables -F");
+        assertClosed(node.neighbour, containers);
+      }
+
+      // The Engine's rules are gone, and with them the only sign that shop0 is its bridge.
+      try (AllowListFilter next = AllowListFilter.beside(node.start(true), node.host, file(node))) {
+        assertClosed(node.neighbour, containers);
+        next.apply(lists(true, 8080, List.of("198.51.100.2")));
+        assertOpen(node.neighbour, containers);
+      }
     }
   }
 

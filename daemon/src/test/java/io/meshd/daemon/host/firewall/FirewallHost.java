@@ -68,6 +68,7 @@ final class FirewallHost implements AutoCloseable {
             host,
             folder.resolve("bridges.json"),
             new IpForwarding(host, folder.resolve("ip-forward"), noDrop),
+            folder.resolve("docker-bridges"),
             iptables);
     bridges.ensure();
     return bridges;

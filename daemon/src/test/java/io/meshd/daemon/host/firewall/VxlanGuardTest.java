@@ -3,6 +3,7 @@ package io.meshd.daemon.host.firewall;
 import static io.meshd.daemon.host.firewall.FirewallHost.IPV4;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.daemon.host.linux.ScratchNamespaces;
 import io.meshd.daemon.host.linux.Sysctls;
@@ -84,6 +85,7 @@ class VxlanGuardTest {
       bridges.firewall().guard(new VxlanGuard(local, PORT));
       bridges.restoreRules();
       assertArrive(false, forbidden);
+      assertTrue(node.sh("nft list table inet meshd_underlay").matches("(?s).*packets [1-9].*"));
       assertArrive(
           true,
           List.of(
@@ -94,6 +96,9 @@ class VxlanGuardTest {
 
       node.sh("nft delete table inet meshd_underlay; iptables -F DOCKER-BRIDGE");
       bridges.restoreRules();
+      assertArrive(false, forbidden);
+
+      node.start(true).firewall().guard(new VxlanGuard(local, PORT)); // the next daemon
       assertArrive(false, forbidden);
     }
   }
