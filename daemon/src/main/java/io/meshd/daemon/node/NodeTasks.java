@@ -87,6 +87,7 @@ final class NodeTasks implements AutoCloseable {
                   payloads,
                   mountedSockets,
                   config.hostPermissions(),
+                  plumbing.bridges().firewall()::coverNewBridges,
                   reports));
       tasks = new CombinedRuntime(processes, containers);
 

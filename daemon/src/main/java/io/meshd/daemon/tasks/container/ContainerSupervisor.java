@@ -46,6 +46,7 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
    *     value of {@code X-Registry-Auth}, or null; secret
    * @param payloads writes the tasks' secrets and configs
    * @param swarm for tasks that mount the Engine's socket
+   * @param coverBridges extends the firewall to new bridges, before a container is put on one
    * @param listener told only later changes; {@link #status} gives the present state
    */
   public ContainerSupervisor(
@@ -55,6 +56,7 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
       PayloadFolders payloads,
       MountedSockets swarm,
       HostPermissions permissions,
+      Runnable coverBridges,
       TaskStatus.Listener listener)
       throws IOException {
     this(
@@ -64,6 +66,7 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
         payloads,
         swarm,
         permissions,
+        coverBridges,
         listener,
         ContainerTask.Limits.ORDINARY);
   }
@@ -76,13 +79,15 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
       PayloadFolders payloads,
       MountedSockets swarm,
       HostPermissions permissions,
+      Runnable coverBridges,
       TaskStatus.Listener listener,
       ContainerTask.Limits limits)
       throws IOException {
     this.folder = folder;
     this.limits = limits;
     this.engine = engine;
-    this.containers = new EngineContainers(engine, registryAuth, payloads, swarm, permissions);
+    this.containers =
+        new EngineContainers(engine, registryAuth, payloads, swarm, permissions, coverBridges);
     this.swarm = swarm;
     this.payloads = payloads;
     this.listener = listener;

@@ -57,18 +57,22 @@ final class EngineContainers {
   private final PayloadFolders payloads;
   private final MountedSockets swarm;
   private final HostPermissions permissions;
+  private final Runnable coverBridges;
 
   /**
    * @param registryAuth finds the registry credentials for a task's image, by the task's ID
    * @param payloads writes the tasks' secrets and configs
    * @param swarm for containers that mount the Engine's socket
+   * @param coverBridges extends the firewall to new bridges, before a container is put on one
    */
   EngineContainers(
       Engine engine,
       Function<String, @Nullable String> registryAuth,
       PayloadFolders payloads,
       MountedSockets swarm,
-      HostPermissions permissions) {
+      HostPermissions permissions,
+      Runnable coverBridges) {
+    this.coverBridges = coverBridges;
     this.permissions = permissions;
     this.swarm = swarm;
     this.payloads = payloads;
@@ -131,6 +135,9 @@ final class EngineContainers {
     for (Map.Entry<String, Networks.CreateRequest> network : container.nodeLocal().entrySet()) {
       networks.ensure(network.getKey(), network.getValue());
       names.add(network.getValue().name());
+    }
+    if (!container.nodeLocal().isEmpty()) {
+      coverBridges.run();
     }
     CreateRequest request = new CreateRequest(task, container, ResolvConf.read(ResolvConf.HOST));
     String id = make(task, request.body(names.isEmpty() ? null : names.getFirst(), hostAccess));

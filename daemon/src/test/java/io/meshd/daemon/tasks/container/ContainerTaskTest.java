@@ -367,6 +367,7 @@ class ContainerTaskTest {
         new PayloadFolders(folder.resolve("payloads"), _ -> List.of()),
         new MountedSockets(engine, folder, socket, folder.resolve("own"), false),
         HostPermissions.NONE,
+        () -> {},
         (_, _) -> {},
         new ContainerTask.Limits(PATIENT, PATIENT, PATIENT));
   }
@@ -425,7 +426,8 @@ class ContainerTaskTest {
                 _ -> null,
                 new PayloadFolders(folder.resolve("payloads"), _ -> List.of()),
                 new MountedSockets(engine, folder, socket, folder.resolve("own"), false),
-                HostPermissions.NONE),
+                HostPermissions.NONE,
+                () -> {}),
             listener,
             new ContainerTask.Limits(limit, PATIENT, PATIENT));
     task.begin();

@@ -172,7 +172,8 @@ class EngineContainersTest {
         _ -> null,
         new PayloadFolders(folder.resolve("payloads"), _ -> List.of()),
         new MountedSockets(engine, folder, socket, folder.resolve("own"), false),
-        HostPermissions.NONE);
+        HostPermissions.NONE,
+        () -> {});
   }
 
   private static Map<String, Object> container(String id, List<String> names) {
