@@ -20,8 +20,11 @@ final class UnderlayCapture implements AutoCloseable {
     String command =
         "tcpdump -Z root -i br0 -U --immediate-mode -s 2000 -B 32768 -w - udp port 4789";
     tcpdump = cluster.background(file, "underlay", command.split(" ", -1));
-    CommandWait.await("tcpdump")
-        .until(() -> Files.readString(file, ISO_8859_1).contains("listening on"));
+    CommandWait.await("tcpdump").until(() -> has("listening on"));
+  }
+
+  boolean has(String text) throws IOException {
+    return Files.readString(file, ISO_8859_1).contains(text);
   }
 
   /** The IDs of the flows that have had a message in plaintext. */
