@@ -50,6 +50,8 @@ class EndpointSpecCheckTest {
         "{'Ports':[{'TargetPort':80,'PublishMode':'host','ClientAddress':'preserve'}]} |"
             + " EndpointSpec: client address mode preserve can't be used with a port published in"
             + " host mode",
+        "{'Ports':[{'TargetPort':80,'PublishMode':'host','Allow':[]}]} | invalid allow-list of port"
+            + " 80/tcp: a host-mode port needs a fixed published port to have one",
         "{'Balancing':{'Affinity':'x'}} | EndpointSpec: invalid endpoint affinity \"x\": use none"
             + " or client-ip",
         "{'Balancing':{'SlowStart':-1}} | EndpointSpec: endpoint slow start cannot be negative",
@@ -60,6 +62,16 @@ class EndpointSpecCheckTest {
   void refusesInvalidEndpointSpec(String endpoint, String message) throws JsonProcessingException {
     assertEquals(message, cluster.refusal(createService("x", with(spec("web", 1), endpoint))));
     assertEquals(Map.of(), cluster.state().services());
+  }
+
+  @Test
+  void refusesAllowListOnTheHostNetwork() throws JsonProcessingException {
+    String port =
+        "{'Ports':[{'TargetPort':80,'PublishedPort':80,'PublishMode':'host','Allow':[]}]}";
+    assertEquals(
+        "invalid allow-list of port 80/tcp: tasks on the host network listen on the node itself:"
+            + " use its firewall",
+        cluster.refusal(createService("x", with(spec("web", 1, "host"), port))));
   }
 
   @Test

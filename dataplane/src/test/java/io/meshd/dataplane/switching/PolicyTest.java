@@ -4,6 +4,7 @@ import static io.meshd.dataplane.switching.SwitchProbe.address;
 import static io.meshd.dataplane.switching.SwitchProbe.ip;
 import static io.meshd.dataplane.switching.SwitchProbe.mac;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.dataplane.ForwardingSpec;
 import io.meshd.dataplane.ForwardingSpec.LocalPort;
@@ -17,9 +18,14 @@ import io.meshd.dataplane.RoutedSubnets.Route;
 import io.meshd.dataplane.RoutedSubnets.Subnet;
 import io.meshd.dataplane.TestSpecs;
 import io.meshd.dataplane.wire.TestFrames;
+import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntConsumer;
+import java.util.function.IntPredicate;
+import java.util.function.IntToLongFunction;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -120,6 +126,44 @@ class PolicyTest {
     probe.apply(network());
     assertEquals("port 3", probe.port(APP, udp(APP, 500, DB, 1)));
     assertEquals(DENIED, probe.port(APP, udp(APP, 500, DB, 2)));
+  }
+
+  @Test
+  void repliesPassUntilTheFlowIsIdleForTwoMinutes() {
+    probe.port(DB, udp(DB, 40_000, OTHER, 53));
+    probe.idle(120);
+    assertEquals("port 3", probe.port(OTHER, udp(OTHER, 53, DB, 40_000)));
+    probe.idle(121);
+    assertEquals(DENIED, probe.port(OTHER, udp(OTHER, 53, DB, 40_000)));
+  }
+
+  /** The tables are sets of a few entries, so some flows are displaced before they are full. */
+  @Test
+  void mostFlowsAreRememberedUpToTheCapacity() {
+    try (Arena arena = Arena.ofConfined()) {
+      FlowDirections directions = new FlowDirections(arena.allocate(FlowDirections.BYTES, 8));
+      OutboundFlows flows = new OutboundFlows(arena.allocate(OutboundFlows.BYTES, 8));
+      long server = FlowDirections.end(ip(DB), 53);
+      IntToLongFunction client = port -> FlowDirections.end(ip(APP), port);
+      assertMostAreKept(
+          65_000,
+          port -> directions.datagram(VNI, 17, client.applyAsLong(port), server),
+          port -> directions.opened(VNI, 17, client.applyAsLong(port), server));
+      assertMostAreKept(
+          8_000,
+          port -> directions.syn(VNI, client.applyAsLong(40_000 + port), server, true),
+          port -> !directions.isClient(VNI, client.applyAsLong(40_000 + port), server));
+      assertMostAreKept(
+          8_000,
+          port -> flows.remember(OutboundFlows.flow(ip(APP), 17, port), 1),
+          port -> flows.has(OutboundFlows.flow(ip(APP), 17, port), 1, 120));
+    }
+  }
+
+  private static void assertMostAreKept(int count, IntConsumer add, IntPredicate isKept) {
+    IntStream.range(0, count).forEach(add);
+    long kept = IntStream.range(0, count).filter(isKept).count();
+    assertTrue(kept > 0.75 * count, kept + " of " + count);
   }
 
   @Test

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 
 /** A switch with one network. Each frame's result is returned as text. */
 final class SwitchProbe {
@@ -22,6 +23,7 @@ final class SwitchProbe {
   private final Map<String, Integer> slots;
   private final PolicyState policies = new PolicyState(null);
   private ForwardingTables tables = ForwardingTables.EMPTY;
+  private long nanos = System.nanoTime();
 
   /**
    * @param slots slots of the ports that have a TAP
@@ -29,7 +31,7 @@ final class SwitchProbe {
   SwitchProbe(ForwardingSpec.Network network, Map<String, Integer> slots) {
     this.slots = slots;
     try {
-      balancer = LoadBalancer.open(null, 1024, System::nanoTime);
+      balancer = LoadBalancer.open(null, 1024, () -> nanos);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -51,6 +53,13 @@ final class SwitchProbe {
     for (int i = 0; i < seconds; i++) {
       policies.tick();
     }
+  }
+
+  /** Advances all clocks; {@link #age} advances only that of the flows' directions. */
+  void idle(int seconds) {
+    age(seconds);
+    nanos += TimeUnit.SECONDS.toNanos(seconds);
+    balancer.tick();
   }
 
   /** Sends a frame from a TAP; the switch may change the array. */

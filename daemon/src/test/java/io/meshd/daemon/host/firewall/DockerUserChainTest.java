@@ -235,6 +235,39 @@ class DockerUserChainTest {
   }
 
   @Test
+  void destinationIsTheSecondAddressOfTheGatewayBridge() throws Exception {
+    node.behind("docker_gwbridge", "10.88.0");
+    node.sh("iptables -A DOCKER-USER -d 172.18.0.2 -j DROP");
+    bridges.restoreRules();
+    assertOpen(client, WEB[0]);
+
+    node.sh("iptables -A DOCKER-USER -d 10.88.0.2 -j DROP");
+    bridges.restoreRules();
+    assertClosed(client, WEB[0]);
+  }
+
+  @Test
+  void dockerUserOfTheOtherBackendAppliesToo() throws Exception {
+    String other = iptables.endsWith("nft") ? "iptables-legacy" : "iptables-nft";
+    node.sh("%1$s -N DOCKER-USER; %1$s -A DOCKER-USER -j DROP".formatted(other));
+    bridges.restoreRules();
+
+    assertOpen(client, SSH);
+    assertClosed(client, WEB[0]);
+  }
+
+  @Test
+  void reportsRestrictionWithoutMeaningForIpv6() throws Exception {
+    node.sh("iptables -A DOCKER-USER -m conntrack --ctorigdst " + IPV4 + " -j DROP");
+    bridges.restoreRules();
+
+    assertOpen(client, WEB[1]);
+    assertClosed(client, WEB[0]);
+    FirewallFinding error = onlyFinding();
+    assertTrue(error.error() && error.text().contains("restricts only IPv4"), error.text());
+  }
+
+  @Test
   void reportsRuleThatClosedPortsByDroppingTheirReplies() throws Exception {
     node.sh("iptables -A DOCKER-USER -o docker0 -j DROP");
     node.sh("iptables -A DOCKER-USER -s 172.18.0.0/16 -d 10.0.0.0/8 -j DROP");

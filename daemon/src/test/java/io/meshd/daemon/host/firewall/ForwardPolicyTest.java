@@ -9,10 +9,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.meshd.daemon.host.link.NodeBridges;
 import io.meshd.daemon.host.linux.ScratchNamespaces;
 import io.meshd.daemon.host.linux.Sysctls;
+import io.meshd.daemon.host.socket.ListeningPort;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -162,6 +164,8 @@ class ForwardPolicyTest {
       Path task = task(node);
       assertOpen(task, LAN);
       assertClosed(task, "10.88.0.2:80");
+      node.sh("iptables -A DOCKER-USER -i mesh_bridge -o br-1a2b -j ACCEPT");
+      assertOpen(task, "10.88.0.2:80");
     }
   }
 
@@ -179,6 +183,27 @@ class ForwardPolicyTest {
       rules.apply(List.of());
       assertOpen(task, "172.17.0.1:22");
       assertClosed(task, "127.0.0.1:22");
+    }
+  }
+
+  /** Runs the firewall's part of the package's script, which changes only the namespace. */
+  @ParameterizedTest
+  @ValueSource(strings = {NFT, LEGACY, NONE})
+  void purgeRemovesTheRulesButLeavesNoRouter(String iptables) throws Exception {
+    String postrm = Files.readString(Path.of("package/debian/postrm"));
+    String purge = postrm.substring(postrm.indexOf("  for table in "), postrm.indexOf("  rm -rf "));
+    try (FirewallHost node = withLan(iptables)) {
+      FilteredBridges bridges = node.start(false);
+      bridges.firewall().guard(new VxlanGuard(FirewallHost.IPV4, 4789));
+      bridges.firewall().filter(Set.of(new ListeningPort("tcp", null, 8080)));
+      bridges.restoreRules();
+
+      node.sh(purge);
+      String left = node.sh("nft list ruleset" + (iptables.equals(NONE) ? "" : "; iptables -S"));
+      assertFalse(left.matches("(?is).*mesh.*"), left);
+      assertEquals(
+          iptables.equals(NONE) ? "0\n" : "1\n", node.sh("cat /proc/sys/net/ipv4/ip_forward"));
+      assertClosed(node.neighbour, LAN);
     }
   }
 
@@ -211,6 +236,13 @@ class ForwardPolicyTest {
       assertClosed(node.neighbour, LAN, "10.88.0.2:81");
       assertEquals(List.of(), bridges.firewall().review());
       assertTrue(node.sh("nft list table inet meshd_underlay").contains("shop0"));
+      if (iptables.equals(NFT)) {
+        node.sh("iptables -A DOCKER-USER -o shop0 -j ACCEPT");
+        assertClosed(node.neighbour, "10.88.0.2:81");
+        node.sh("iptables -R DOCKER-USER 1 -o shop0 -j DROP");
+        assertClosed(node.neighbour, "10.88.0.2:80");
+        node.sh("iptables -F DOCKER-USER");
+      }
 
       bridges.remove();
       assertOpen(container, NEIGHBOUR);
