@@ -3,10 +3,13 @@ package io.meshd.testcluster.docs;
 import io.meshd.testcluster.harness.Cluster;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -65,6 +68,27 @@ public final class DocPages {
           .toList();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
+    }
+  }
+
+  /** The project's Java files, by the names of their classes. */
+  static Map<String, Path> sources() throws IOException {
+    Map<String, Path> all = new HashMap<>();
+    addSources(ROOT, all);
+    return all;
+  }
+
+  /** Skips the directories of builds and of running clusters, whose files come and go meanwhile. */
+  private static void addSources(Path directory, Map<String, Path> all) throws IOException {
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
+      for (Path file : files) {
+        String name = file.getFileName().toString();
+        if (name.endsWith(".java")) {
+          all.put(name.replace(".java", ""), file);
+        } else if (!name.startsWith(".") && !name.equals("target") && Files.isDirectory(file)) {
+          addSources(file, all);
+        }
+      }
     }
   }
 

@@ -149,8 +149,7 @@ class DocumentationTest {
 
   @Test
   void everyClassNamedInPageExists() throws IOException {
-    Set<String> classes = new HashSet<>();
-    addClasses(DocPages.ROOT, classes);
+    Set<String> classes = DocPages.sources().keySet();
     List<String> missing = new ArrayList<>();
     for (String page : DocPages.all()) {
       String text = String.join("\n", DocPages.lines(page));
@@ -177,19 +176,5 @@ class DocumentationTest {
                         .replaceAll("[^\\w\\- ]", "")
                         .replace(' ', '-'))
         .toList();
-  }
-
-  /** Skips the folders of builds and of running clusters, whose files come and go meanwhile. */
-  private static void addClasses(Path folder, Set<String> classes) throws IOException {
-    try (DirectoryStream<Path> files = Files.newDirectoryStream(folder)) {
-      for (Path file : files) {
-        String name = file.getFileName().toString();
-        if (name.endsWith(".java")) {
-          classes.add(name.replace(".java", ""));
-        } else if (!name.startsWith(".") && !name.equals("target") && Files.isDirectory(file)) {
-          addClasses(file, classes);
-        }
-      }
-    }
   }
 }
