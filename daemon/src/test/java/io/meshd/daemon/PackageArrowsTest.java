@@ -137,8 +137,8 @@ class PackageArrowsTest {
       rest.service:       cluster.command cluster.control http observe.access rest.network
                           rest.request state
       rest.swarm:         cluster.certs cluster.command cluster.control http rest.request state
-      rest.system:        cluster.control http rest.container rest.network rest.request rest.service
-                          rest.swarm state tasks.engine tasks.process
+      rest.system:        cluster.command cluster.control http rest.container rest.network
+                          rest.request rest.service rest.swarm state tasks.engine tasks.process
       security:           host.disk
       state:              raft
       state.view:         state

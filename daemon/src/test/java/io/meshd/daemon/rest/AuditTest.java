@@ -269,4 +269,33 @@ class AuditTest {
     line = newLines().getLast();
     assertTrue(line.endsWith(" removed=default-policy" + REQUESTER), line);
   }
+
+  @Test
+  void namesRulesThatARollbackRemovesOrChanges() throws IOException {
+    call("POST", "/networks/create", "{\"Name\":\"ov1\",\"Driver\":\"overlay\"}");
+    String spec =
+        """
+        {"Name":"web","Labels":{%s},"TaskTemplate":{"ContainerSpec":{"Command":["serve"]},
+         "Networks":[{"Target":"ov1"}],"Runtime":"process"},
+         "EndpointSpec":{"Ports":[{"TargetPort":80}]}}
+        """;
+    String open = spec.formatted("\"io.meshd.allow-from\":\"*\"");
+    String closed =
+        spec.formatted("\"io.meshd.allow-from\":\"app\",\"io.meshd.port.80.allow\":\"none\"");
+    call("POST", "/services/create", open);
+    String update = "/services/web/update?version=";
+
+    call("POST", update + machine.service("web").version(), closed);
+    String line = newLines().getLast();
+    assertTrue(line.endsWith(" changed=\"allow-from port.80.allow\"" + REQUESTER), line);
+
+    call("POST", update + machine.service("web").version() + "&rollback=previous", closed);
+    line = newLines().getLast();
+    assertTrue(line.contains(" verb=rollback "), line);
+    assertTrue(line.endsWith(" changed=allow-from removed=port.80.allow" + REQUESTER), line);
+
+    call("POST", update + machine.service("web").version(), open);
+    line = newLines().getLast();
+    assertTrue(line.endsWith(" id=" + machine.service("web").id() + REQUESTER), line);
+  }
 }

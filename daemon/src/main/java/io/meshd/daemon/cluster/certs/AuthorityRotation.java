@@ -1,6 +1,7 @@
 package io.meshd.daemon.cluster.certs;
 
 import io.meshd.api.Nodes;
+import io.meshd.daemon.cluster.command.AuditedProposer;
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.command.WhileLeading;
 import io.meshd.daemon.cluster.control.Authorities;
@@ -117,12 +118,13 @@ public final class AuthorityRotation implements StateListener, AutoCloseable {
     }
     ClusterCa ca = Authorities.signing(state);
     Outcome outcome =
-        leading.propose(
-            new Command.FinishAuthority(
-                Instant.now().toString(),
-                cluster.version(),
-                JoinToken.create(ca.root()).toString(),
-                JoinToken.create(ca.root()).toString()));
+        AuditedProposer.byLeader(leading)
+            .propose(
+                new Command.FinishAuthority(
+                    Instant.now().toString(),
+                    cluster.version(),
+                    JoinToken.create(ca.root()).toString(),
+                    JoinToken.create(ca.root()).toString()));
     if (outcome instanceof Outcome.Refused refused) {
       throw new IOException(refused.message());
     }

@@ -1,5 +1,6 @@
 package io.meshd.daemon.cluster.certs;
 
+import io.meshd.daemon.cluster.command.AuditedProposer;
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.command.WhileLeading;
 import io.meshd.daemon.state.ClusterRecord;
@@ -20,6 +21,7 @@ import java.time.InstantSource;
 import java.util.Base64;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,6 +55,7 @@ public final class KeyRotator implements AutoCloseable {
 
   private final WhileLeading proposer;
   private final InstantSource clock;
+  private final LongSupplier nanoTime;
   private final ControlLoop loop =
       new ControlLoop("key-rotation", "rotate the gossip and data keys", this::rotate)
           .when(this::hasWork)
@@ -80,6 +83,11 @@ public final class KeyRotator implements AutoCloseable {
 
   /** {@code proposer}: null while this node does not lead. */
   public KeyRotator(WhileLeading proposer, InstantSource clock) {
+    this(proposer, clock, System::nanoTime);
+  }
+
+  KeyRotator(WhileLeading proposer, InstantSource clock, LongSupplier nanoTime) {
+    this.nanoTime = nanoTime;
     this.proposer = proposer;
     this.clock = clock;
   }
@@ -138,7 +146,9 @@ public final class KeyRotator implements AutoCloseable {
       advance(leading, cluster, true);
     } else if (rotation == null) {
       if (isDue(cluster)) {
-        propose(leading, new Command.RequestKeyRotation(clock.instant().toString()));
+        propose(
+            AuditedProposer.byLeader(leading),
+            new Command.RequestKeyRotation(clock.instant().toString()));
         LOG.info("requested rotation of the gossip and data keys");
       }
     } else if (rotation.step() == Step.WANTED) {
@@ -161,7 +171,7 @@ public final class KeyRotator implements AutoCloseable {
   }
 
   private boolean isDone(KeyRotation rotation, ClusterState state, ClusterRecord cluster) {
-    long now = System.nanoTime();
+    long now = nanoTime.getAsLong();
     if (step == null || step.step() != rotation.step() || !step.since().equals(rotation.since())) {
       stepBegan = now;
     }

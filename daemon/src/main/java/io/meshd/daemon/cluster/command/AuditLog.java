@@ -26,38 +26,44 @@ public final class AuditLog {
 
   /** {@code version}: of the state after the change. */
   public static void accepted(Requester requester, Change change, long version) {
-    accepted(requester, change, version, "");
+    accepted(requester, change, version, SettingChanges.NONE);
   }
 
-  /** {@code removed}: the {@link RemovedSettings}. */
-  static void accepted(Requester requester, Change change, long version, String removed) {
+  static void accepted(Requester requester, Change change, long version, SettingChanges settings) {
     if (LOG.isInfoEnabled()) {
-      LOG.info(line("accepted", requester, change, version, removed));
+      LOG.info(line("accepted", requester, change, version, settings, ""));
     }
   }
 
   /** {@code version}: of the unchanged state. */
   public static void refused(Requester requester, Change change, long version, String reason) {
     if (LOG.isInfoEnabled()) {
-      LOG.info(line("refused", requester, change, version, reason));
+      LOG.info(line("refused", requester, change, version, SettingChanges.NONE, reason));
     }
   }
 
   /** {@code version}: of the newest state on this node. */
   public static void unknown(Requester requester, Change change, long version, String reason) {
     if (LOG.isInfoEnabled()) {
-      LOG.info(line("unknown", requester, change, version, reason));
+      LOG.info(line("unknown", requester, change, version, SettingChanges.NONE, reason));
     }
   }
 
   private static String line(
-      String result, Requester requester, Change change, long version, String detail) {
+      String result,
+      Requester requester,
+      Change change,
+      long version,
+      SettingChanges settings,
+      String reason) {
     StringBuilder line = new StringBuilder(result).append(" version=").append(version);
     add(line, "verb", change.verb());
     add(line, "kind", change.kind());
     add(line, "name", change.name());
     add(line, "id", change.id());
-    add(line, result.equals("accepted") ? "removed" : "reason", detail);
+    add(line, "changed", settings.changed());
+    add(line, "removed", settings.removed());
+    add(line, "reason", reason);
     for (Map.Entry<String, String> field : requester.fields().entrySet()) {
       add(line, field.getKey(), field.getValue());
     }

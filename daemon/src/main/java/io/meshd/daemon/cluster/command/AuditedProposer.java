@@ -3,6 +3,7 @@ package io.meshd.daemon.cluster.command;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.Outcome;
+import java.util.Map;
 
 /** Proposes the commands of one request and writes an audit line for each. */
 public final class AuditedProposer implements Proposer {
@@ -15,6 +16,11 @@ public final class AuditedProposer implements Proposer {
     this.requester = requester;
   }
 
+  /** For a change of rules or keys that the leader makes by itself. */
+  public static Proposer byLeader(Proposer proposer) {
+    return new AuditedProposer(proposer, new Requester(Map.of("by", "leader")));
+  }
+
   @Override
   public Outcome propose(Command command) {
     ClusterState before = proposer.state();
@@ -23,7 +29,7 @@ public final class AuditedProposer implements Proposer {
     switch (outcome) {
       case Outcome.Done done ->
           AuditLog.accepted(
-              requester, change, done.version(), RemovedSettings.of(command, before, done.id()));
+              requester, change, done.version(), SettingChanges.of(command, before, done.id()));
       case Outcome.Refused(Outcome.Reason reason, String message)
           when reason == Outcome.Reason.UNKNOWN ->
           AuditLog.unknown(requester, change, proposer.state().version(), message);

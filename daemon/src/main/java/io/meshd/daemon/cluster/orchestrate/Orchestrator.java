@@ -1,5 +1,6 @@
 package io.meshd.daemon.cluster.orchestrate;
 
+import io.meshd.daemon.cluster.command.AuditedProposer;
 import io.meshd.daemon.cluster.command.Ids;
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.state.ClusterState;
@@ -196,11 +197,20 @@ public final class Orchestrator {
 
   private Outcome propose(Command command) {
     try {
-      return proposer.propose(command);
+      return (isRollback(command) ? AuditedProposer.byLeader(proposer) : proposer).propose(command);
     } catch (RuntimeException e) {
       LOG.error("a command of type {} failed", command.getClass().getSimpleName(), e);
       return new Outcome.Refused(Outcome.Reason.UNKNOWN, "internal error: " + e);
     }
+  }
+
+  /** False for the command of {@link FailedSpec}, which leaves the spec as it is. */
+  private boolean isRollback(Command command) {
+    if (!(command instanceof Command.UpdateService update)) {
+      return false;
+    }
+    ServiceRecord service = proposer.state().services().get(update.service());
+    return service != null && !service.spec().equals(update.spec());
   }
 
   /** Pauses an update whose rollback was refused. */

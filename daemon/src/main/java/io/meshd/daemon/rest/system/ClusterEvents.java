@@ -1,6 +1,7 @@
 package io.meshd.daemon.rest.system;
 
 import io.meshd.api.Overviews;
+import io.meshd.daemon.cluster.command.SettingChanges;
 import io.meshd.daemon.rest.service.ProcessImage;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
@@ -38,6 +39,9 @@ public final class ClusterEvents implements StateListener {
 
   private static final String NEW = ".new";
   private static final String OLD = ".old";
+
+  /** The prefix of the attributes that name meshd's own settings. */
+  private static final String SETTINGS = "settings.";
 
   /**
    * @param type service, node, network, secret, config
@@ -91,6 +95,8 @@ public final class ClusterEvents implements StateListener {
             String word = key.substring(0, key.length() - NEW.length());
             String old = attributes.get(word + OLD);
             changes.add(word + (old == null || old.isEmpty() ? " " : " " + old + " to ") + value);
+          } else if (key.startsWith(SETTINGS)) {
+            changes.add(key.substring(SETTINGS.length()) + " " + value);
           }
         });
     return changes.toString();
@@ -192,6 +198,9 @@ public final class ClusterEvents implements StateListener {
             Map<String, String> attributes = new LinkedHashMap<>();
             attributes.put("name", name.apply(record));
             changes(reader.of(old), reader.of(record), attributes);
+            if (old instanceof ServiceRecord from && record instanceof ServiceRecord to) {
+              addSettings(SettingChanges.between(from.spec(), to.spec()), attributes);
+            }
             publish(type, "update", id, attributes);
           }
         });
@@ -209,6 +218,15 @@ public final class ClusterEvents implements StateListener {
             }
           }
         });
+  }
+
+  private static void addSettings(SettingChanges settings, Map<String, String> attributes) {
+    if (!settings.changed().isEmpty()) {
+      attributes.put(SETTINGS + "changed", settings.changed());
+    }
+    if (!settings.removed().isEmpty()) {
+      attributes.put(SETTINGS + "removed", settings.removed());
+    }
   }
 
   private void publish(String type, String action, String id, Map<String, String> attributes) {

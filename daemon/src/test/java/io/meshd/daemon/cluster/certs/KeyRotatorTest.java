@@ -6,8 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.meshd.api.Nodes;
 import io.meshd.daemon.cluster.certs.KeyRotator.NodeRings;
+import io.meshd.daemon.cluster.command.AuditLines;
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.control.TestManager;
 import io.meshd.daemon.state.ClusterRecord;
@@ -25,10 +29,14 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.LoggerFactory;
 
 @Timeout(300)
 final class KeyRotatorTest {
@@ -155,6 +163,18 @@ final class KeyRotatorTest {
     assertEquals(now.toString(), cluster().keysRotatedAt());
   }
 
+  @Test
+  void scheduledRotationLeavesAuditLine() {
+    try (AuditLines audit = new AuditLines()) {
+      cluster(KeyRotator.newKey(), KeyRotator.newKey());
+      now = CREATED.plus(KeyRotator.INTERVAL);
+
+      await().atMost(Duration.ofMinutes(1)).until(() -> cluster().keysRotatedAt() != null);
+
+      assertEquals(List.of("accepted verb=rotate kind=keys id=cluster by=leader"), audit.all());
+    }
+  }
+
   /** Waits for several checks of the rotator. */
   private void assertStaysIn(Step expected) {
     await()
@@ -186,6 +206,42 @@ final class KeyRotatorTest {
     assertEquals(1, cluster().gossipKeys().size());
     assertNotEquals(known.getFirst(), cluster().dataKeys().getFirst());
     assertNotEquals(seen, cluster().dataKeys().getFirst());
+  }
+
+  /** The rotator's clock advances by a third of the limit with each look at it. */
+  @ParameterizedTest
+  @CsvSource({"false, 600", "true, 30"})
+  void eachStepWaitsALimitedTimeForNodeWithoutKeys(boolean removal, int limitSeconds) {
+    leads = false;
+    cluster(KeyRotator.newKey(), KeyRotator.newKey());
+    node("a");
+    node("bb");
+    status("a", NodeState.READY);
+    log.propose(
+        removal
+            ? new Command.RemoveNode(CREATED.toString(), "bb", true)
+            : new Command.RequestKeyRotation(CREATED.toString()));
+    long third = Duration.ofSeconds(limitSeconds).dividedBy(3).toNanos();
+    AtomicLong looks = new AtomicLong();
+    ListAppender<ILoggingEvent> warnings = new ListAppender<>();
+    Logger logger = (Logger) LoggerFactory.getLogger(KeyRotator.class);
+    warnings.start();
+    logger.addAppender(warnings);
+
+    try (KeyRotator other =
+        new KeyRotator(() -> log, () -> now, () -> third * looks.incrementAndGet())) {
+      other.start();
+      await().atMost(Duration.ofMinutes(1)).until(() -> step() == null);
+    } finally {
+      logger.detachAppender(warnings);
+    }
+
+    String end = " although nodes [host-a] have not confirmed the new keys after " + limitSeconds;
+    synchronized (warnings) {
+      assertEquals(
+          2,
+          warnings.list.stream().filter(line -> line.getFormattedMessage().contains(end)).count());
+    }
   }
 
   @Test

@@ -5,23 +5,30 @@ import static io.meshd.daemon.state.TestCluster.spec;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.api.Overviews;
 import io.meshd.api.Services;
+import io.meshd.daemon.cluster.command.AuditLines;
 import io.meshd.daemon.cluster.command.Ids;
 import io.meshd.daemon.cluster.command.Proposer;
+import io.meshd.daemon.rest.system.ClusterEvents;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.Outcome;
+import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.StateCodec;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
+import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -141,6 +148,72 @@ class OrchestratorTest {
             });
     proposer.propose(createService("u", spec("later", 1)));
     await().until(() -> newest().serviceId().equals("u"));
+  }
+
+  @Test
+  void automaticRollbackNamesItsSettingsInAuditLineAndEvent() {
+    ClusterEvents events = new ClusterEvents(Clock.systemUTC());
+    cluster.machine().subscribe(events);
+    cluster.done(TestCluster.createNetwork("net", "net"));
+    Services.ServiceSpec web =
+        TestCluster.with(
+            spec("web", 1, "net"),
+            new Services.UpdateConfig(1L, null, "rollback", null, null, null));
+    Services.ServiceSpec updated = web.withTaskTemplate(web.taskTemplate().withForceUpdate(1));
+    try (AuditLines audit = new AuditLines()) {
+      orchestrator.start();
+      proposer.propose(createService("s", withRules(web, "0.0.0.0/0", null)));
+      await().until(() -> tasks(TaskState.ASSIGNED) == 1);
+      TaskRecord first = newest();
+      report(first, TaskState.RUNNING);
+      Services.Policy policy = new Services.Policy(List.of("app"), null);
+      proposer.propose(cluster.update("web", withRules(updated, "192.0.2.0/24", policy)));
+      report(first, TaskState.SHUTDOWN);
+      await()
+          .until(
+              () -> isUpdated(newest().spec()) && newest().status().state() == TaskState.ASSIGNED);
+      report(newest(), TaskState.FAILED);
+      // The leader's second command, which drops the failed spec, must add no line.
+      await()
+          .until(
+              () -> {
+                ServiceRecord now = cluster.service("web");
+                return !isUpdated(now.spec().taskTemplate()) && !now.keepsFailedSpec();
+              });
+      orchestrator.stop();
+
+      assertEquals(
+          List.of(
+              "accepted verb=rollback kind=service name=web id=s changed=port.8080.allow"
+                  + " removed=allow-from by=leader"),
+          audit.all());
+    }
+    List<String> changes = events.recent().stream().map(Overviews.Event::text).toList();
+    assertTrue(
+        changes.stream()
+            .anyMatch(
+                text ->
+                    text.contains("rollback_started")
+                        && text.endsWith("changed port.8080.allow, removed allow-from")),
+        changes.toString());
+  }
+
+  private static boolean isUpdated(Services.TaskSpec spec) {
+    return Objects.equals(spec.forceUpdate(), 1L);
+  }
+
+  private static Services.ServiceSpec withRules(
+      Services.ServiceSpec spec, String clients, Services.@Nullable Policy policy) {
+    Services.PortConfig port = TestCluster.port(8080, 80).with(null, List.of(clients), null);
+    return new Services.ServiceSpec(
+        spec.name(),
+        spec.labels(),
+        spec.taskTemplate(),
+        spec.mode(),
+        spec.updateConfig(),
+        null,
+        null,
+        new Services.EndpointSpec(null, List.of(port), null, null, policy, null, null));
   }
 
   private TaskRecord newest() {
