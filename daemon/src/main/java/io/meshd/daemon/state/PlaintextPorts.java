@@ -1,12 +1,13 @@
 package io.meshd.daemon.state;
 
+import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A warning that a service's ingress ports cross the underlay in plaintext, although {@code
- * ingress} or one of its own networks is encrypted.
+ * ingress} or one of its own networks is encrypted, or that they leave out an endpoint to avoid it.
  *
  * @param text follows the service's name
  */
@@ -62,14 +63,15 @@ public record PlaintextPorts(String text, String fix) {
     return state.endpoints().values().stream()
         .filter(endpoint -> service.id().equals(endpoint.serviceId()))
         .filter(endpoint -> isPlaintext(state, endpoint.attachment()))
-        .map(EndpointRecord::name)
-        .sorted()
+        .min(Comparator.comparing(EndpointRecord::name))
         .map(
-            name ->
+            endpoint ->
                 new PlaintextPorts(
-                    "its ingress ports reach endpoint " + name + plaintext,
+                    PublishNetwork.excludes(endpoint, state.networks())
+                        ? "its ingress ports do not use endpoint %s, because the ingress network is encrypted and the endpoint's network is not"
+                            .formatted(endpoint.name())
+                        : "its ingress ports reach endpoint " + endpoint.name() + plaintext,
                     "attach the endpoint to an encrypted network of the service, and name that in io.meshd.publish-network"))
-        .findFirst()
         .orElse(null);
   }
 

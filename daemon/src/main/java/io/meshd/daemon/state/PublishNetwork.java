@@ -70,6 +70,15 @@ public final class PublishNetwork {
     return networks.values().stream().anyMatch(network -> network.ingress() && network.encrypted());
   }
 
+  /**
+   * Whether ingress ports must not use an attached endpoint. Unlike a task, it gets no interface on
+   * an encrypted {@code ingress}, so its traffic would be in plaintext.
+   */
+  public static boolean excludes(EndpointRecord endpoint, Map<String, NetworkRecord> networks) {
+    NetworkRecord network = networks.get(endpoint.attachment().networkId());
+    return network != null && !network.encrypted() && isIngressEncrypted(networks);
+  }
+
   /** Refuses a setting that has no effect, or that would undo the encryption of ingress. */
   static void check(Draft draft, ServiceSpec spec) {
     if (setting(spec) == null) {

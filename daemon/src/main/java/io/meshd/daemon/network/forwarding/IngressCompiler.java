@@ -227,7 +227,11 @@ final class IngressCompiler {
     for (EndpointRecord endpoint : state.endpoints().values()) {
       String service = endpoint.serviceId();
       NodeRecord node = up(state, endpoint.nodeId());
-      if (service != null && publishing.contains(service) && node != null && fromNodes(endpoint)) {
+      if (service != null
+          && publishing.contains(service)
+          && node != null
+          && fromNodes(endpoint)
+          && !PublishNetwork.excludes(endpoint, state.networks())) {
         byService
             .computeIfAbsent(service, id -> new ArrayList<>())
             .add(

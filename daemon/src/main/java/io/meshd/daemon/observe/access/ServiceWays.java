@@ -15,6 +15,7 @@ import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.FloatingIps;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeLocalNetwork;
+import io.meshd.daemon.state.PublishNetwork;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskNetworks;
@@ -166,6 +167,7 @@ final class ServiceWays {
     Stream<Attachment> ofEndpoints =
         state.endpoints().values().stream()
             .filter(endpoint -> service.id().equals(endpoint.serviceId()))
+            .filter(endpoint -> !PublishNetwork.excludes(endpoint, state.networks()))
             .map(EndpointRecord::attachment);
     return networks(Stream.concat(ofTasks, ofEndpoints).map(Attachment::networkId)).toList();
   }

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.meshd.api.Json;
 import io.meshd.api.Networks;
 import io.meshd.api.Services;
+import io.meshd.daemon.network.ingress.IngressPort;
 import io.meshd.daemon.network.peers.PeerFacts;
 import io.meshd.daemon.network.peers.PeerFacts.Announcer;
 import io.meshd.daemon.network.peers.PeerFacts.Life;
@@ -455,5 +456,34 @@ class LiveStateTest {
                 new Announcer("n2", "plain").key(),
                 Map.of("new", new Presence(own.address(), own.mac(), Answers.NEW_FLOWS, 1))));
     assertFalse(task(WholeLiveState.of(two.state(), onlyPlain, "n1"), "new").serving());
+  }
+
+  @Test
+  void portUsesNoEndpointOfPlaintextNetworkIfIngressIsEncrypted() {
+    TestCluster two = TestCluster.of(2);
+    Map<String, String> encrypted = Map.of("encrypted", "");
+    two.done(new Command.RemoveIngress(TestCluster.AT, "ingress"));
+    Map<String, Object> request = Map.of("Name", "in", "Ingress", true, "Options", encrypted);
+    two.done(
+        TestCluster.createNetwork(
+            "in", Json.MAPPER.convertValue(request, Networks.CreateRequest.class)));
+    for (String name : List.of("plain", "safe")) {
+      Map<String, String> options = name.equals("safe") ? encrypted : Map.of();
+      two.done(
+          TestCluster.createNetwork(
+              name, TestCluster.request(name, null, null, null, true, options)));
+      Services.ServiceSpec spec = TestCluster.spec(name, 0, name);
+      two.done(
+          TestCluster.createService(name, TestCluster.with(spec, null, TestCluster.port(0, 80))));
+      two.done(
+          new Command.AttachEndpoint(TestCluster.AT, name, "n2", name, name, name, "/ns", null));
+    }
+
+    assertEquals(
+        List.of("safe"),
+        IngressCompiler.compile(two.state(), "n1", List.of()).stream()
+            .flatMap(port -> port.backends().stream())
+            .map(IngressPort.Backend::taskId)
+            .toList());
   }
 }

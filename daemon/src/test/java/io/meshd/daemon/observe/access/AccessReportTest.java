@@ -10,8 +10,10 @@ import io.meshd.api.Access;
 import io.meshd.api.Access.Admission;
 import io.meshd.api.Access.Way;
 import io.meshd.api.Json;
+import io.meshd.api.Networks;
 import io.meshd.api.Services;
 import io.meshd.api.Services.PortConfig;
+import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskState;
@@ -141,6 +143,27 @@ class AccessReportTest {
         List.of("network open false", "network secret true", "port *:8080->80/tcp false"),
         report().ways().stream().map(way -> way.describe() + " " + way.encrypted()).toList());
     assertEquals("encryption", flags());
+  }
+
+  @Test
+  void encryptedIngressLeavesOutEndpointOfPlaintextNetworkAndSaysSo() {
+    cluster.done(new Command.RemoveIngress(TestCluster.AT, "ingress"));
+    Map<String, Object> request =
+        Map.of("Name", "in", "Ingress", true, "Options", Map.of("encrypted", ""));
+    cluster.done(
+        TestCluster.createNetwork(
+            "in", Json.MAPPER.convertValue(request, Networks.CreateRequest.class)));
+    start(spec("open", null, port(8080, "ingress", null)));
+    cluster.done(
+        new Command.AttachEndpoint(TestCluster.AT, "e", "n2", "open", "db", "vm", "/ns", null));
+
+    Access.Way port = report().ways().getLast();
+    assertEquals(List.of("in"), port.networks());
+    assertEquals(true, port.encrypted());
+    assertEquals(
+        "its ingress ports do not use endpoint vm, because the ingress network is encrypted and the"
+            + " endpoint's network is not",
+        port.flags().getFirst().text());
   }
 
   @Test
