@@ -83,7 +83,7 @@ final class BackendHealth {
     }
   }
 
-  /** If so, a timeout over IPv6 is a fault of the path, and says nothing about the listener. */
+  /** If not, the backend may drop IPv6, so a timeout over IPv6 does not eject it. */
   boolean hasAcceptedIpv6() {
     return hasAcceptedIpv6;
   }
@@ -126,6 +126,9 @@ final class BackendHealth {
   boolean failed(int errno, long nowNanos) {
     failed.increment();
     lastErrno = errno;
+    if (errno == Errno.ECONNREFUSED) {
+      ipv4OnlyUntilNanos = nowNanos; // it refuses IPv4 too, as while its server restarts
+    }
     return ejection.failed(millis(nowNanos));
   }
 

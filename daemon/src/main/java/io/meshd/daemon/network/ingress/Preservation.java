@@ -94,13 +94,14 @@ final class Preservation {
   }
 
   /**
-   * Notes that a backend has failed over IPv6: it may listen on IPv4 alone. A strict port remembers
-   * nothing, or one lost packet would lock out all IPv6 clients for a while.
+   * Notes that a backend has failed over IPv6. Only a refusal shows that it may listen on IPv4
+   * alone; a timeout or another error may be the path's. A strict port remembers nothing, or one
+   * refusal would lock out all IPv6 clients for a while.
    *
    * @return whether to try the same backend again, which is then over IPv4
    */
-  boolean retriesOverIpv4(BackendHealth backend) {
-    boolean retries = !config.strict();
+  boolean retriesOverIpv4(BackendHealth backend, int errno) {
+    boolean retries = errno == Errno.ECONNREFUSED && !config.strict();
     if (retries) {
       backend.refusedIpv6();
     }

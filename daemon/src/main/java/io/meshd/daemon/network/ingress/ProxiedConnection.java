@@ -421,7 +421,7 @@ final class ProxiedConnection implements Poller.Ready {
     backendHealth = null;
     failing.closed();
     boolean lacksIpv6 = isOverIpv6() && (errno == Errno.ECONNREFUSED || !failing.hasAcceptedIpv6());
-    if (lacksIpv6 && port.preservation().retriesOverIpv4(failing)) {
+    if (lacksIpv6 && port.preservation().retriesOverIpv4(failing, errno)) {
       return;
     }
     if (!lacksIpv6) {

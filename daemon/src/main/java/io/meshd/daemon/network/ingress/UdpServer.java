@@ -461,7 +461,7 @@ final class UdpServer implements EpollIoHandle {
     sessions.remove(session.peer(), session);
     retired.remove(session);
     end(session);
-    return session.overIpv6() && preservation.retriesOverIpv4(session.backend());
+    return session.overIpv6() && preservation.retriesOverIpv4(session.backend(), errno);
   }
 
   // 3. Back to the client.

@@ -3,12 +3,15 @@ package io.meshd.daemon.network.ingress;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.meshd.daemon.host.linux.ScratchNamespaces;
 import io.meshd.daemon.network.ingress.IngressPort.Backend;
 import io.meshd.daemon.network.ingress.IngressPort.Balancing;
 import io.meshd.daemon.network.ingress.IngressPort.ClientAddress;
 import io.meshd.daemon.network.ingress.IngressPort.Protocol;
+import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Netns;
 import io.meshd.ipam.Cidr;
 import java.net.DatagramPacket;
@@ -31,6 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a backend sees of clients whose address cannot be preserved. The slice has two ports. */
 @Timeout(300)
@@ -191,15 +195,30 @@ class StandInTest extends PublishedUdpPort {
   }
 
   @Test
-  void ipv6ClientKeepsItsAddressAfterAnOutage() throws Exception {
+  void refusalOverBothFamiliesIsNoReasonForStandIns() {
+    var backend = new BackendHealth(new Backend("task", OVERLAY, "::1", TARGET, 100, true, 0));
+    InetAddress client = InetAddress.ofLiteral(OUTSIDER_IPV6);
+    backend.refusedIpv6();
+    assertNull(backend.addressFor(client));
+
+    var _ = backend.failed(Errno.ECONNREFUSED, System.nanoTime());
+
+    assertNotNull(backend.addressFor(client));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void ipv6ClientKeepsItsAddressAfterAnOutage(boolean connectedBefore) throws Exception {
     tcp.close();
     tcp = Netns.call(namespaces.node(), () -> new ServerSocket(TARGET));
     opened.add(tcp);
     tcp.setSoTimeout(TIMEOUT_MILLIS);
     preserve(Protocol.TCP, SLICE, false, "::1");
     List<String> own = List.of(InetAddress.ofLiteral(OUTSIDER_IPV6).getHostAddress());
-    assertEquals(own, seen(Protocol.TCP, OUTSIDER_IPV6, 1));
-    await().until(() -> counter(IngressCounter.CONNECTED) == 1);
+    if (connectedBefore) {
+      assertEquals(own, seen(Protocol.TCP, OUTSIDER_IPV6, 1));
+      await().until(() -> counter(IngressCounter.CONNECTED) == 1);
+    }
 
     Path retries = Path.of("/proc/sys/net/ipv4/tcp_syn_retries"); // shortens the timeout
     var _ = Netns.call(namespaces.node(), () -> Files.writeString(retries, "1"));
@@ -208,6 +227,7 @@ class StandInTest extends PublishedUdpPort {
     connect(Protocol.TCP, OUTSIDER_IPV6);
     await()
         .atMost(Duration.ofMinutes(1))
+        .failFast(() -> counter(IngressCounter.CONNECTED) > (connectedBefore ? 1 : 0))
         .untilAsserted(
             () ->
                 assertNotEquals(
