@@ -59,6 +59,9 @@ public interface Dataplane extends AutoCloseable {
   /** Replaces the forwarding tables. Frames to a port without a TAP are dropped and counted. */
   void apply(ForwardingSpec spec);
 
+  /** What must survive a reboot for the replay protection of encrypted networks. */
+  ReplayMarks replayMarks();
+
   /**
    * Counters by name: those of {@code DropReason}, of traffic and of the load balancer, and {@code
    * path.mtu.ADDRESS} for each of {@link #paths}. All grow monotonically from the start, except

@@ -18,6 +18,7 @@ import io.meshd.daemon.network.forwarding.ForwardingCompiler;
 import io.meshd.daemon.network.forwarding.ForwardingLoop;
 import io.meshd.daemon.network.forwarding.OwnAssignments;
 import io.meshd.daemon.network.forwarding.OwnPresences;
+import io.meshd.daemon.network.forwarding.ReplayMarksFile;
 import io.meshd.daemon.network.forwarding.StoredView;
 import io.meshd.daemon.network.forwarding.TaskFacts;
 import io.meshd.daemon.network.forwarding.ViewFile;
@@ -87,6 +88,7 @@ final class NodeForwarding implements AutoCloseable {
   private final String nodeId;
   private final SocketKeeper keeper;
   private final ViewFile viewFile;
+  private final ReplayMarksFile replayMarks;
   private final Dataplane dataplane;
   private final NodePlumbing plumbing;
   private final NodeNames names;
@@ -118,7 +120,10 @@ final class NodeForwarding implements AutoCloseable {
           CompletableFuture.supplyAsync(() -> previous(successor ? cached : ClusterState::empty));
       String local = NodeDataplane.localAddress(identity);
       var gossipPort = opened.add(NodeDataplane.reserve(config.gossipPort()));
+      // Closed after the data plane, so that the last write covers every datagram.
+      replayMarks = opened.add(new ReplayMarksFile(config.dataDir().resolve("replay-marks")));
       dataplane = opened.add(NodeDataplane.open(config, identity, local, keeper));
+      replayMarks.start(dataplane.replayMarks());
       Previous previous = reading.join();
       stored = previous.view;
       if (previous.tables != null) {
@@ -373,6 +378,7 @@ final class NodeForwarding implements AutoCloseable {
     errors.attempt(viewFile::delete);
     keeper.release();
     opened.close();
+    errors.attempt(replayMarks::delete);
     try {
       errors.throwIfAny();
     } catch (LinuxException e) {
@@ -393,5 +399,8 @@ final class NodeForwarding implements AutoCloseable {
       ingress.handOver();
     }
     opened.close();
+    if (!successorFollows) {
+      replayMarks.finish();
+    }
   }
 }

@@ -12,6 +12,7 @@ import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.PathMtu;
 import io.meshd.dataplane.Probe;
 import io.meshd.dataplane.ProbeStep;
+import io.meshd.dataplane.ReplayMarks;
 import io.meshd.dataplane.SeenFrame;
 import io.meshd.dataplane.TapAttachment;
 import io.meshd.dataplane.Underlay;
@@ -343,6 +344,11 @@ public final class LoopDataplane implements Dataplane {
     }
     Set<IpAddress> probed = vteps;
     loops.getFirst().executor().execute(() -> timer.use(probed));
+  }
+
+  @Override
+  public ReplayMarks replayMarks() {
+    return replayWindows;
   }
 
   private void onAllLoops(Function<DataLoop, Future<?>> task) {

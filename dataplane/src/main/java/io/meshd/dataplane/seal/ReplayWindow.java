@@ -59,6 +59,20 @@ final class ReplayWindow {
     return true;
   }
 
+  /** The highest number that came, plus 1. */
+  synchronized long next() {
+    return memory.get(JAVA_LONG, at);
+  }
+
+  /** Counts all numbers below {@code next} as come, unless the window is that far already. */
+  synchronized void skipTo(long next) {
+    if (next > next()) {
+      memory.asSlice(at + 8, WORDS * 8L).fill((byte) -1);
+      memory.set(JAVA_LONG, word(next - 1), -1L >>> (63 - ((next - 1) & 63)));
+      memory.set(JAVA_LONG, at, next);
+    }
+  }
+
   private long word(long number) {
     return at + 8 + ((number >> 6) % WORDS) * 8;
   }

@@ -4,6 +4,7 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import io.meshd.dataplane.PreallocatedFile;
+import io.meshd.dataplane.ReplayMarks;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -13,9 +14,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Predicate;
+import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,10 +33,13 @@ import org.jspecify.annotations.Nullable;
  *          24  the window ({@link ReplayWindow})
  * </pre>
  *
+ * <p>Saved {@link ReplayMarks} are 24 bytes for each epoch (network and node, key ID and epoch, the
+ * window's {@code next}), and then their CRC-32 in 4 bytes, all with the highest byte first.
+ *
  * <p>A slot has disk space from its first use on; most nodes have no encrypted network.
  * Thread-safe.
  */
-public final class ReplayWindowStore implements AutoCloseable {
+public final class ReplayWindowStore implements ReplayMarks, AutoCloseable {
   private static final int SLOTS = 32_768;
   private static final long MAGIC = 0x6d65736872706c79L;
 
@@ -52,6 +58,7 @@ public final class ReplayWindowStore implements AutoCloseable {
   private static final long LEAST_SIZE = FIRST + 8192 * SLOT;
 
   private static final int KEY_ID_SHIFT = 56;
+  private static final int MARK = 3 * Long.BYTES;
 
   /** Slots whose disk space is allocated at once: 66 KiB. */
   private static final int RESERVE_STEP = 64;
@@ -65,6 +72,9 @@ public final class ReplayWindowStore implements AutoCloseable {
 
   /** Number of slots that may be touched, because their disk space is allocated. */
   private int reserved;
+
+  /** The marks at the close, after which the windows cannot be read; null before. */
+  private byte @Nullable [] lastMarks;
 
   private record Epoch(long peer, long tag) {}
 
@@ -208,7 +218,44 @@ public final class ReplayWindowStore implements AutoCloseable {
   }
 
   @Override
-  public void close() {
+  public synchronized byte[] save() {
+    if (lastMarks != null) {
+      return lastMarks.clone();
+    }
+    for (Epoch epoch : List.copyOf(slots.keySet())) {
+      var _ = window(epoch.peer, epoch.tag); // those of an earlier process
+    }
+    if (windows.isEmpty()) {
+      return new byte[0];
+    }
+    ByteBuffer marks = ByteBuffer.allocate(windows.size() * MARK + Integer.BYTES);
+    windows.forEach(
+        (epoch, window) -> marks.putLong(epoch.peer).putLong(epoch.tag).putLong(window.next()));
+    return marks.putInt(checksum(marks.array(), marks.position())).array();
+  }
+
+  @Override
+  public synchronized boolean restore(byte[] saved) {
+    ByteBuffer marks = ByteBuffer.wrap(saved);
+    int end = saved.length - Integer.BYTES;
+    if (saved.length % MARK != Integer.BYTES || marks.getInt(end) != checksum(saved, end)) {
+      return saved.length == 0;
+    }
+    while (marks.position() < end) {
+      window(marks.getLong(), marks.getLong()).skipTo(marks.getLong());
+    }
+    return true;
+  }
+
+  private static int checksum(byte[] bytes, int length) {
+    CRC32 crc = new CRC32();
+    crc.update(bytes, 0, length);
+    return (int) crc.getValue();
+  }
+
+  @Override
+  public synchronized void close() {
+    lastMarks = save();
     if (arena != null) {
       arena.close();
     }

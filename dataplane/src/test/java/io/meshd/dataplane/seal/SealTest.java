@@ -32,10 +32,13 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Node A seals frames for node B, datagram by datagram. */
 class SealTest {
@@ -331,6 +334,59 @@ class SealTest {
         Opener opener = new Opener(windows)) {
       opener.use(tablesOfB.compile(spec(VNI, List.of(A), OLD)));
       assertEquals(frame.length, opened(opener, A, came.getFirst()), "the file was another's");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 63, 64, 65, 9000})
+  void rejectsReplaysAfterRebootAndAcceptsNewDatagrams(int count) {
+    byte[] frame = frame(20);
+    List<byte[]> received = Stream.generate(() -> sealed(frame)).limit(count).toList();
+    ReplayWindowStore before = ReplayWindowStore.anonymous();
+    try (before;
+        Opener opener = new Opener(before)) {
+      opener.use(tablesOfB.compile(spec(VNI, List.of(A), OLD)));
+      received.forEach(datagram -> assertEquals(20, opened(opener, A, datagram)));
+    }
+
+    try (ReplayWindowStore after = ReplayWindowStore.anonymous();
+        Opener opener = new Opener(after)) {
+      assertTrue(after.restore(before.save()));
+      opener.use(tablesOfB.compile(spec(VNI, List.of(A), OLD)));
+      for (byte[] datagram : received) {
+        assertEquals(-1, opened(opener, A, datagram));
+        assertEquals(DropReason.REPLAYED, opener.reason());
+      }
+      List<byte[]> fresh = Stream.generate(() -> sealed(frame)).limit(200).toList();
+      assertEquals(20, opened(opener, A, fresh.getLast()));
+      assertTrue(after.restore(before.save()), "older marks change nothing, as after a restart");
+      fresh.subList(0, 199).forEach(datagram -> assertEquals(20, opened(opener, A, datagram)));
+      assertEquals(-1, opened(opener, A, fresh.getLast()));
+    }
+  }
+
+  @Test
+  void marksCoverWindowsOfEarlierProcessUntilTheirKeyIsGone(@TempDir Path folder)
+      throws IOException {
+    Path file = folder.resolve("windows");
+    byte[] marks;
+    try (ReplayWindowStore windows = ReplayWindowStore.map(file);
+        Opener opener = new Opener(windows)) {
+      opener.use(tablesOfB.compile(spec(VNI, List.of(A), OLD)));
+      assertEquals(20, opened(opener, A, sealed(frame(20))));
+      marks = windows.save();
+    }
+
+    try (ReplayWindowStore windows = ReplayWindowStore.map(file)) {
+      assertArrayEquals(marks, windows.save());
+      windows.keepOnly(tablesOfB.compile(spec(VNI, List.of(A), NEW)));
+      for (int i = 0; i < marks.length; i++) {
+        byte[] corrupt = marks.clone();
+        corrupt[i] ^= 1;
+        assertFalse(windows.restore(corrupt));
+        assertEquals(i == 0, windows.restore(Arrays.copyOf(marks, i)));
+      }
+      assertEquals(0, windows.save().length);
     }
   }
 
