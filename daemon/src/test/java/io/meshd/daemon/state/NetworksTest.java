@@ -173,7 +173,7 @@ class NetworksTest {
   @Test
   void encryptedOptionCountsWithoutValue() {
     Map<String, Map<String, String>> options =
-        Map.of("a", Map.of("encrypted", ""), "b", Map.of("encrypted", "true"), "c", Map.of());
+        Map.of("a", Map.of("encrypted", ""), "b", Map.of("encrypted", "false"), "c", Map.of());
     options.forEach(
         (name, given) -> {
           cluster.done(createNetwork(name, request(name, null, null, null, false, given)));

@@ -221,6 +221,7 @@ class PathSearchTest {
     for (int i = 0; i < 10_000; i++) {
       if (search.due(now) != 0) {
         search.tooBig(random.nextInt(3000) - 500, now);
+        assertTrue(search.known() == 0 || search.known() >= 576, () -> "MTU " + search.known());
       }
       now += SECOND / 10;
     }
