@@ -24,13 +24,18 @@ public final class AccessReport {
             .filter(task -> !task.status().state().terminal())
             .sorted(Comparator.comparing(TaskRecord::id))
             .collect(Collectors.groupingBy(TaskRecord::serviceId));
+    WorkerEndpoints endpoints = new WorkerEndpoints(state, tables);
     List<Access.Way> all = new ArrayList<>();
     for (ServiceRecord service : services) {
       ServiceWays found =
           new ServiceWays(state, tables, service, tasks.getOrDefault(service.id(), List.of()));
       List<Access.Way> ways = found.list();
       Bypasses bypasses = new Bypasses(state, service, ways, found.connected());
-      ways.forEach(way -> all.add(way.with(bypasses.of(way))));
+      for (Access.Way way : ways) {
+        List<Access.Flag> flags = new ArrayList<>(bypasses.of(way));
+        flags.addAll(endpoints.flags(service, way));
+        all.add(way.with(flags));
+      }
     }
     all.sort(Comparator.comparing(Access.Way::service));
     return new Access.Report(

@@ -9,6 +9,7 @@ import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.tasks.reconcile.NamespaceEndpoints;
 import java.io.IOException;
@@ -60,12 +61,13 @@ final class EndpointInterfaces {
   }
 
   /**
-   * Asks the nodes for the interface names, by endpoint ID. Those of a node that does not respond,
-   * or has an earlier version, are left out.
+   * Asks these endpoints' nodes for the interface names, by endpoint ID. Those of a node that does
+   * not respond, or has an earlier version, are left out.
    */
-  Map<String, String> names(ClusterState state) throws InterruptedException {
+  Map<String, String> names(ClusterState state, List<EndpointRecord> endpoints)
+      throws InterruptedException {
     List<NodeRecord> asked =
-        state.endpoints().values().stream()
+        endpoints.stream()
             .filter(endpoint -> endpoint.container() == null)
             .map(endpoint -> endpoint.nodeId())
             .distinct()

@@ -10,6 +10,7 @@ import io.meshd.daemon.http.Caller;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.JsonBody;
 import io.meshd.daemon.http.Routes;
+import io.meshd.daemon.observe.access.WorkerEndpoints;
 import io.meshd.daemon.rest.request.Lookup;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
@@ -17,10 +18,12 @@ import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Outcome;
+import io.meshd.daemon.state.ServiceRecord;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -94,13 +97,18 @@ final class EndpointRoutes {
   private void attach(Exchange exchange, Proposer proposer) {
     Mesh.EndpointAttachRequest request =
         JsonBody.readStrictly(exchange.body(), Mesh.EndpointAttachRequest.class);
+    String node = cluster.requestingNode(exchange);
+    String service = request.service();
+    if (service != null && !service.isEmpty() && !cluster.isManager(node)) {
+      refuseServiceInPolicy(proposer.state(), request.network(), service);
+    }
     Command command =
         new Command.AttachEndpoint(
             cluster.now(),
             ids.next(),
-            cluster.requestingNode(exchange),
+            node,
             request.network(),
-            request.service(),
+            service,
             request.name(),
             namespace(request),
             request.address());
@@ -108,6 +116,19 @@ final class EndpointRoutes {
     ClusterState state = proposer.state();
     exchange.respond(
         201, view(Lookup.find("endpoint", state.endpoints(), EndpointRecord::name, id), state));
+  }
+
+  /** An endpoint counts as a task of its service, and only managers decide where those run. */
+  private static void refuseServiceInPolicy(ClusterState state, String network, String service) {
+    NetworkRecord on = Lookup.network(state, network);
+    ServiceRecord as = Lookup.service(state, service);
+    if (WorkerEndpoints.isInPolicy(state, on, as)) {
+      throw new ApiException(
+          403,
+          ("a policy on network %s names or protects service %s, so only a manager may attach an"
+                  + " endpoint for it: omit --service, and allow endpoint/NAME in allow-from")
+              .formatted(on.name(), as.name()));
+    }
   }
 
   private void detach(Exchange exchange, Proposer proposer) {
@@ -140,13 +161,20 @@ final class EndpointRoutes {
     };
   }
 
+  /** A worker gets only its own endpoints. */
   private void list(Exchange exchange, Proposer proposer) throws InterruptedException {
     ClusterState state = proposer.state();
-    Map<String, String> names = interfaces.names(state);
+    String node = cluster.requestingNode(exchange);
+    boolean all = cluster.isManager(node);
+    List<EndpointRecord> shown =
+        state.endpoints().values().stream()
+            .filter(endpoint -> all || endpoint.nodeId().equals(node))
+            .sorted(Comparator.comparing(EndpointRecord::createdAt))
+            .toList();
+    Map<String, String> names = interfaces.names(state, shown);
     exchange.respond(
         200,
-        state.endpoints().values().stream()
-            .sorted(Comparator.comparing(EndpointRecord::createdAt))
+        shown.stream()
             .map(one -> view(one, names.getOrDefault(one.id(), one.interfaceName()), state))
             .toList());
   }

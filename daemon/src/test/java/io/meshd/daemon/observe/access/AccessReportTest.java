@@ -190,6 +190,50 @@ class AccessReportTest {
     assertEquals(flags, flags());
   }
 
+  private List<String> texts(String service) {
+    return AccessReport.of(cluster.state(), List.of(cluster.service(service))).ways().stream()
+        .flatMap(way -> way.flags().stream())
+        .map(Access.Flag::text)
+        .toList();
+  }
+
+  private void attach(String name, String node, @Nullable String service) {
+    cluster.done(
+        new Command.AttachEndpoint(
+            TestCluster.AT, name, node, "open", service, name, "/" + name, null));
+  }
+
+  @Test
+  void workersEndpointIsFlaggedOncePolicyNamesItsService() {
+    attach("vm", "n2", "app");
+    attach("trusted", "n1", "app");
+    attach("plain", "n2", null);
+    assertEquals(List.of(), texts("app"));
+
+    start(spec("open closed", "app"));
+
+    var expected = List.of("endpoint vm on worker host2 counts as service app on network open");
+    assertEquals(expected, texts("app"));
+    assertEquals(expected, texts("db"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "n2, open, app, policy",
+    "n2, open, , ''",
+    "n1, open, app, ''",
+    "n2, secret, app, ''"
+  })
+  void workersContainerWithNameOfProtectedServiceIsFlagged(
+      String node, String network, @Nullable String rule, String expected) {
+    start(spec("open", rule));
+    cluster.done(new Command.AttachContainer(TestCluster.AT, "e", node, network, null));
+    var name = new Command.ContainerName("e", "c", "box", List.of("DB"));
+    cluster.done(new Command.NameContainers(TestCluster.AT, node, List.of(name)));
+
+    assertEquals(expected, flags());
+  }
+
   @Test
   void namesNodesThatMayHaveOlderRules() {
     start(spec("open", "app"));
