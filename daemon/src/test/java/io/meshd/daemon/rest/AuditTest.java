@@ -140,6 +140,20 @@ class AuditTest {
   }
 
   @Test
+  void namesServiceOfEndpoint() throws IOException {
+    machine.done(TestCluster.createNetwork("net", "net"));
+    machine.done(TestCluster.createService("id", TestCluster.spec("web", 1, "net")));
+
+    call(
+        "POST",
+        "/mesh/v1/endpoints",
+        "{\"Network\":\"net\",\"Service\":\"id\",\"Netns\":\"/proc/self/ns/net\"}");
+
+    String line = newLines().getFirst();
+    assertTrue(line.startsWith("accepted ") && line.endsWith(" service=web" + REQUESTER), line);
+  }
+
+  @Test
   void logsRefusalWithReason() throws IOException {
     String create = "{\"Name\":\"ov1\",\"Driver\":\"overlay\"}";
     call("POST", "/networks/create", create);

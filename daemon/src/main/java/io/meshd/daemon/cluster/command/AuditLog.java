@@ -61,6 +61,7 @@ public final class AuditLog {
     add(line, "kind", change.kind());
     add(line, "name", change.name());
     add(line, "id", change.id());
+    add(line, "service", change.service());
     add(line, "changed", settings.changed());
     add(line, "removed", settings.removed());
     add(line, "reason", reason);

@@ -28,8 +28,12 @@ import org.pcollections.PMap;
  * @param kind network, service, node, secret, config, swarm, join-token, unlock-key or endpoint
  * @param name empty where the object has none, or it is unknown
  * @param id empty where it is unknown
+ * @param service for which an endpoint is attached; otherwise empty
  */
-public record Change(String verb, String kind, String name, String id) {
+public record Change(String verb, String kind, String name, String id, String service) {
+  public Change(String verb, String kind, String name, String id) {
+    this(verb, kind, name, id, "");
+  }
 
   /** Describes a command; {@code before} is the state to look names up in. */
   static Change of(Command command, ClusterState before) {
@@ -77,7 +81,12 @@ public record Change(String verb, String kind, String name, String id) {
       case Command.ReportTasks _ -> new Change("report", "tasks", "", "");
       case Command.RemoveTasks _ -> new Change("remove", "tasks", "", "");
       case Command.AttachEndpoint c ->
-          new Change("attach", "endpoint", c.name() == null ? "" : c.name(), c.id());
+          new Change(
+              "attach",
+              "endpoint",
+              c.name() == null ? "" : c.name(),
+              c.id(),
+              c.service() == null ? "" : service("", before, c.service()).name());
       case Command.AttachContainer c -> new Change("attach", "endpoint", "", c.id());
       case Command.NameContainers _ -> new Change("name", "endpoints", "", "");
       case Command.CreatePayload c -> new Change("create", c.kind().noun(), c.name(), c.id());
@@ -132,11 +141,12 @@ public record Change(String verb, String kind, String name, String id) {
       return new Change(kind.equals("endpoint") ? "detach" : "remove", kind, decoded(last), "");
     }
     if (parts.size() == 1) {
-      return new Change(
-          kind.equals("endpoint") ? "attach" : "update", kind, nameInBody(exchange), "");
+      return kind.equals("endpoint")
+          ? new Change("attach", kind, inBody(exchange, "Name"), "", inBody(exchange, "Service"))
+          : new Change("update", kind, inBody(exchange, "Name"), "");
     }
     return parts.size() == 2
-        ? new Change(last, kind, nameInBody(exchange), "")
+        ? new Change(last, kind, inBody(exchange, "Name"), "")
         : new Change(last, kind, decoded(parts.get(1)), "");
   }
 
@@ -148,10 +158,10 @@ public record Change(String verb, String kind, String name, String id) {
     }
   }
 
-  private static String nameInBody(Exchange exchange) {
+  private static String inBody(Exchange exchange, String field) {
     try {
       JsonNode body = Json.MAPPER.readTree(exchange.body());
-      return body == null ? "" : JsonBody.field(body, "Name").asText("");
+      return body == null ? "" : JsonBody.field(body, field).asText("");
     } catch (IOException _) {
       return "";
     }
