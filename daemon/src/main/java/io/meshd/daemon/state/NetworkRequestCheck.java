@@ -175,7 +175,7 @@ final class NetworkRequestCheck {
     }
   }
 
-  private static Cidr subnet(String text) {
+  static Cidr subnet(String text) {
     Cidr subnet = parse("subnet", text, Cidr::parse);
     if (subnet.prefix() < AddressPool.MIN_PREFIX || subnet.prefix() > AddressPool.MAX_PREFIX) {
       throw Refusal.invalid(

@@ -9,9 +9,11 @@ import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.state.AdoptedNetwork;
+import io.meshd.daemon.state.AdoptionCheck;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NetworkRecord;
+import io.meshd.daemon.state.Outcome;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -38,18 +40,25 @@ final class AdoptedNetworkRoutes {
 
   private void adopt(Exchange exchange, Proposer proposer) {
     Mesh.AdoptedNetwork request = exchange.json(Mesh.AdoptedNetwork.class);
-    String id =
-        EndpointRoutes.propose(
-            proposer,
-            new Command.AdoptNetwork(
-                cluster.now(),
-                ids.next(),
-                request.id(),
-                request.name(),
-                request.subnet(),
-                request.gateway(),
-                Objects.requireNonNullElse(request.options(), Map.of())));
-    exchange.respond(200, Map.of("ID", id));
+    Command.AdoptNetwork command =
+        new Command.AdoptNetwork(
+            cluster.now(),
+            ids.next(),
+            request.id(),
+            request.name(),
+            request.subnet(),
+            request.gateway(),
+            Objects.requireNonNullElse(request.options(), Map.of()));
+    if (adopted(proposer.state(), request.id()) == null) {
+      refuse(AdoptionCheck.refusal(proposer.state(), command));
+    }
+    exchange.respond(200, Map.of("ID", EndpointRoutes.propose(proposer, command)));
+  }
+
+  private static void refuse(Outcome.@Nullable Refused refused) {
+    if (refused != null) {
+      throw ClusterAccess.error(refused, false);
+    }
   }
 
   private void follow(Exchange exchange, Proposer proposer) {
@@ -64,9 +73,9 @@ final class AdoptedNetworkRoutes {
                     new AdoptedNetwork.Service(
                         s.id(), s.name(), s.virtualIp(), s.backends(), s.draining()))
             .toList();
-    var _ =
-        EndpointRoutes.propose(
-            proposer, new Command.FollowServices(cluster.now(), network.id(), services));
+    var command = new Command.FollowServices(cluster.now(), network.id(), services);
+    refuse(AdoptionCheck.refusal(command));
+    var _ = EndpointRoutes.propose(proposer, command);
     exchange.respond(204, null);
   }
 
