@@ -15,11 +15,13 @@ import io.meshd.dataplane.sys.thread.Failures;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Compiles the names of one service, or of one endpoint without a service, on one network. */
 final class ZonePartCompiler {
   private static final int SHORT_ID = 12;
+  private static final Pattern CONTAINER_ID = Pattern.compile("[0-9a-f]{" + SHORT_ID + "}");
 
   private final ClusterState state;
   private final String networkId;
@@ -133,7 +135,8 @@ final class ZonePartCompiler {
       names.add(hostname);
     }
     String containerId = task.status().containerId();
-    if (containerId != null) {
+    // The task's node reports the ID, and must not choose a name such as example.com with it.
+    if (containerId != null && CONTAINER_ID.matcher(containerId).lookingAt()) {
       names.add(shortId(containerId)); // Docker's hostname of a container without another
     }
     return names;

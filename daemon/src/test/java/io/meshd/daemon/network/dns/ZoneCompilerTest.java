@@ -155,6 +155,26 @@ class ZoneCompilerTest {
   }
 
   @Test
+  void reportedContainerIdIsNoNameUnlessItIsHexadecimal() {
+    var status =
+        new TaskRecord.Status(
+            TaskState.RUNNING,
+            TestCluster.AT,
+            null,
+            null,
+            null,
+            null,
+            null,
+            "example.com",
+            null,
+            null);
+    var report = new Command.Report("rrtask1aaaaaaaaaaaaaaaaaa", status);
+    cluster.done(new Command.ReportTasks(TestCluster.AT, List.of(report)));
+
+    assertEquals("OUTSIDE", ask("example.com", DnsRecordType.A).code());
+  }
+
+  @Test
   void tasksResolveByTemplatedHostname() {
     var networks = List.of(new NetworkAttachmentConfig("neta", null, null));
     var task = TestCluster.task(List.of("sleep", "1"), null, null, networks);
