@@ -12,7 +12,6 @@ import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.node.config.MeshdConfig;
 import io.meshd.daemon.node.role.ControlRoutes;
 import io.meshd.daemon.observe.dashboard.DashboardRoutes;
-import io.meshd.daemon.observe.dashboard.DashboardToken;
 import io.meshd.daemon.observe.doctor.DoctorRoutes;
 import io.meshd.daemon.observe.doctor.SelfExamination;
 import io.meshd.daemon.observe.metrics.MetricsRoutes;
@@ -157,10 +156,8 @@ final class NodeApi implements AutoCloseable {
       DashboardRoutes.addNoneToSocket(server.routes());
       return;
     }
-    boolean loopback = address.getAddress().isLoopbackAddress();
-    DashboardToken token =
-        loopback ? null : DashboardToken.in(config.dataDir().resolve("page-token"));
-    DashboardRoutes dashboard = new DashboardRoutes(address, token, overview::respond);
+    DashboardRoutes dashboard =
+        new DashboardRoutes(address, config.dataDir().resolve("page-token"), overview::respond);
     dashboard.addToSocket(server.routes(), () -> swarm.localStatus().nodeAddress());
     plainServers.open(address, dashboard::addToPlain);
   }

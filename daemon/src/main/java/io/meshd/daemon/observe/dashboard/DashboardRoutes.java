@@ -11,6 +11,7 @@ import io.meshd.daemon.http.Routes.Access;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -75,13 +76,12 @@ public final class DashboardRoutes {
 
   /**
    * @param address where the dashboard is served
-   * @param token null if none is required: on loopback
+   * @param tokenFile keeps the token; not used on loopback, where none is required
    */
-  public DashboardRoutes(
-      InetSocketAddress address, @Nullable DashboardToken token, Handler overview)
+  public DashboardRoutes(InetSocketAddress address, Path tokenFile, Handler overview)
       throws IOException {
     this.address = address;
-    this.token = token;
+    this.token = address.getAddress().isLoopbackAddress() ? null : DashboardToken.in(tokenFile);
     this.overview = overview;
     for (String name : FILES) {
       try (InputStream in = DashboardRoutes.class.getResourceAsStream(name)) {
@@ -104,6 +104,13 @@ public final class DashboardRoutes {
         "GET",
         Paths.PAGE,
         exchange -> {
+          if (token != null && exchange.peer().isTask()) {
+            // Docker's socket has no such secret, and read-only proxies pass every GET.
+            throw new ApiException(
+                403,
+                "permission denied: the dashboard's token is not served on the socket that tasks"
+                    + " mount: run meshctl on the node");
+          }
           boolean everywhere = address.getAddress().isAnyLocalAddress() && !own.get().isEmpty();
           String host = everywhere ? own.get() : address.getAddress().getHostAddress();
           exchange.respond(

@@ -11,7 +11,7 @@ import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
 /** The secret for the page: 256 random bits, in a file that only root can read. */
-public final class DashboardToken {
+final class DashboardToken {
   private static final int BYTES = 32;
   private static final String SCHEME = "Bearer ";
 
@@ -22,7 +22,7 @@ public final class DashboardToken {
   }
 
   /** Reads the token from the file, or creates both. */
-  public static DashboardToken in(Path file) throws IOException {
+  static DashboardToken in(Path file) throws IOException {
     if (Files.exists(file)) {
       String kept = Files.readString(file, StandardCharsets.ISO_8859_1).strip();
       if (kept.matches("\\p{Print}+")) {
