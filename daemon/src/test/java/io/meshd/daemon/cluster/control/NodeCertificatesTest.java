@@ -9,12 +9,14 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.api.Nodes;
 import io.meshd.daemon.cluster.certs.CertificateRenewal;
 import io.meshd.daemon.cluster.join.JoinClient;
 import io.meshd.daemon.cluster.watch.StateCache;
 import io.meshd.daemon.cluster.watch.StateWatch;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Routes;
+import io.meshd.daemon.security.CertifiedNode;
 import io.meshd.daemon.security.ClusterCa;
 import io.meshd.daemon.security.IdentityStore;
 import io.meshd.daemon.security.JoinToken;
@@ -275,6 +277,23 @@ final class NodeCertificatesTest extends ManagerAndNodes {
     IOException leaderless =
         assertThrows(IOException.class, () -> reports.renew(NodeKeys.request(keys)));
     assertFalse(leaderless instanceof RemovedNodeException, leaderless::toString);
+  }
+
+  @Test
+  void renewedCertificateHasCallersIdAndRoleOfState() throws Exception {
+    NodeIdentity node = manager.join("w1");
+
+    for (NodeRole role : List.of(NodeRole.WORKER, NodeRole.MANAGER)) {
+      long version = Objects.requireNonNull(manager.state().nodes().get(node.nodeId())).version();
+      var spec = new Nodes.NodeSpec(null, Map.of(), role.word(), "active");
+      manager.must(
+          new Command.UpdateNodeSpec("2026-01-01T00:00:00Z", node.nodeId(), version, spec));
+
+      var renewed = CertifiedNode.of(reports(node).renew(NodeKeys.request(NodeKeys.generate())));
+
+      assertEquals(node.nodeId(), renewed.nodeId());
+      assertEquals(role, renewed.role());
+    }
   }
 
   @Test

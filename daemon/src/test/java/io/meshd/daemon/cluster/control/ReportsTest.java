@@ -145,6 +145,20 @@ final class ReportsTest {
   }
 
   @Test
+  void describesOnlyCallerWhateverHostnameItClaims() throws Exception {
+    NodeRecord other = requireNonNull(manager.state().nodes().get(manager.identity.nodeId()));
+    NodeRecord before = requireNonNull(manager.state().nodes().get(node.nodeId()));
+
+    remote.describe(TestManager.description(other.hostname()));
+
+    NodeRecord after = requireNonNull(manager.state().nodes().get(node.nodeId()));
+    assertEquals(other.hostname(), after.hostname());
+    assertEquals(before.spec(), after.spec());
+    assertEquals(
+        other.description(), requireNonNull(manager.state().nodes().get(other.id())).description());
+  }
+
+  @Test
   void deliversReportsAfterManagerOutage() throws Exception {
     List<String> tasks = tasks(node.nodeId(), 3);
     try (TaskReports reports = new TaskReports(remote::send)) {
