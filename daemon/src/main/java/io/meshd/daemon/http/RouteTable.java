@@ -1,5 +1,6 @@
 package io.meshd.daemon.http;
 
+import io.meshd.api.Access;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
@@ -9,13 +10,17 @@ import java.util.Map;
 import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * All routes of all listeners. {@link #find} picks the most specific pattern that matches: from the
  * left, a literal segment wins over a parameter, and a parameter over the rest of the path. HEAD
- * falls back to GET. Routes may be added at any time.
+ * falls back to GET. Routes may be added at any time. Each is logged at level debug, from which
+ * {@code CallersTest} learns the routes of all servers.
  */
 final class RouteTable implements Routes {
+  private static final Logger LOG = LoggerFactory.getLogger(RouteTable.class);
 
   private final List<Route> routes = new CopyOnWriteArrayList<>();
   private volatile @Nullable Handler fallback;
@@ -37,11 +42,13 @@ final class RouteTable implements Routes {
 
   @Override
   public void add(Access access, String method, String pattern, Handler handler) {
+    LOG.debug("adding route {} {}", method, pattern);
     routes.add(new Route(access, method, segments(pattern), handler));
   }
 
   @Override
   public void addFallback(Handler handler) {
+    LOG.debug("adding route ANY OTHER");
     fallback = handler;
   }
 
