@@ -29,6 +29,7 @@ import io.netty.handler.timeout.IdleStateHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -102,6 +103,7 @@ public final class ApiServer implements AutoCloseable {
 
   private final RefusalLog controlRefusals = new RefusalLog("control");
   private final RefusalLog healthRefusals = new RefusalLog("health");
+  private final MemberAddresses members = new MemberAddresses();
   private @Nullable Listener unix;
   private @Nullable UnixSocketFile socketFile;
   private final Map<Path, Listener> lasting = new HashMap<>();
@@ -285,7 +287,7 @@ public final class ApiServer implements AutoCloseable {
       throw new IllegalStateException("the TLS listener is already open");
     }
     String name = address.getHostString() + ":" + address.getPort();
-    ConnectionLimiter limiter = new ConnectionLimiter(controlRefusals, limits, authorizer);
+    ConnectionLimiter limiter = new ConnectionLimiter(controlRefusals, limits, authorizer, members);
     Listener listener =
         open(
             server -> bindTcp(server.option(SmallSegments.OPTION, SmallSegments.MSS), address),
@@ -313,7 +315,8 @@ public final class ApiServer implements AutoCloseable {
             new ListenerOptions(
                 null,
                 Map.of(),
-                new ConnectionLimiter(healthRefusals, ConnectionLimits.PLAIN, null),
+                new ConnectionLimiter(
+                    healthRefusals, ConnectionLimits.PLAIN, null, new MemberAddresses()),
                 CallerIdentity::anyone,
                 _ -> null));
     plain = listener;
@@ -339,6 +342,11 @@ public final class ApiServer implements AutoCloseable {
     if (listener != null && listener.limiter() != null) {
       listener.limiter().recheck(listener.connections());
     }
+  }
+
+  /** Sets the nodes' addresses by node ID. Each has its own share of the TLS listener's limits. */
+  public void setMembers(Map<String, Set<InetAddress>> addresses) {
+    members.set(addresses);
   }
 
   /** Closes the TLS listener and its connections; it can be opened again. */

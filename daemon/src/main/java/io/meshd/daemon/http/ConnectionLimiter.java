@@ -36,6 +36,7 @@ final class ConnectionLimiter {
   private final ConnectionLimits limits;
   private final @Nullable PeerAuthorizer authorizer;
   private final RefusalLog refusals;
+  private final MemberAddresses members;
   private final UnauthenticatedConnections<Channel> unauthenticated;
 
   /** A connection's source and, after the handshake, its certificate. */
@@ -54,11 +55,16 @@ final class ConnectionLimiter {
    * @param authorizer null on a listener without TLS
    */
   ConnectionLimiter(
-      RefusalLog refusals, ConnectionLimits limits, @Nullable PeerAuthorizer authorizer) {
+      RefusalLog refusals,
+      ConnectionLimits limits,
+      @Nullable PeerAuthorizer authorizer,
+      MemberAddresses members) {
+    this.members = members;
     this.limits = limits;
     this.authorizer = authorizer;
     this.refusals = refusals;
-    this.unauthenticated = new UnauthenticatedConnections<>(limits, System::nanoTime);
+    this.unauthenticated =
+        new UnauthenticatedConnections<>(limits, members::contains, System::nanoTime);
   }
 
   ConnectionLimits limits() {
@@ -92,7 +98,7 @@ final class ConnectionLimiter {
     if (admission.evicted() != null && admission.why() != null) {
       refuse(admission.evicted(), admission.why());
     }
-    var _ = channel.closeFuture().addListener(_ -> unauthenticated.remove(channel, source, false));
+    var _ = channel.closeFuture().addListener(_ -> unauthenticated.remove(channel, false));
     var _ =
         channel
             .eventLoop()
@@ -153,9 +159,10 @@ final class ConnectionLimiter {
       return;
     }
     status.certificate = certificate;
-    if (authorize(certificate) instanceof PeerAuthorizer.Verdict.Member) {
+    if (authorize(certificate) instanceof PeerAuthorizer.Verdict.Member member) {
       status.authenticated = true;
-      unauthenticated.remove(channel, status.source, true);
+      members.authenticated(member.nodeId(), status.source);
+      unauthenticated.remove(channel, true);
     }
   }
 

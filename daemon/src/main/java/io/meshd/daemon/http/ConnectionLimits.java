@@ -8,8 +8,8 @@ import java.time.Duration;
  *
  * @param maxUnauthenticated open connections of unauthenticated peers; one more closes the oldest
  *     of the source that has the most
- * @param maxPerSource open connections of unauthenticated peers from one address (IPv6: one /64);
- *     one more closes the oldest
+ * @param maxPerSource open connections of unauthenticated peers from one address (IPv6: one /64,
+ *     apart from members); one more closes the oldest
  * @param perSecond average rate of new connections from one address; those of nodes do not count
  * @param burst new connections from one address at once
  * @param handshake time for the TLS handshake

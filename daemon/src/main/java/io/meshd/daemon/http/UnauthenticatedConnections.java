@@ -10,6 +10,7 @@ import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +19,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>When the limit is reached, the source with the most connections loses its oldest one, and the
  * new one is admitted. So a flood evicts its own connections, never another source's, and a node
- * behind the same address still has the time for a handshake. Thread-safe.
+ * behind the same address still has the time for a handshake.
+ *
+ * <p>A source is an IPv4 address or an IPv6 /64, as an IPv6 host may use a whole /64. A member's
+ * address is a source of its own, and keeps a few connections against a flood from any number of
+ * sources. Thread-safe.
  *
  * @param <C> a connection
  */
@@ -26,13 +31,20 @@ final class UnauthenticatedConnections<C> {
   /** Sources without an open connection that are remembered for their rate. */
   private static final int MAX_IDLE_SOURCES = 4096;
 
+  /** Connections of a member's address that do not count when the largest source is chosen. */
+  private static final int MEMBER_RESERVE = 8;
+
   private final ConnectionLimits limits;
+  private final Predicate<InetAddress> members;
   private final LongSupplier nanoTime;
   private final Map<Object, Source<C>> sources = new HashMap<>();
-  private int total;
+
+  /** Each connection's source: its address may become a member's while it is open. */
+  private final Map<C, Source<C>> counted = new HashMap<>();
 
   private static final class Source<C> {
     final LinkedHashSet<C> open = new LinkedHashSet<>();
+    boolean member;
     double tokens;
     long refilledAt;
   }
@@ -47,13 +59,17 @@ final class UnauthenticatedConnections<C> {
   record Admission<C>(
       @Nullable RefusalReason refused, @Nullable C evicted, @Nullable RefusalReason why) {}
 
-  UnauthenticatedConnections(ConnectionLimits limits, LongSupplier nanoTime) {
+  UnauthenticatedConnections(
+      ConnectionLimits limits, Predicate<InetAddress> members, LongSupplier nanoTime) {
+    this.members = members;
     this.limits = limits;
     this.nanoTime = nanoTime;
   }
 
   synchronized Admission<C> admit(C connection, InetAddress address) {
-    Source<C> source = source(key(address));
+    boolean member = members.test(address);
+    Source<C> source = source(member ? address : key(address));
+    source.member = member;
     refill(source);
     if (source.tokens < 1) {
       return new Admission<>(RefusalReason.SOURCE_RATE, null, null);
@@ -64,12 +80,12 @@ final class UnauthenticatedConnections<C> {
     if (source.open.size() >= limits.maxPerSource()) {
       evicted = takeOldest(source);
       why = RefusalReason.SOURCE_CROWD;
-    } else if (total >= limits.maxUnauthenticated()) {
+    } else if (counted.size() >= limits.maxUnauthenticated()) {
       evicted = takeOldest(largest());
       why = RefusalReason.CROWD;
     }
     source.open.add(connection);
-    total++;
+    counted.put(connection, source);
     return new Admission<>(null, evicted, why);
   }
 
@@ -77,10 +93,10 @@ final class UnauthenticatedConnections<C> {
    * Removes a connection that was closed or authenticated. An authenticated one does not count
    * against its source's rate.
    */
-  synchronized void remove(C connection, InetAddress address, boolean authenticated) {
-    Source<C> source = sources.get(key(address));
-    if (source != null && source.open.remove(connection)) {
-      total--;
+  synchronized void remove(C connection, boolean authenticated) {
+    Source<C> source = counted.remove(connection);
+    if (source != null) {
+      source.open.remove(connection);
       if (authenticated) {
         source.tokens = Math.min(limits.burst(), source.tokens + 1);
       }
@@ -88,7 +104,7 @@ final class UnauthenticatedConnections<C> {
   }
 
   synchronized int size() {
-    return total;
+    return counted.size();
   }
 
   private Source<C> source(Object key) {
@@ -114,7 +130,10 @@ final class UnauthenticatedConnections<C> {
 
   private Source<C> largest() {
     return sources.values().stream()
-        .max(Comparator.comparingInt(source -> source.open.size()))
+        .filter(source -> !source.open.isEmpty())
+        .max(
+            Comparator.comparingInt(
+                source -> source.open.size() - (source.member ? MEMBER_RESERVE : 0)))
         .orElseThrow();
   }
 
@@ -122,11 +141,10 @@ final class UnauthenticatedConnections<C> {
     Iterator<C> each = source.open.iterator();
     C oldest = each.next();
     each.remove();
-    total--;
+    counted.remove(oldest);
     return oldest;
   }
 
-  /** Sources are counted by IPv4 address or IPv6 /64, as an IPv6 host may use a whole /64. */
   private static Object key(InetAddress address) {
     return address instanceof Inet6Address
         ? ByteBuffer.wrap(Arrays.copyOf(address.getAddress(), 8))

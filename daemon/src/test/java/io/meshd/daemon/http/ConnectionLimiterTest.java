@@ -34,7 +34,8 @@ final class ConnectionLimiterTest {
           ConnectionLimits.ORDINARY,
           _ ->
               new PeerAuthorizer.Verdict.Refused(
-                  RefusalReason.NOT_A_MEMBER, 403, "nobody is known"));
+                  RefusalReason.NOT_A_MEMBER, 403, "nobody is known"),
+          new MemberAddresses());
   private final MultiThreadIoEventLoopGroup loop =
       new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
   private final Queue<Channel> admitted = new ConcurrentLinkedQueue<>();

@@ -19,11 +19,16 @@ import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.state.StateMachine;
 import io.netty.channel.Channel;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Listens on :2377, and opens the managers' log, whose members connect there too. */
@@ -87,9 +92,34 @@ public final class ControlListener {
     }
   }
 
-  /** Returns a listener for every state: it closes connections of nodes that left the cluster. */
+  /**
+   * Returns a listener for every state: it reserves capacity for the nodes' addresses, and closes
+   * connections of nodes that left the cluster.
+   */
   public StateListener watch() {
-    return NodeAuthorizer.onChange(server::recheck);
+    return NodeAuthorizer.onChange(
+        () -> {
+          server.recheck();
+          server.setMembers(addressesIn(state()));
+        });
+  }
+
+  private ClusterState state() {
+    return role.find().map(ClusterRole::state).orElse(ClusterState.empty());
+  }
+
+  private static Map<String, Set<InetAddress>> addressesIn(ClusterState state) {
+    Map<String, Set<InetAddress>> all = new HashMap<>();
+    state
+        .nodes()
+        .forEach(
+            (id, node) ->
+                all.put(
+                    id,
+                    Stream.of(node.address(), node.vtep())
+                        .map(InetAddress::ofLiteral)
+                        .collect(Collectors.toSet())));
+    return all;
   }
 
   /** If not, this node may not know nodes that have joined. */
