@@ -55,7 +55,7 @@ public final class Gossip implements AutoCloseable {
    */
   public static Gossip open(GossipConfig config, GossipListener unguarded) throws IOException {
     GossipListener listener = new GuardedListener(unguarded);
-    NettyTransport transport = new NettyTransport(config.bind(), config.label(), config.keys());
+    NettyTransport transport = new NettyTransport(config.bind(), config.label(), config.keys(), config.seeds());
     try {
       RecordReplicator[] created = new RecordReplicator[1];
       GossipNode node =

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param tags shown to all members; some 400 bytes fit
  * @param label of the cluster, empty for none; packets with another label are refused
  * @param keys null turns encryption off
- * @param seeds addresses of members to join through; read repeatedly, on the gossip thread. Changed
- *     addresses must come in a new collection
+ * @param seeds addresses of members to join through, whose streams have their own limits; read
+ *     repeatedly, on the gossip thread. Changed addresses must come in a new collection
  */
 public record GossipConfig(
     String name,

@@ -15,10 +15,12 @@ import io.netty.util.concurrent.EventExecutorGroup;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +47,7 @@ public final class NettyTransport implements GossipTransport, AutoCloseable {
   private final TransportCounters counters = new TransportCounters();
   private final Executor parsers = task -> Thread.ofVirtual().name("gossip-stream").start(task);
   private final InetSocketAddress bind;
+  private final Supplier<Collection<Address>> members;
   private final StreamClient client;
   private volatile Codecs codecs;
   private @Nullable PacketSocket packets;
@@ -55,8 +58,14 @@ public final class NettyTransport implements GossipTransport, AutoCloseable {
    *
    * @param label of the cluster, empty for none
    * @param keys null turns encryption off
+   * @param members addresses whose streams have their own limits; read on the event loop
    */
-  public NettyTransport(InetSocketAddress bind, String label, @Nullable KeyRing keys) {
+  public NettyTransport(
+      InetSocketAddress bind,
+      String label,
+      @Nullable KeyRing keys,
+      Supplier<Collection<Address>> members) {
+    this.members = members;
     this.bind = bind;
     codecs = Codecs.of(label, keys);
     group =
@@ -90,7 +99,7 @@ public final class NettyTransport implements GossipTransport, AutoCloseable {
 
   private void bind(Receiver receiver) throws IOException {
     Channel listening =
-        new StreamServer(group, parsers, () -> codecs, counters, receiver).bind(bind);
+        new StreamServer(group, parsers, () -> codecs, counters, receiver, members).bind(bind);
     try {
       packets = PacketSocket.open(bind, group, (from, bytes) -> received(receiver, from, bytes));
     } catch (IOException e) {

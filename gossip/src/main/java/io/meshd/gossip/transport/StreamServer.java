@@ -1,6 +1,8 @@
 package io.meshd.gossip.transport;
 
 import io.meshd.gossip.spi.Receiver;
+import io.meshd.gossip.wire.Address;
+import io.meshd.gossip.wire.Bytes;
 import io.meshd.gossip.wire.StreamMessage;
 import io.meshd.gossip.wire.WireException;
 import io.netty.bootstrap.ServerBootstrap;
@@ -16,20 +18,21 @@ import io.netty.channel.socket.nio.NioServerSocketChannel;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.util.HashMap;
-import java.util.Map;
+import java.util.Collection;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
  * Accepts streams from other nodes: one request each, one answer or none, then the stream is
- * closed. The number of open streams is limited in all and for each address. The deadline counts
- * from the start of a stream, so that a peer cannot hold one by sending slowly.
+ * closed. The deadline counts from the start of a stream, so that a peer cannot hold one by sending
+ * slowly.
+ *
+ * <p>A sender is authenticated only when its whole request is decrypted. So the members' addresses
+ * have a {@link StreamShare} of their own, which other senders cannot use up.
  */
 final class StreamServer {
-  static final int MAX_STREAMS = 128;
-  private static final long MAX_HELD_BYTES = 256L << 20;
-  static final int MAX_STREAMS_PER_ADDRESS = 32;
+  private static final long MEMBERS_BYTES = 256L << 20;
+  private static final long OTHERS_BYTES = 64L << 20;
   private static final long DEADLINE_NANOS = 10_000_000_000L;
 
   private final EventLoopGroup loop;
@@ -37,19 +40,9 @@ final class StreamServer {
   private final Supplier<Codecs> codecs;
   private final TransportCounters counters;
   private final Receiver receiver;
-  private final long deadlineNanos;
-  private final Map<InetAddress, Integer> openByAddress = new HashMap<>();
-  private final ByteBudget budget = new ByteBudget(MAX_HELD_BYTES);
-  private int openStreams;
-
-  StreamServer(
-      EventLoopGroup loop,
-      Executor parsers,
-      Supplier<Codecs> codecs,
-      TransportCounters counters,
-      Receiver receiver) {
-    this(loop, parsers, codecs, counters, receiver, DEADLINE_NANOS);
-  }
+  private final Supplier<Collection<Address>> members;
+  private final StreamShare ofMembers = new StreamShare(MEMBERS_BYTES);
+  private final StreamShare ofOthers = new StreamShare(OTHERS_BYTES);
 
   StreamServer(
       EventLoopGroup loop,
@@ -57,13 +50,13 @@ final class StreamServer {
       Supplier<Codecs> codecs,
       TransportCounters counters,
       Receiver receiver,
-      long deadlineNanos) {
+      Supplier<Collection<Address>> members) {
     this.loop = loop;
     this.parsers = parsers;
     this.codecs = codecs;
     this.counters = counters;
     this.receiver = receiver;
-    this.deadlineNanos = deadlineNanos;
+    this.members = members;
   }
 
   Channel bind(InetSocketAddress address) throws IOException {
@@ -71,7 +64,7 @@ final class StreamServer {
         new ServerBootstrap()
             .group(loop)
             .channel(NioServerSocketChannel.class)
-            .option(ChannelOption.SO_BACKLOG, MAX_STREAMS)
+            .option(ChannelOption.SO_BACKLOG, StreamShare.MAX_STREAMS)
             .option(ChannelOption.SO_REUSEADDR, true)
             .childOption(ChannelOption.AUTO_READ, false)
             .childOption(ChannelOption.TCP_NODELAY, true)
@@ -95,25 +88,20 @@ final class StreamServer {
   }
 
   private void accept(SocketChannel channel) {
+    Bytes ip = Address.of(channel.remoteAddress()).ip();
+    StreamShare share =
+        members.get().stream().anyMatch(member -> member.ip().equals(ip)) ? ofMembers : ofOthers;
     InetAddress from = channel.remoteAddress().getAddress();
-    int fromThisAddress = openByAddress.getOrDefault(from, 0);
-    if (openStreams >= MAX_STREAMS || fromThisAddress >= MAX_STREAMS_PER_ADDRESS) {
+    if (!share.open(from)) {
       counters.add(TransportCounter.STREAMS_TOO_MANY);
       var _ = channel.close();
       return;
     }
     counters.add(TransportCounter.STREAMS_ACCEPTED);
-    openStreams++;
-    openByAddress.put(from, fromThisAddress + 1);
+    var _ = channel.closeFuture().addListener(_ -> share.closed(from));
     channel
-        .closeFuture()
-        .addListener(
-            closed -> {
-              openStreams--;
-              openByAddress.computeIfPresent(
-                  from, (address, count) -> count == 1 ? null : count - 1);
-            });
-    channel.pipeline().addLast(new StreamHandler(deadlineNanos, counters, budget, this::opened));
+        .pipeline()
+        .addLast(new StreamHandler(DEADLINE_NANOS, counters, share.budget(), this::opened));
   }
 
   private void opened(ChannelHandlerContext context, StreamInput input) {

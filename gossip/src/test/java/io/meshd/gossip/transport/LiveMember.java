@@ -72,9 +72,9 @@ final class LiveMember implements AutoCloseable {
       Timing timing, String name, String ip, String label, @Nullable KeyRing keys, String... seeds)
       throws IOException {
     InetSocketAddress bind = new InetSocketAddress(ip, 7946);
-    transport = new NettyTransport(bind, label, keys);
     List<Address> others =
         List.of(seeds).stream().map(s -> Address.of(new InetSocketAddress(s, 7946))).toList();
+    transport = new NettyTransport(bind, label, keys, () -> others);
     node =
         new GossipNode(
             new NodeConfig(name, Address.of(bind), Map.of("rack", "7"), timing),

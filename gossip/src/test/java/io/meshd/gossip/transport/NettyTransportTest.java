@@ -127,7 +127,7 @@ class NettyTransportTest {
     List<Socket> sockets = new ArrayList<>();
     // Its own streams, to members that answer late, would be counted too.
     try (LiveMember a = new LiveMember(LiveMember.PATIENT, "a", first, "", OLD)) {
-      for (int i = 0; i < StreamServer.MAX_STREAMS_PER_ADDRESS + 10; i++) {
+      for (int i = 0; i < StreamShare.MAX_STREAMS_PER_ADDRESS + 10; i++) {
         Socket socket = new Socket();
         socket.bind(new InetSocketAddress(slowSender, 0));
         socket.connect(new InetSocketAddress(first, 7946));
@@ -145,7 +145,7 @@ class NettyTransportTest {
           .until(
               () ->
                   counters.get(TransportCounter.STREAMS_TIMED_OUT)
-                      == StreamServer.MAX_STREAMS_PER_ADDRESS);
+                      == StreamShare.MAX_STREAMS_PER_ADDRESS);
       for (Socket socket : sockets) {
         assertEquals(-1, end(socket));
       }
@@ -154,6 +154,47 @@ class NettyTransportTest {
         socket.close();
       }
     }
+  }
+
+  @Test
+  void otherSendersCannotUseUpTheStreamsOfMembers() throws Exception {
+    String first = Loopback.next();
+    String member = Loopback.next();
+    List<Socket> sockets = new ArrayList<>();
+    try (LiveMember a = new LiveMember(LiveMember.PATIENT, "a", first, "", OLD, member)) {
+      TransportCounters counters = a.transport.counters();
+      // Until one is refused, as streams may time out meanwhile. No address reaches its own limit.
+      String sender = "";
+      while (counters.get(TransportCounter.STREAMS_TOO_MANY) == 0) {
+        if (sockets.size() % StreamShare.MAX_STREAMS_PER_ADDRESS == 0) {
+          sender = Loopback.next();
+        }
+        connect(sender, first, counters, sockets);
+      }
+
+      connect(member, first, counters, sockets);
+
+      assertEquals(1, counters.get(TransportCounter.STREAMS_TOO_MANY));
+    } finally {
+      for (Socket socket : sockets) {
+        socket.close();
+      }
+    }
+  }
+
+  /** Adds a stream, and waits until the server has accepted or refused it. */
+  private static void connect(
+      String from, String to, TransportCounters counters, List<Socket> sockets) throws IOException {
+    sockets.add(new Socket(InetAddress.ofLiteral(to), 7946, InetAddress.ofLiteral(from), 0));
+    await()
+        .pollInSameThread()
+        .pollInterval(Duration.ofMillis(1))
+        .atMost(Duration.ofSeconds(60))
+        .until(
+            () ->
+                counters.get(TransportCounter.STREAMS_ACCEPTED)
+                        + counters.get(TransportCounter.STREAMS_TOO_MANY)
+                    == sockets.size());
   }
 
   private static void sendIncompleteRequest(Socket socket) throws IOException {
