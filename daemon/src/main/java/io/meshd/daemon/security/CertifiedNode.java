@@ -2,9 +2,14 @@ package io.meshd.daemon.security;
 
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 
-/** The subject of a node's certificate: CN, OU and O. */
-public record CertifiedNode(String nodeId, NodeRole role, String clusterId) {
+/**
+ * The subject of a node's certificate: CN, OU and O.
+ *
+ * @param issuedAt by the issuer's clock, rounded down to a second
+ */
+public record CertifiedNode(String nodeId, NodeRole role, String clusterId, Instant issuedAt) {
 
   /**
    * Reads the subject. Whether the certificate is trusted is checked by TLS.
@@ -18,6 +23,6 @@ public record CertifiedNode(String nodeId, NodeRole role, String clusterId) {
     if (nodeId == null || role == null || clusterId == null) {
       throw new CertificateException("the certificate is not a node certificate");
     }
-    return new CertifiedNode(nodeId, role, clusterId);
+    return new CertifiedNode(nodeId, role, clusterId, RenewalTime.issuedAt(certificate));
   }
 }

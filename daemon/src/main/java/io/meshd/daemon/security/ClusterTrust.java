@@ -11,13 +11,17 @@ import org.jspecify.annotations.Nullable;
 /** Trusts certificates of one cluster's CA. */
 final class ClusterTrust extends ChainTrust {
   private final Supplier<TrustedRoots> roots;
+  private final @Nullable String clusterId;
   private final @Nullable NodeRole required;
 
   /**
    * @param roots read at every handshake
+   * @param clusterId null for any; an operator can give two clusters the same CA
    * @param required the role that the other side must have, or null for any
    */
-  ClusterTrust(Supplier<TrustedRoots> roots, @Nullable NodeRole required) {
+  ClusterTrust(
+      Supplier<TrustedRoots> roots, @Nullable String clusterId, @Nullable NodeRole required) {
+    this.clusterId = clusterId;
     this.roots = roots;
     this.required = required;
   }
@@ -27,6 +31,9 @@ final class ClusterTrust extends ChainTrust {
       throws CertificateException {
     X509Certificate leaf = chain[0];
     roots.get().requireIssued(chain);
+    if (clusterId != null && !clusterId.equals(subjectPart(leaf, "O"))) {
+      throw new CertificateException("the certificate belongs to another cluster");
+    }
     NodeRole role = NodeRole.ofUnit(subjectPart(leaf, "OU"));
     if (role == null || (required != null && role != required)) {
       throw new CertificateException(

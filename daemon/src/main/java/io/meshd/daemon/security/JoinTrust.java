@@ -24,7 +24,7 @@ final class JoinTrust extends ChainTrust {
           "remote CA does not match fingerprint. Expected: " + token.digest());
     }
     TrustedRoots trusted = TrustedRoots.of(root);
-    new ClusterTrust(() -> trusted, NodeRole.MANAGER).checkServerTrusted(chain, "ECDSA");
+    new ClusterTrust(() -> trusted, null, NodeRole.MANAGER).checkServerTrusted(chain, "ECDSA");
   }
 
   @Override

@@ -27,12 +27,16 @@ public final class RenewalTime {
    * @param life what new certificates get; one with a longer life is renewed at once
    */
   public static Instant of(X509Certificate certificate, Duration life) {
-    Instant issued = certificate.getNotBefore().toInstant().plus(BACKDATE);
+    Instant issued = issuedAt(certificate);
     Duration own = Duration.between(issued, certificate.getNotAfter().toInstant());
     if (own.compareTo(life.plus(ROUNDING)) > 0) {
       return issued;
     }
     double step = certificate.getSerialNumber().mod(STEPS).doubleValue() / STEPS.doubleValue();
     return issued.plusMillis((long) (own.toMillis() * (EARLIEST + SPREAD * step)));
+  }
+
+  static Instant issuedAt(X509Certificate certificate) {
+    return certificate.getNotBefore().toInstant().plus(BACKDATE);
   }
 }

@@ -86,7 +86,10 @@ public final class TlsContexts {
     try {
       return context(
           new KeyManager[] {credentials.keyManager()},
-          new ClusterTrust(credentials::roots, required));
+          new ClusterTrust(
+              credentials::roots,
+              ClusterTrust.subjectPart(credentials.certificate(), "O"),
+              required));
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("the node's key cannot be used for TLS", e);
     }
@@ -110,27 +113,24 @@ public final class TlsContexts {
 
   /** The node ID in the other side's certificate, or null without one. */
   public static @Nullable String peerId(SSLSession session) {
-    return peerPart(session, "CN");
+    CertifiedNode peer = peer(session);
+    return peer == null ? null : peer.nodeId();
   }
 
-  /** The role in the other side's certificate, or null without one. */
-  public static @Nullable NodeRole peerRole(SSLSession session) {
-    return NodeRole.ofUnit(peerPart(session, "OU"));
+  /** The node of the other side's certificate, or null without one. */
+  public static @Nullable CertifiedNode peer(SSLSession session) {
+    X509Certificate certificate = peerCertificate(session);
+    try {
+      return certificate == null ? null : CertifiedNode.of(certificate);
+    } catch (CertificateException _) {
+      return null;
+    }
   }
 
   /** When the other side's certificate expires, or null without one. */
   public static @Nullable Instant peerExpiry(SSLSession session) {
     X509Certificate certificate = peerCertificate(session);
     return certificate == null ? null : certificate.getNotAfter().toInstant();
-  }
-
-  private static @Nullable String peerPart(SSLSession session, String part) {
-    X509Certificate certificate = peerCertificate(session);
-    try {
-      return certificate == null ? null : ClusterTrust.subjectPart(certificate, part);
-    } catch (CertificateException _) {
-      return null;
-    }
   }
 
   private static @Nullable X509Certificate peerCertificate(SSLSession session) {

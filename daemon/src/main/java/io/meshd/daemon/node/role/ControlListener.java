@@ -5,12 +5,14 @@ import io.meshd.daemon.cluster.control.NodeAuthorizer;
 import io.meshd.daemon.cluster.control.RemoteReports;
 import io.meshd.daemon.cluster.control.WhileActive;
 import io.meshd.daemon.http.ApiServer;
+import io.meshd.daemon.http.PeerAuthorizer;
 import io.meshd.daemon.node.config.StartupChecks;
 import io.meshd.daemon.node.config.StartupException;
 import io.meshd.daemon.raft.AtomixLog;
 import io.meshd.daemon.raft.RaftTransport;
 import io.meshd.daemon.raft.ReplicatedLog;
 import io.meshd.daemon.raft.transport.ManagerTransport;
+import io.meshd.daemon.security.CertifiedNode;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.TlsContexts;
 import io.meshd.daemon.state.ClusterState;
@@ -22,11 +24,13 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -51,7 +55,7 @@ public final class ControlListener {
     server.openTls(
         address,
         TlsContexts.server(credentials, List.of(ManagerTransport.PROTOCOL, ControlRoutes.BEATS)),
-        new NodeAuthorizer(new KnownNodes(), this::isCurrent),
+        new KnownNodes(),
         Map.of(ManagerTransport.PROTOCOL, this::serve, ControlRoutes.BEATS, this::serveBeats));
   }
 
@@ -128,20 +132,30 @@ public final class ControlListener {
   }
 
   /**
-   * The state by which calling nodes are accepted or refused. Empty, which refuses no node, until
-   * this node has seen the cluster's current state once: an old state must not keep anybody out.
+   * Accepts or refuses calling nodes by the state. Until this node has seen the cluster's current
+   * state once, it accepts the certificates that are newer than its own state.
    */
-  private final class KnownNodes implements Supplier<ClusterState> {
+  private final class KnownNodes implements PeerAuthorizer {
+    private final PeerAuthorizer byState =
+        new NodeAuthorizer(ControlListener.this::state, ControlListener.this::isCurrent);
+    private final PeerAuthorizer byCertificate =
+        new NodeAuthorizer(ClusterState::empty, () -> false);
     private volatile boolean seen;
 
     @Override
-    public ClusterState get() {
-      ClusterRole current = role.find().orElse(null);
-      if (current == null) {
-        return ClusterState.empty();
+    public Verdict authorize(X509Certificate certificate) {
+      if (role.find().filter(ClusterRole::upToDate).isPresent()) {
+        seen = true;
       }
-      seen |= current.upToDate();
-      return seen ? current.state() : ClusterState.empty();
+      return (seen || isKnown(certificate) ? byState : byCertificate).authorize(certificate);
+    }
+
+    private boolean isKnown(X509Certificate certificate) {
+      try {
+        return StaleState.isNewerThan(state(), CertifiedNode.of(certificate), Instant.now());
+      } catch (CertificateException _) {
+        return false; // refused either way
+      }
     }
   }
 
@@ -239,17 +253,19 @@ public final class ControlListener {
     }
 
     /**
-     * Whether a node may connect to the log. While this node's state may be old, every node may:
-     * the leader can be one that became a manager meanwhile. A demoted manager may until it is out
-     * of the log: it can be the leader, which has to hand over first.
+     * Whether a node may connect to the log. A demoted manager may until it is out of the log: it
+     * can be the leader, which has to hand over first.
      */
-    boolean admits(String nodeId) {
+    boolean admits(CertifiedNode peer) {
       ReplicatedLog current = log;
-      NodeRecord node = states.state().nodes().get(nodeId);
-      return current == null
-          || !states.live()
-          || current.leader() == null
-          || (node != null && (node.manager() || isMember(current, nodeId)));
+      if (current == null ? seeds.containsKey(peer.nodeId()) : isMember(current, peer.nodeId())) {
+        return true;
+      }
+      if (current == null || !states.live() || current.leader() == null) {
+        return StaleState.mayBeManager(states.state(), peer, Instant.now());
+      }
+      NodeRecord node = states.state().nodes().get(peer.nodeId());
+      return node != null && node.manager();
     }
 
     private static boolean isMember(ReplicatedLog log, String nodeId) {

@@ -1,5 +1,6 @@
 package io.meshd.daemon.raft.transport;
 
+import io.meshd.daemon.security.CertifiedNode;
 import io.meshd.daemon.security.NodeRole;
 import io.meshd.daemon.security.TlsContexts;
 import io.netty.channel.Channel;
@@ -14,12 +15,12 @@ import org.jspecify.annotations.Nullable;
  * check this after the TLS handshake, before they read anything.
  */
 final class Admission {
-  private static final AttributeKey<String> NODE = AttributeKey.valueOf("meshd.manager");
+  private static final AttributeKey<CertifiedNode> NODE = AttributeKey.valueOf("meshd.manager");
 
-  private final Predicate<String> managers;
+  private final Predicate<CertifiedNode> managers;
   private final ManagerCounters counters;
 
-  Admission(Predicate<String> managers, ManagerCounters counters) {
+  Admission(Predicate<CertifiedNode> managers, ManagerCounters counters) {
     this.managers = managers;
     this.counters = counters;
   }
@@ -36,14 +37,14 @@ final class Admission {
   @Nullable String refusal(Channel channel, @Nullable String expected) {
     SslHandler tls = channel.pipeline().get(SslHandler.class);
     SSLSession session = tls.engine().getSession();
-    String node = TlsContexts.peerId(session);
-    if (node == null || TlsContexts.peerRole(session) != NodeRole.MANAGER) {
+    CertifiedNode node = TlsContexts.peer(session);
+    if (node == null || node.role() != NodeRole.MANAGER) {
       counters.count(ManagerCounter.REFUSED_ROLE);
       return "its certificate is not a manager certificate";
     }
-    if (expected != null && !expected.equals(node)) {
+    if (expected != null && !expected.equals(node.nodeId())) {
       counters.count(ManagerCounter.REFUSED_OTHER);
-      return "node " + node + " responded at its address instead";
+      return "node " + node.nodeId() + " responded at its address instead";
     }
     channel.attr(NODE).set(node);
     return stillAdmits(channel) ? null : "it is not a manager of this cluster";
@@ -51,7 +52,7 @@ final class Admission {
 
   /** Whether the node of an admitted channel is still a manager. */
   boolean stillAdmits(Channel channel) {
-    String node = channel.attr(NODE).get();
+    CertifiedNode node = channel.attr(NODE).get();
     if (node != null && managers.test(node)) {
       return true;
     }

@@ -4,6 +4,7 @@ import io.meshd.daemon.raft.RaftTransport;
 import io.meshd.daemon.raft.TimeLimit;
 import io.meshd.daemon.raft.transport.Frames.Frame;
 import io.meshd.daemon.raft.transport.Frames.Kind;
+import io.meshd.daemon.security.CertifiedNode;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.TlsContexts;
 import io.meshd.dataplane.loop.EventLoopGuard;
@@ -85,7 +86,7 @@ public final class ManagerTransport implements RaftTransport {
       String self,
       NodeCredentials credentials,
       Function<String, @Nullable String> addresses,
-      Predicate<String> managers) {
+      Predicate<CertifiedNode> managers) {
     this(self, credentials, addresses, managers, Limits.DEFAULT);
   }
 
@@ -94,7 +95,7 @@ public final class ManagerTransport implements RaftTransport {
       String self,
       NodeCredentials credentials,
       Function<String, @Nullable String> addresses,
-      Predicate<String> managers,
+      Predicate<CertifiedNode> managers,
       Limits limits) {
     this.self = self;
     this.limits = limits;

@@ -39,6 +39,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
@@ -280,6 +281,25 @@ final class ControlPortRefusalsTest {
                 manager.ca(), manager.identity.nodeId(), NodeRole.MANAGER, Duration.ofMinutes(-1)));
     assertRefused(expired);
     awaitCount("certificate-expired", 1);
+  }
+
+  @Test
+  void otherClusterWithTheSameCaFailsTheHandshake() throws Exception {
+    KeyPair keys = NodeKeys.generate();
+    String id = manager.identity.nodeId();
+    X509Certificate certificate =
+        manager.ca().issue(keys.getPublic(), id, NodeRole.MANAGER, "other", Duration.ofDays(1));
+    NodeIdentity other =
+        manager.identity.withRole(NodeRole.MANAGER, keys.getPrivate(), certificate);
+    SSLSocket asOther = connectTls(TlsContexts.clientOfManagers(new NodeCredentials(other)));
+    assertThrows(SSLException.class, asOther::startHandshake);
+
+    // A client that trusts the server, because it began as a node of its cluster.
+    NodeCredentials credentials = new NodeCredentials(manager.identity);
+    SSLContext context = TlsContexts.clientOfManagers(credentials);
+    credentials.renew(keys.getPrivate(), certificate);
+    assertRefused(connectTls(context));
+    awaitCount("certificate-foreign", 1);
   }
 
   /** The server's refusal comes after the client's part of the handshake. */

@@ -88,7 +88,8 @@ final class ManagerTransportTest {
                   .withControl("127.0.0.1", "127.0.0.1:0")
                   .withDataPath("127.0.0.1", 4789));
       transport =
-          new ManagerTransport(name, credentials, addresses::get, managers::contains, limits);
+          new ManagerTransport(
+              name, credentials, addresses::get, peer -> managers.contains(peer.nodeId()), limits);
       Map<String, Consumer<Channel>> doors =
           Map.of(ManagerTransport.PROTOCOL, transport.acceptor());
       server
