@@ -18,7 +18,7 @@
 
 # Listen address for cluster management traffic from other nodes, opened once this node is in a cluster.
 # An IP address (not a hostname) and a port, such as 10.0.0.5:2377 or "[::]:2377". The flag
-# --listen-addr of `swarm init` and `swarm join` takes precedence.
+# --listen-addr of `swarm init` and `swarm join` takes precedence. Gossip listens on the same IP address.
 #listen-addr: 0.0.0.0:2377
 
 # UDP and TCP port for gossip between the nodes, from 1 to 65535. It must be the same on every node.

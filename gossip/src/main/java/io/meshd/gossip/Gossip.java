@@ -12,6 +12,7 @@ import io.meshd.gossip.wire.KeyRing;
 import io.meshd.gossip.wire.PushPull.Liveness;
 import io.netty.util.concurrent.EventExecutorGroup;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -55,7 +56,8 @@ public final class Gossip implements AutoCloseable {
    */
   public static Gossip open(GossipConfig config, GossipListener unguarded) throws IOException {
     GossipListener listener = new GuardedListener(unguarded);
-    NettyTransport transport = new NettyTransport(config.bind(), config.label(), config.keys(), config.seeds());
+    NettyTransport transport =
+        new NettyTransport(config.bind(), config.label(), config.keys(), config.seeds());
     try {
       RecordReplicator[] created = new RecordReplicator[1];
       GossipNode node =
@@ -134,6 +136,15 @@ public final class Gossip implements AutoCloseable {
   /** Replaces the tags of this node. */
   public CompletableFuture<@Nullable Void> retag(Map<String, String> tags) {
     return run(() -> node.retag(tags));
+  }
+
+  /**
+   * Moves the sockets to another IP address; the advertised one stays. Not for the gossip thread.
+   *
+   * @throws IOException when the address cannot be bound; then none is
+   */
+  public void listenOn(InetAddress ip) throws IOException {
+    transport.reopen(ip, node);
   }
 
   /** Replaces the keys, from the next packet on; null turns encryption off. */

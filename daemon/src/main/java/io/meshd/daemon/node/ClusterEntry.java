@@ -156,8 +156,7 @@ final class ClusterEntry {
     requireInactive();
     Backup backup =
         RestoreRequest.read(file, advertiseAddr, unlockKey, config.listenAddr().getPort());
-    String listen =
-        SwarmRequests.restoredListenAddress(backup.head().controlAddress(), config.listenAddr());
+    String listen = SwarmRequests.restoredListenAddress(backup.head(), config.listenAddr());
     return startFirstManager(
         located(backup.identity()).withListenAddress(listen),
         backup.unlockKey(),

@@ -9,6 +9,7 @@ import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.dataplane.sys.thread.Failures;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -75,7 +76,7 @@ final class ClusterExit implements AutoCloseable {
    */
   private void leaveUnstarted(NodeIdentity stored) throws IOException {
     NodeIdentity identity = AddressWait.onLoopback(stored);
-    NodeForwarding opened = new NodeForwarding(roles.config(), identity, ClusterState::empty);
+    NodeForwarding opened = new NodeForwarding(roles.config(), identity, InetAddress.getLoopbackAddress(), ClusterState::empty);
     try (NodeTasks left =
         new NodeTasks(
             roles.config(),

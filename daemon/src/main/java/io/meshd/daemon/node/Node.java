@@ -18,6 +18,7 @@ import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.plugin.StandbyPlugin;
 import io.meshd.dataplane.sys.thread.PeriodicCheck;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -129,6 +130,20 @@ public final class Node implements AutoCloseable {
     activate(identity, factory, failed -> failed.leave(() -> {}));
   }
 
+  private InetAddress gossipIp(NodeIdentity identity) throws IOException {
+    return GossipAddress.of(identity, roles.listenAddress(identity.listenAddress()).getAddress());
+  }
+
+  /** Moves the control port and gossip of an active node to the identity's listen address. */
+  void listenAs(NodeIdentity identity) throws IOException {
+    ActiveNode node = requireActive();
+    control.close();
+    // Gossip first: it waits while a program that has just started holds copies of all sockets.
+    node.forwarding().peers().listenOn(gossipIp(identity));
+    limitGossipSegments();
+    roles.listen(identity, node.role().credentials());
+  }
+
   private void limitGossipSegments() {
     try {
       SmallSegments.setOnListener(config.gossipPort());
@@ -142,7 +157,7 @@ public final class Node implements AutoCloseable {
       throws IOException, InterruptedException {
     // 1. Forwarding. After a restart, it serves traffic from here on.
     NodeForwarding traffic =
-        new NodeForwarding(config, identity, () -> roles.cache(identity).load());
+        new NodeForwarding(config, identity, gossipIp(identity), () -> roles.cache(identity).load());
     forwarding = traffic;
     OpenParts opened = new OpenParts();
     try {

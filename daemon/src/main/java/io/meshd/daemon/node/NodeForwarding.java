@@ -43,6 +43,7 @@ import io.meshd.dataplane.sys.thread.Failures;
 import io.meshd.dataplane.sys.thread.PeriodicCheck;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -104,10 +105,11 @@ final class NodeForwarding implements AutoCloseable {
   private volatile boolean successorFollows;
 
   /**
+   * @param gossipIp where gossip listens
    * @param cached the state on disk, for the restart from a version that stored no view
    * @throws IOException in one sentence: a port that is taken, a device that cannot be made
    */
-  NodeForwarding(MeshdConfig config, NodeIdentity identity, Supplier<ClusterState> cached)
+  NodeForwarding(MeshdConfig config, NodeIdentity identity, InetAddress gossipIp, Supplier<ClusterState> cached)
       throws IOException {
     nodeId = identity.nodeId();
     keeper = SocketKeeper.open(config.runDir().resolve("sockets.json"));
@@ -162,7 +164,7 @@ final class NodeForwarding implements AutoCloseable {
                   InetAddress.ofLiteral(identity.advertiseAddress())));
       ingress.reportPortsTo(firewall::filter);
       gossipPort.close();
-      peers = opened.add(openPeers(config, identity, this::onView));
+      peers = opened.add(openPeers(config, identity, gossipIp, this::onView));
       var _ = opened.add(PeriodicCheck.start(this::checkPaths));
       loop =
           opened.add(
@@ -202,12 +204,12 @@ final class NodeForwarding implements AutoCloseable {
   }
 
   private static Peers openPeers(
-      MeshdConfig config, NodeIdentity identity, Consumer<PeerView> listener) throws IOException {
+      MeshdConfig config, NodeIdentity identity, InetAddress gossipIp, Consumer<PeerView> listener) throws IOException {
     try {
       return new Peers(
           identity.nodeId(),
           identity.advertiseAddress(),
-          config.gossipPort(),
+          new InetSocketAddress(gossipIp, config.gossipPort()),
           identity.vtep(),
           listener);
     } catch (IOException e) {

@@ -164,8 +164,9 @@ final class RoleChanges {
   String forceNewCluster(Swarm.InitRequest request) throws IOException, InterruptedException {
     CurrentRole now = node.requireActive().currentRole();
     NodeIdentity identity = now.get().identity();
-    SwarmRequests.requireListening(
-        request.listenAddr(), roles.listenAddress(identity.listenAddress()));
+    String listen =
+        SwarmRequests.forcedListenAddress(
+            request.listenAddr(), roles.listenAddress(identity.listenAddress()));
     SwarmRequests.requireKept(
         request, identity.controlAddress(), identity.vtep(), identity.dataPathPort());
     if (!(now.get() instanceof ManagerRole before)) {
@@ -175,7 +176,8 @@ final class RoleChanges {
       throw new IOException(before.halted());
     }
     AtomicReference<@Nullable String> failure = new AtomicReference<>();
-    now.reopen(
+    now.reopenAs(
+        listen == null ? identity : listenAt(listen, identity),
         context -> {
           try {
             var _ = AtomixLog.forceAlone(roles.logDirectory(), identities.dataKeys());
@@ -196,6 +198,19 @@ final class RoleChanges {
     }
     LOG.warn("node {} is now the only manager", identity.nodeId());
     return identity.nodeId();
+  }
+
+  /** Returns the identity with that listen address. After a failure the old one applies. */
+  private NodeIdentity listenAt(String address, NodeIdentity before) throws IOException {
+    NodeIdentity moved = before.withListenAddress(address);
+    try {
+      node.listenAs(moved);
+      identities.saveListenAddress(address);
+    } catch (IOException e) {
+      node.listenAs(before);
+      throw e;
+    }
+    return moved;
   }
 
   static ApiException noManager(ClusterRole role) {

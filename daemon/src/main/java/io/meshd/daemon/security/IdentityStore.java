@@ -171,6 +171,11 @@ public final class IdentityStore {
     }
   }
 
+  /** Saves the listen address only. */
+  public synchronized void saveListenAddress(String address) throws IOException {
+    saveDocument(readIdentity(null).withListenAddress(address));
+  }
+
   private void saveDocument(NodeIdentity identity) throws IOException {
     Document document =
         new Document(

@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param dataPathPort UDP port of VXLAN
  * @param translated whether the machine does not have {@code vtep} itself: a NAT between the nodes
  *     leads it here
- * @param listenAddress host:port where :2377 is opened; null where the configuration says it
+ * @param listenAddress host:port of the control port, whose IP gossip uses too; null where the
+ *     configuration says it
  */
 public record NodeIdentity(
     String nodeId,

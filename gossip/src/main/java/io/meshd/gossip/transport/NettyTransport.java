@@ -13,6 +13,7 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.EventExecutorGroup;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Collection;
@@ -46,11 +47,11 @@ public final class NettyTransport implements GossipTransport, AutoCloseable {
   private final LoopTimers timers;
   private final TransportCounters counters = new TransportCounters();
   private final Executor parsers = task -> Thread.ofVirtual().name("gossip-stream").start(task);
-  private final InetSocketAddress bind;
   private final Supplier<Collection<Address>> members;
   private final StreamClient client;
   private volatile Codecs codecs;
-  private @Nullable PacketSocket packets;
+  private volatile InetSocketAddress bind;
+  private volatile @Nullable PacketSocket packets;
   private @Nullable Channel streams;
 
   /**
@@ -72,9 +73,12 @@ public final class NettyTransport implements GossipTransport, AutoCloseable {
         new MultiThreadIoEventLoopGroup(
             1, new DefaultThreadFactory("gossip", true), NioIoHandler.newFactory());
     timers = new LoopTimers(group.next());
-    InetSocketAddress source =
-        bind.getAddress().isAnyLocalAddress() ? null : new InetSocketAddress(bind.getAddress(), 0);
-    client = new StreamClient(group.next(), parsers, () -> codecs, counters, source);
+    client = new StreamClient(group.next(), parsers, () -> codecs, counters, this::source);
+  }
+
+  private @Nullable InetSocketAddress source() {
+    InetAddress ip = bind.getAddress();
+    return ip.isAnyLocalAddress() ? null : new InetSocketAddress(ip, 0);
   }
 
   /**
@@ -95,6 +99,17 @@ public final class NettyTransport implements GossipTransport, AutoCloseable {
         LockSupport.parkNanos(PAUSE.toNanos());
       }
     }
+  }
+
+  /**
+   * Binds both sockets to another IP address. Must not be called on the event loop.
+   *
+   * @throws IOException as {@link #open} does
+   */
+  public void reopen(InetAddress ip, Receiver receiver) throws IOException {
+    closeSockets();
+    bind = new InetSocketAddress(ip, bind.getPort());
+    open(receiver);
   }
 
   private void bind(Receiver receiver) throws IOException {
@@ -163,6 +178,11 @@ public final class NettyTransport implements GossipTransport, AutoCloseable {
   /** Closes the sockets and ends the thread, within two seconds. */
   @Override
   public void close() {
+    closeSockets();
+    group.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);
+  }
+
+  private void closeSockets() {
     PacketSocket socket = packets;
     if (socket != null) {
       // The descriptor is free when the thread has ended, as its selector has it until then.
@@ -171,6 +191,5 @@ public final class NettyTransport implements GossipTransport, AutoCloseable {
     if (streams != null) {
       streams.close().awaitUninterruptibly(1, TimeUnit.SECONDS);
     }
-    group.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);
   }
 }

@@ -32,7 +32,7 @@ final class StreamClient {
   private final Executor parsers;
   private final Supplier<Codecs> codecs;
   private final TransportCounters counters;
-  private final @Nullable InetSocketAddress source;
+  private final Supplier<@Nullable InetSocketAddress> source;
   private final ByteBudget budget = new ByteBudget(MAX_HELD_BYTES);
   private int openStreams;
 
@@ -46,7 +46,7 @@ final class StreamClient {
       Executor parsers,
       Supplier<Codecs> codecs,
       TransportCounters counters,
-      @Nullable InetSocketAddress source) {
+      Supplier<@Nullable InetSocketAddress> source) {
     this.loop = loop;
     this.parsers = parsers;
     this.codecs = codecs;
@@ -111,7 +111,8 @@ final class StreamClient {
                                   timeoutNanos, counters, budget, Exchange.this::opened));
                     }
                   });
-      var connect = source == null ? bootstrap.connect(to) : bootstrap.connect(to, source);
+      InetSocketAddress from = source.get();
+      var connect = from == null ? bootstrap.connect(to) : bootstrap.connect(to, from);
       channel = connect.channel();
       connect.addListener(
           done -> {

@@ -1,5 +1,6 @@
 package io.meshd.daemon.cluster.backup;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
@@ -13,6 +14,7 @@ import io.meshd.daemon.state.Authority;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.ControlAddress;
 import io.meshd.daemon.state.Heap;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.RestoredState;
@@ -45,6 +47,8 @@ public record Backup(Head head, ClusterState state) {
    * The first line of the content.
    *
    * @param managers control addresses of the managers, as the nodes know them
+   * @param listenAddress host:port of the manager's {@code --listen-addr}; null without one, and in
+   *     backups of 0.4 and earlier
    */
   public record Head(
       String createdAt,
@@ -54,7 +58,8 @@ public record Backup(Head head, ClusterState state) {
       String advertiseAddress,
       String controlAddress,
       String vtep,
-      int dataPathPort) {}
+      int dataPathPort,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String listenAddress) {}
 
   /**
    * @param state of this manager, with tokens and allocators
@@ -69,7 +74,8 @@ public record Backup(Head head, ClusterState state) {
             manager.advertiseAddress(),
             manager.controlAddress(),
             manager.vtep(),
-            manager.dataPathPort()),
+            manager.dataPathPort(),
+            manager.listenAddress()),
         state);
   }
 
@@ -89,8 +95,22 @@ public record Backup(Head head, ClusterState state) {
             address,
             control,
             address,
-            head.dataPathPort),
+            head.dataPathPort,
+            listenAddressAt(ControlAddress.parse(control))),
         state);
+  }
+
+  /** The listen address follows the advertised one in the parts in which they were the same. */
+  private @Nullable String listenAddressAt(ControlAddress next) {
+    if (head.listenAddress == null) {
+      return null;
+    }
+    ControlAddress listen = ControlAddress.parse(head.listenAddress);
+    ControlAddress old = ControlAddress.parse(head.controlAddress);
+    return new ControlAddress(
+            listen.ip().equals(old.ip()) ? next.ip() : listen.ip(),
+            listen.port() == old.port() ? next.port() : listen.port())
+        .toString();
   }
 
   /**

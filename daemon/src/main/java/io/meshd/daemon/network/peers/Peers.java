@@ -105,27 +105,28 @@ public final class Peers implements StateListener, AutoCloseable {
    *
    * @param self node ID
    * @param address where other nodes reach this one, without port
-   * @param port UDP and TCP, the same on every node
+   * @param bind for UDP and TCP; the port is the same on every node
    * @param vtep underlay address for VXLAN
    * @param listener gets the views, on a thread of this class
    * @throws IOException when the port is taken
    */
-  public Peers(String self, String address, int port, String vtep, Consumer<PeerView> listener)
+  public Peers(
+      String self, String address, InetSocketAddress bind, String vtep, Consumer<PeerView> listener)
       throws IOException {
-    this(self, address, port, vtep, listener, new ChangePace(System.nanoTime())::next);
+    this(self, address, bind, vtep, listener, new ChangePace(System.nanoTime())::next);
   }
 
   /** {@code pace} returns the pause before a round, given {@link System#nanoTime}. */
   Peers(
       String self,
       String address,
-      int port,
+      InetSocketAddress bind,
       String vtep,
       Consumer<PeerView> listener,
       LongFunction<Duration> pace)
       throws IOException {
     this.self = self;
-    this.port = port;
+    this.port = bind.getPort();
     this.vtep = vtep;
     this.listener = listener;
     this.own = new LocalStateView(self);
@@ -138,7 +139,7 @@ public final class Peers implements StateListener, AutoCloseable {
         Gossip.open(
             new GossipConfig(
                 self,
-                new InetSocketAddress(port),
+                bind,
                 addressOf(address),
                 System.currentTimeMillis(),
                 Map.of(VTEP_TAG, vtep),
@@ -149,6 +150,11 @@ public final class Peers implements StateListener, AutoCloseable {
             table);
     EventLoopGuard.exitOnDeath("gossip", gossip.thread());
     rounds.start();
+  }
+
+  /** Moves gossip's sockets to another IP address. */
+  public void listenOn(InetAddress ip) throws IOException {
+    gossip.listenOn(ip);
   }
 
   private Address addressOf(String ip) {

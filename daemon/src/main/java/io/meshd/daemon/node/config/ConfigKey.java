@@ -14,7 +14,7 @@ public enum ConfigKey {
   LISTEN_ADDR(
       "listen-addr",
       "IP:PORT",
-      "Listen address for cluster management traffic (default: 0.0.0.0:2377)"),
+      "Listen address for cluster management and gossip (default: 0.0.0.0:2377)"),
   GOSSIP_PORT(
       "gossip-port", "PORT", "UDP and TCP port for gossip, the same on every node (default: 7946)"),
   DATA_LOOPS(

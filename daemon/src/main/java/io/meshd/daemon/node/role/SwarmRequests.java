@@ -10,7 +10,9 @@ import io.meshd.daemon.node.config.AdvertiseAddress;
 import io.meshd.daemon.security.UnlockKey;
 import io.meshd.daemon.state.ControlAddress;
 import io.meshd.ipam.Ipv6;
+import java.io.IOException;
 import java.net.Inet6Address;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Locale;
@@ -103,14 +105,6 @@ public final class SwarmRequests {
     return wanted.equals(configured) ? null : text(wanted);
   }
 
-  /** As {@link #otherListenAddress}, but also null if {@code own} includes that address. */
-  private static @Nullable String unservedAddress(@Nullable String asked, InetSocketAddress own) {
-    String other = otherListenAddress(asked, own);
-    return other == null || isOneOfAll(AdvertiseAddress.listening("--listen-addr", other), own)
-        ? null
-        : other;
-  }
-
   /** {@code --advertise-addr}, or else a {@code --listen-addr} that names a single address. */
   private static @Nullable String advertised(@Nullable String advertise, @Nullable String listen) {
     if (isGiven(advertise) || listen == null || listen.isBlank()) {
@@ -133,32 +127,47 @@ public final class SwarmRequests {
   }
 
   /**
-   * Where a restored manager listens: at the address by which the other nodes know it, which {@code
-   * --listen-addr} may have chosen.
+   * Where a restored manager listens: at its {@code --listen-addr}, or at the address that takes
+   * its place on this machine. Without one, the port by which the other nodes know it must be open.
    *
-   * @param known host:port
-   * @return host:port; null to listen where the configuration says, also behind a NAT, which may
-   *     translate the port
+   * @return host:port; null to listen where the configuration says
    */
-  public static @Nullable String restoredListenAddress(String known, InetSocketAddress configured) {
-    return AdvertiseAddress.isHere(ControlAddress.parse(known).ip())
-        ? unservedAddress(known, configured)
-        : null;
+  public static @Nullable String restoredListenAddress(
+      Backup.Head head, InetSocketAddress configured) throws IOException {
+    String chosen = head.listenAddress();
+    ControlAddress known = ControlAddress.parse(head.controlAddress());
+    if (chosen != null) {
+      ControlAddress listen = ControlAddress.parse(chosen);
+      return InetAddress.ofLiteral(listen.ip()).isAnyLocalAddress()
+              || AdvertiseAddress.isHere(listen.ip())
+          ? chosen
+          : new ControlAddress(AdvertiseAddress.behind(known.ip()), listen.port()).toString();
+    }
+    if (!AdvertiseAddress.isHere(known.ip())) {
+      return null; // a NAT may translate the port
+    }
+    InetSocketAddress wanted =
+        new InetSocketAddress(InetAddress.ofLiteral(known.ip()), known.port());
+    return wanted.equals(configured) || isOneOfAll(wanted, configured) ? null : text(wanted);
   }
 
   /**
-   * Rejects another {@code --listen-addr} for {@code --force-new-cluster}.
+   * The address that {@code --listen-addr} asks for with {@code --force-new-cluster}.
    *
    * @param own where this node listens
-   * @throws ApiException 400 naming the flag
+   * @return host:port, or null for no change
+   * @throws ApiException 400 for another port, because the other nodes know the old one
    */
-  public static void requireListening(@Nullable String asked, InetSocketAddress own) {
-    if (unservedAddress(asked, own) != null) {
+  public static @Nullable String forcedListenAddress(
+      @Nullable String asked, InetSocketAddress own) {
+    String other = otherListenAddress(asked, own);
+    if (other != null && ControlAddress.parse(other).port() != own.getPort()) {
       throw new ApiException(
           400,
           "--listen-addr %s: --force-new-cluster keeps listening on %s; omit the flag"
               .formatted(asked, text(own)));
     }
+    return other;
   }
 
   private static String text(InetSocketAddress address) {
@@ -211,7 +220,7 @@ public final class SwarmRequests {
     return text != null && !text.isBlank();
   }
 
-  /** Whether meshd listens on all addresses and the request names one of them. */
+  /** Whether meshd listens on all addresses and the wanted address is one of them. */
   private static boolean isOneOfAll(InetSocketAddress wanted, InetSocketAddress own) {
     return own.getAddress().isAnyLocalAddress()
         && own.getPort() == wanted.getPort()

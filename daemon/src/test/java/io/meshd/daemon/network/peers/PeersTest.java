@@ -7,6 +7,7 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TestCluster;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
@@ -28,7 +29,12 @@ class PeersTest {
     TestCluster cluster = twoNodes();
     try (Peers peers =
         new Peers(
-            "n1", LOOPBACK, 0, LOOPBACK, view -> delivered.add(view.live()), _ -> endlessPause())) {
+            "n1",
+            LOOPBACK,
+            new InetSocketAddress(LOOPBACK, 0),
+            LOOPBACK,
+            view -> delivered.add(view.live()),
+            _ -> endlessPause())) {
       for (var status : List.of(NodeRecord.NodeState.DOWN, NodeRecord.NodeState.READY)) {
         cluster.done(TestCluster.createNetwork(status + "-id", "net-" + status));
         peers.onState(cluster.state());

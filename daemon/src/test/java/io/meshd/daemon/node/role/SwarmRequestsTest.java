@@ -11,6 +11,8 @@ import io.meshd.daemon.cluster.backup.Backup;
 import io.meshd.daemon.cluster.control.TestManager;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.ControlAddress;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -56,11 +58,32 @@ class SwarmRequestsTest {
   @ParameterizedTest
   @CsvSource({"127.0.0.1, 127.0.0.1:2399", "127.0.0.1:2400, 127.0.0.1:2400"})
   void movedManagerAdvertisesPortWhereItListens(String asked, String control) {
-    Backup.Head head =
-        new Backup.Head("", "n1", "c", List.of(), "192.0.2.1", "192.0.2.1:2377", "192.0.2.1", 4789);
-    Backup backup = new Backup(head, ClusterState.empty());
+    Backup backup = new Backup(head("192.0.2.1:2377", null), ClusterState.empty());
     assertEquals(
         control, SwarmRequests.moved(backup, asked, OWN.getPort()).head().controlAddress());
+  }
+
+  private static Backup.Head head(String control, @Nullable String listen) {
+    String ip = ControlAddress.parse(control).ip();
+    return new Backup.Head("", "n1", "c", List.of(), ip, control, ip, 4789, listen);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "127.0.0.1:2377, 127.0.0.1:2377, , 127.0.0.1:2377",
+    "192.0.2.1:2377, 192.0.2.1:2377, 127.0.0.1, 127.0.0.1:2377",
+    "192.0.2.1:2400, 0.0.0.0:2400, , 0.0.0.0:2400",
+    "192.0.2.1:2400, 0.0.0.0:2400, 127.0.0.1, 0.0.0.0:2377",
+    "192.0.2.1:2377, 127.0.0.1:2377, , 127.0.0.1:2377",
+    "192.0.2.1:2377, 192.0.2.77:2377, 127.0.0.1, 127.0.0.1:2377",
+  })
+  void restoredManagerKeepsItsListenAddress(
+      String control, String listen, @Nullable String movedTo, String expected) throws IOException {
+    Backup backup = new Backup(head(control, listen), ClusterState.empty());
+    Backup restored = movedTo == null ? backup : SwarmRequests.moved(backup, movedTo, 2377);
+    assertEquals(
+        expected,
+        SwarmRequests.restoredListenAddress(restored.head(), new InetSocketAddress(2377)));
   }
 
   @ParameterizedTest
@@ -69,8 +92,9 @@ class SwarmRequestsTest {
     "127.0.0.1:2400, 127.0.0.1:2400",
     "192.0.2.77:2400,",
   })
-  void restoredManagerListensWhereNodesKnowIt(String known, @Nullable String other) {
-    assertEquals(other, SwarmRequests.restoredListenAddress(known, OWN));
+  void restoredManagerListensWhereNodesKnowIt(String known, @Nullable String other)
+      throws IOException {
+    assertEquals(other, SwarmRequests.restoredListenAddress(head(known, null), OWN));
   }
 
   @Test
@@ -85,10 +109,11 @@ class SwarmRequestsTest {
   }
 
   @Test
-  void recoveredManagerKeepsListeningOnAllAddresses() {
+  void recoveredManagerListensOnAllAddressesUnlessOneIsGiven() throws IOException {
     InetSocketAddress all = new InetSocketAddress(2377);
-    assertNull(SwarmRequests.restoredListenAddress("127.0.0.1:2377", all));
-    assertDoesNotThrow(() -> SwarmRequests.requireListening("127.0.0.1:2377", all));
+    assertNull(SwarmRequests.restoredListenAddress(head("127.0.0.1:2377", null), all));
+    assertNull(SwarmRequests.forcedListenAddress("0.0.0.0:2377", all));
+    assertEquals("127.0.0.1:2377", SwarmRequests.forcedListenAddress("lo", all));
   }
 
   @Test
@@ -109,12 +134,12 @@ class SwarmRequestsTest {
   }
 
   @Test
-  void forceNewClusterKeepsListenAddress() {
-    assertDoesNotThrow(() -> SwarmRequests.requireListening("127.0.0.1:2399", OWN));
+  void forceNewClusterKeepsListenPort() {
+    assertNull(SwarmRequests.forcedListenAddress("127.0.0.1:2399", OWN));
     assertEquals(
         "--listen-addr lo:2400: --force-new-cluster keeps listening on 127.0.0.1:2399; omit the"
             + " flag",
-        assertThrows(ApiException.class, () -> SwarmRequests.requireListening("lo:2400", OWN))
+        assertThrows(ApiException.class, () -> SwarmRequests.forcedListenAddress("lo:2400", OWN))
             .text());
   }
 
