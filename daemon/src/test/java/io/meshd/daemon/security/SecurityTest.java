@@ -16,6 +16,7 @@ import java.security.KeyPair;
 import java.security.PrivateKey;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.security.interfaces.ECPublicKey;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -52,9 +53,12 @@ final class SecurityTest {
     assertEquals("cluster1", ClusterTrust.subjectPart(leaf, "O"));
     assertEquals(keys.getPublic(), leaf.getPublicKey());
     issued(leaf, ca.root());
+    assertTrue(
+        Duration.between(CertifiedNode.of(leaf).issuedAt(), Instant.now()).abs().toMinutes() < 10);
     Instant end = leaf.getNotAfter().toInstant();
     assertTrue(end.isAfter(Instant.now().plus(Duration.ofDays(89))));
     assertTrue(end.isBefore(Instant.now().plus(Duration.ofDays(91))));
+    assertEquals(256, ((ECPublicKey) ca.root().getPublicKey()).getParams().getOrder().bitLength());
     assertTrue(
         ca.root().getNotAfter().toInstant().isAfter(Instant.now().plus(Duration.ofDays(19 * 365))));
   }

@@ -366,6 +366,10 @@ final class ControlPortRefusalsTest {
     longLine.send("GET /" + "u".repeat(20_000) + " HTTP/1.1\r\n\r\n");
     assertEquals(414, longLine.read(false).status());
 
+    RawHttpClient longHeaders = RawHttpClient.over(connectWithoutCertificate());
+    longHeaders.send("GET / HTTP/1.1\r\nX: " + "h".repeat(20_000) + "\r\n\r\n");
+    assertEquals(431, longHeaders.read(false).status());
+
     SSLSocket twice = connectWithoutCertificate();
     RawHttpClient second = RawHttpClient.over(twice);
     second.send("GET /swarm HTTP/1.1\r\nHost: x\r\n\r\nGET /swarm HTTP/1.1\r\nHost: x\r\n\r\n");
@@ -373,6 +377,25 @@ final class ControlPortRefusalsTest {
     assertEquals(404, answer.status());
     assertEquals("close", answer.headers().get("connection"));
     assertTrue(second.ended());
+  }
+
+  @Test
+  void nodeMaySendLongerRequests() throws Exception {
+    RawHttpClient http = RawHttpClient.over(connect(joinWorker()));
+    String head = "POST /mesh/v1/agent/report HTTP/1.1\r\nHost: x\r\nX: " + "h".repeat(20_000);
+    String body = "{\"reports\":[]}" + " ".repeat(70_000);
+    http.send(head + "\r\nContent-Length: " + body.length() + "\r\n\r\n" + body);
+    assertEquals(200, http.read(false).status());
+    http.send(head + "\r\nContent-Length: " + ((4 << 20) + 1) + "\r\n\r\n");
+    assertEquals(413, http.read(false).status());
+  }
+
+  @Test
+  void limitsWholeConnectionOfUnauthenticatedPeer() throws Exception {
+    Duration patient = PatientLimits.VALUES.unauthenticated();
+    use(new ConnectionLimits(200, 100, 10, 10, patient, patient, patient, Duration.ofMillis(100)));
+    awaitEnd(connectTcp());
+    awaitCount("stranger-slow", 1);
   }
 
   private static void trickle(Socket socket, String text) {
@@ -517,6 +540,9 @@ final class ControlPortRefusalsTest {
     assertEquals(10L, manager.routes.counters().getOrDefault("control.refused.token", 0L));
     assertEquals(1, manager.state().nodes().size());
     assertNotNull(joinWorker());
+    assertEquals(0L, manager.routes.counters().getOrDefault("control.refused.join", -1L));
+    assertThrows(ApiException.class, () -> manager.join("w2", "2001:db8::2"));
+    assertEquals(1L, manager.routes.counters().getOrDefault("control.refused.join", 0L));
   }
 
   /** Trusts every server, so that only the server can refuse the connection. */

@@ -25,6 +25,7 @@ import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.daemon.security.NodeKeys;
 import io.meshd.daemon.security.NodeRole;
 import io.meshd.daemon.security.TlsContexts;
+import io.meshd.daemon.state.Authority;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NodeRecord;
@@ -57,6 +58,15 @@ final class NodeCertificatesTest extends ManagerAndNodes {
     assertNotNull(record);
     assertEquals("w1", record.hostname());
     assertFalse(record.manager());
+  }
+
+  @Test
+  void workerGetsTheRootButNotItsKey() throws Exception {
+    StateWatch watch = watch(manager.join("w1"), "cache");
+    watch.start();
+    await().atMost(LIMIT).until(() -> watch.state().cluster() != null);
+    Authority authority = Objects.requireNonNull(watch.state().cluster()).authority();
+    assertEquals(new Authority(manager.ca().rootPem(), null, null), authority);
   }
 
   @Test
