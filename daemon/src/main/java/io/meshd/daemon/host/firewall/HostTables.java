@@ -77,6 +77,11 @@ public final class HostTables {
     return all.containsKey(id.toString());
   }
 
+  /** Whether the kernel has rules in the table, also from an earlier daemon. Starts no program. */
+  public boolean exists(Table id) throws IOException {
+    return !NftTable.ruleHandles(hostNetns, id.family(), id.label()).isEmpty();
+  }
+
   /** Removes a table, if it exists. */
   public synchronized void remove(Table id) throws IOException {
     all.remove(id.toString());

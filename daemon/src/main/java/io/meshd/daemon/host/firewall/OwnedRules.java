@@ -20,6 +20,8 @@ public final class OwnedRules {
     ALLOW_LOCKED("inet", "meshd_allow_locked"),
     /** Holds new connections back while a floating address moves. */
     FLOATING("inet", "meshd_floating"),
+    /** Closes ports on floating addresses. */
+    FLOATING_PORTS("inet", "meshd_floating_ports"),
     /** Replaces FORWARD's policy on a host without iptables; see {@link ForwardPolicy}. */
     FORWARD("ip", "meshd_forward"),
     /** Keeps packets to ingress ports from bypassing DOCKER-USER; see {@link IngressFilter}. */
