@@ -323,6 +323,7 @@ final class ServiceText {
     }
     list("Routes:\t\t", spec.routes());
     field("Publish network:\t", spec.publishNetwork());
+    field("Floating exclusive: ", spec.floatingExclusive());
     Services.FixedAddresses addresses = spec.addresses();
     if (addresses != null) {
       line("Fixed addresses:");

@@ -397,6 +397,8 @@ public final class Services {
    * @param routes meshd's own field: the subnets (CIDR) for which the tasks route
    * @param addresses meshd's own field: addresses chosen by the user
    * @param publishNetwork meshd's own field: the overlay over which ingress ports reach the tasks
+   * @param floatingExclusive meshd's own field: whether the floating addresses of the ports are
+   *     closed for all ports that do not name them
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record EndpointSpec(
@@ -407,9 +409,10 @@ public final class Services {
       @Extension @JsonProperty("Policy") @Nullable Policy policy,
       @Extension @JsonProperty("Routes") @Nullable List<String> routes,
       @Extension @JsonProperty("Addresses") @Nullable FixedAddresses addresses,
-      @Extension @JsonProperty("PublishNetwork") @Nullable String publishNetwork) {
+      @Extension @JsonProperty("PublishNetwork") @Nullable String publishNetwork,
+      @Extension @JsonProperty("FloatingExclusive") @Nullable Boolean floatingExclusive) {
 
-    /** Creates a spec that chooses no network for its ports. */
+    /** Creates a spec that chooses no network for its ports, and closes no floating address. */
     public EndpointSpec(
         @Nullable String mode,
         @Nullable List<PortConfig> ports,
@@ -418,7 +421,7 @@ public final class Services {
         @Nullable Policy policy,
         @Nullable List<String> routes,
         @Nullable FixedAddresses addresses) {
-      this(mode, ports, balancing, ingressDnsrr, policy, routes, addresses, null);
+      this(mode, ports, balancing, ingressDnsrr, policy, routes, addresses, null, null);
     }
 
     /** Creates a spec without meshd's own fields. */
@@ -445,7 +448,8 @@ public final class Services {
           policy,
           routes,
           addresses,
-          publishNetwork);
+          publishNetwork,
+          floatingExclusive);
     }
   }
 

@@ -55,6 +55,8 @@ public final class Traces {
         "host_port_without_task", "a host-mode port is open only on nodes that run its task"),
     HOST_FIREWALL("host_firewall", "a rule in the node's DOCKER-USER chain denies the client"),
     NO_HOLDER("no_holder", "no node holds the floating address"),
+    FLOATING_EXCLUSIVE(
+        "floating_exclusive", "the floating address is closed for ports that do not name it"),
     NODE_SILENT("node_silent", "a node on the path does not respond to the manager"),
     NO_ADDRESS("no_address", "the node has no address on the tasks' network"),
     NOT_LISTENING("not_listening", "nothing is listening on that port in the task"),

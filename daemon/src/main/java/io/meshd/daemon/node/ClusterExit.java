@@ -76,7 +76,13 @@ final class ClusterExit implements AutoCloseable {
    */
   private void leaveUnstarted(NodeIdentity stored) throws IOException {
     NodeIdentity identity = AddressWait.onLoopback(stored);
-    NodeForwarding opened = new NodeForwarding(roles.config(), identity, InetAddress.getLoopbackAddress(), ClusterState::empty);
+    NodeForwarding opened =
+        new NodeForwarding(
+            roles.config(),
+            identity,
+            roles.listenAddress(identity.listenAddress()).getPort(),
+            InetAddress.getLoopbackAddress(),
+            ClusterState::empty);
     try (NodeTasks left =
         new NodeTasks(
             roles.config(),

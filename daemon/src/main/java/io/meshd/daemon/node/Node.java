@@ -157,7 +157,12 @@ public final class Node implements AutoCloseable {
       throws IOException, InterruptedException {
     // 1. Forwarding. After a restart, it serves traffic from here on.
     NodeForwarding traffic =
-        new NodeForwarding(config, identity, gossipIp(identity), () -> roles.cache(identity).load());
+        new NodeForwarding(
+            config,
+            identity,
+            roles.listenAddress(identity.listenAddress()).getPort(),
+            gossipIp(identity),
+            () -> roles.cache(identity).load());
     forwarding = traffic;
     OpenParts opened = new OpenParts();
     try {

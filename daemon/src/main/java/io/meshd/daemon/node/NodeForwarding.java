@@ -8,6 +8,7 @@ import io.meshd.daemon.host.link.NeighbourTable;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.LinuxException;
 import io.meshd.daemon.host.linux.Sysctls;
+import io.meshd.daemon.host.socket.ListeningPort;
 import io.meshd.daemon.host.socket.PortConflict;
 import io.meshd.daemon.host.socket.SocketKeeper;
 import io.meshd.daemon.host.systemd.Watchdog;
@@ -109,7 +110,12 @@ final class NodeForwarding implements AutoCloseable {
    * @param cached the state on disk, for the restart from a version that stored no view
    * @throws IOException in one sentence: a port that is taken, a device that cannot be made
    */
-  NodeForwarding(MeshdConfig config, NodeIdentity identity, InetAddress gossipIp, Supplier<ClusterState> cached)
+  NodeForwarding(
+      MeshdConfig config,
+      NodeIdentity identity,
+      int controlPort,
+      InetAddress gossipIp,
+      Supplier<ClusterState> cached)
       throws IOException {
     nodeId = identity.nodeId();
     keeper = SocketKeeper.open(config.runDir().resolve("sockets.json"));
@@ -174,7 +180,14 @@ final class NodeForwarding implements AutoCloseable {
       assignments = opened.add(new OwnAssignments(nodeId, loop::repeat));
       presences = new OwnPresences(nodeId, assignments);
       floating =
-          opened.add(new FloatingAddresses(nodeId, peers, this::appliedPorts, this::silentPaths));
+          opened.add(
+              new FloatingAddresses(
+                  nodeId,
+                  peers,
+                  this::appliedPorts,
+                  this::silentPaths,
+                  plumbing.bridges().tables(),
+                  ownPorts(config, controlPort, identity.dataPathPort())));
     } catch (IOException | RuntimeException e) {
       opened.close();
       throw e;
@@ -204,7 +217,8 @@ final class NodeForwarding implements AutoCloseable {
   }
 
   private static Peers openPeers(
-      MeshdConfig config, NodeIdentity identity, InetAddress gossipIp, Consumer<PeerView> listener) throws IOException {
+      MeshdConfig config, NodeIdentity identity, InetAddress gossipIp, Consumer<PeerView> listener)
+      throws IOException {
     try {
       return new Peers(
           identity.nodeId(),
@@ -214,6 +228,29 @@ final class NodeForwarding implements AutoCloseable {
           listener);
     } catch (IOException e) {
       throw PortConflict.explain(e, config.gossipPort(), "gossip-port in meshd.yaml", "tcp", "udp");
+    }
+  }
+
+  /**
+   * The ports that must not respond on floating addresses. DNS listens only on the bridges, and a
+   * server whose setting names a floating address is meant to respond there.
+   */
+  private static List<ListeningPort> ownPorts(MeshdConfig config, int controlPort, int dataPort) {
+    List<ListeningPort> ports = new ArrayList<>();
+    ports.add(new ListeningPort("tcp", null, controlPort));
+    ports.add(new ListeningPort("tcp", null, config.gossipPort()));
+    ports.add(new ListeningPort("udp", null, config.gossipPort()));
+    ports.add(new ListeningPort("udp", null, dataPort));
+    addIfOnAllAddresses(config.healthAddr(), ports);
+    addIfOnAllAddresses(config.metricsAddr(), ports);
+    addIfOnAllAddresses(config.pageAddr(), ports);
+    return ports;
+  }
+
+  private static void addIfOnAllAddresses(
+      @Nullable InetSocketAddress server, List<ListeningPort> ports) {
+    if (server != null && server.getAddress().isAnyLocalAddress()) {
+      ports.add(new ListeningPort("tcp", null, server.getPort()));
     }
   }
 

@@ -107,6 +107,9 @@ public final class CommandFormat {
   /** The leaders' terms and the last user's change, by which histories are told apart. */
   public static final int TERMS = 13;
 
+  /** Floating addresses that are closed for other ports than their own. */
+  static final int EXCLUSIVE_ADDRESSES = 13;
+
   /** The highest format that this meshd knows. */
   public static final int CURRENT = TERMS;
 

@@ -4,6 +4,8 @@ import io.meshd.api.HostAndPort;
 import io.meshd.api.Services.PortConfig;
 import io.meshd.api.Services.ServiceSpec;
 import io.meshd.api.settings.FloatingConstraints;
+import io.meshd.api.settings.LabelKeys;
+import io.meshd.api.settings.ServiceSetting;
 import io.meshd.ipam.Ipv4;
 import io.meshd.ipam.Ipv6;
 import java.net.InetAddress;
@@ -38,6 +40,12 @@ public final class FloatingIps {
     return floating.isEmpty() && hostIp != null ? List.of(hostIp) : floating;
   }
 
+  /** Whether the service closes its floating addresses for the ports that do not name them. */
+  public static boolean isExclusive(ServiceSpec spec) {
+    return spec.endpointSpec() != null
+        && Boolean.TRUE.equals(spec.endpointSpec().floatingExclusive());
+  }
+
   /** Names a port on one of its addresses: 192.0.2.50:443/tcp, or [2001:db8::50]:443/tcp. */
   public static String portName(String address, PortConfig port) {
     return HostAndPort.join(address, ServiceSpecs.publishedPort(port))
@@ -70,8 +78,8 @@ public final class FloatingIps {
   }
 
   /**
-   * Rejects {@link FloatingConstraints} that are invalid or have no effect, for clients. The state
-   * machine accepts any label.
+   * Rejects {@link FloatingConstraints} that are invalid, and labels that have no effect, for
+   * clients. The state machine accepts any label.
    *
    * @throws IllegalArgumentException with a message for the user
    */
@@ -88,12 +96,15 @@ public final class FloatingIps {
             e);
       }
     }
-    if (!constraints.isEmpty()
+    if ((!constraints.isEmpty() || isExclusive(spec))
         && ServiceSpecs.ports(spec).stream()
             .allMatch(port -> port == null || port.floatingIps() == null)) {
       throw new IllegalArgumentException(
           "label %s needs a port with a floating address: add one, or remove the label"
-              .formatted(FloatingConstraints.KEY));
+              .formatted(
+                  constraints.isEmpty()
+                      ? LabelKeys.PREFIX + ServiceSetting.FLOATING_EXCLUSIVE.word()
+                      : FloatingConstraints.KEY));
     }
   }
 

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * Keeps rules away from nodes that would ignore them: those before {@link
  * CommandFormat#ACCESS_AND_ADDRESSES}. Rules are allow-lists, floating addresses, policies, routes
  * and the default policies of networks, which every node has to enforce. A port with {@code
- * preserve-strict} is a rule that needs {@link CommandFormat#STAND_IN_ADDRESSES}.
+ * preserve-strict} is a rule that needs {@link CommandFormat#STAND_IN_ADDRESSES}, and an exclusive
+ * floating address needs {@link CommandFormat#EXCLUSIVE_ADDRESSES}.
  *
  * <ul>
  *   <li>A new or changed rule is refused while the cluster has an older node, even one that is
@@ -125,6 +126,9 @@ public final class RuleSupport {
       if (port.floatingIps() != null) {
         rules.add(new Rule("a floating address", port.floatingIps()));
       }
+    }
+    if (FloatingIps.isExclusive(spec)) {
+      rules.add(new Rule("an exclusive floating address", true, CommandFormat.EXCLUSIVE_ADDRESSES));
     }
     Services.EndpointSpec endpoint = spec.endpointSpec();
     if (endpoint != null && endpoint.policy() != null && endpoint.policy().allowFrom() != null) {

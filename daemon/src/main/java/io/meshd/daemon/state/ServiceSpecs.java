@@ -22,6 +22,9 @@ public final class ServiceSpecs {
 
   /** The lowest {@link CommandFormat} that supports such a service. */
   static int format(Services.ServiceSpec spec) {
+    if (spec.endpointSpec() != null && spec.endpointSpec().floatingExclusive() != null) {
+      return CommandFormat.EXCLUSIVE_ADDRESSES;
+    }
     if (PublishNetwork.setting(spec) != null) {
       return CommandFormat.PUBLISH_NETWORK;
     }

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
+import io.meshd.api.SpecOutline;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -118,6 +119,23 @@ class RuleSupportTest {
     assertFalse(hasAddress("n2"));
     cluster.describe("n2", CommandFormat.labels());
     assertTrue(hasAddress("n2"));
+  }
+
+  @Test
+  void exclusiveFloatingAddressNeedsEveryNodeToCloseIt() {
+    List<Services.PortConfig> ports = port(null, List.of("192.0.2.50")).ports();
+    Services.ServiceSpec exclusive =
+        spec(1, new Services.EndpointSpec(null, ports, null, null, null, null, null, null, true));
+    assertEquals(13, ServiceSpecs.format(exclusive));
+    cluster.describe("n2", Map.of("meshd.log-format", "12"));
+    cluster.done(TestCluster.createService("s", spec(1, new Services.EndpointSpec(null, ports))));
+    assertTrue(cluster.refusal(update(exclusive, null)).contains("too old on host2"));
+
+    cluster.describe("n2", CommandFormat.labels());
+    cluster.done(update(exclusive, null));
+    assertTrue(FloatingIps.isExclusive(SpecOutline.of(cluster.service("web").spec())));
+    cluster.describe("n2", Map.of("meshd.log-format", "12"));
+    assertEquals("drain", node("n2").spec().availability());
   }
 
   @Test

@@ -39,6 +39,7 @@ class FloatingAddressTest {
   private static final List<String> WORKERS = List.of("n2", "n3");
   private static final String LABEL = "io.meshd.port.8080.floating-ip";
   private static final String CONSTRAINTS = "io.meshd.floating-constraints";
+  private static final String EXCLUSIVE = "io.meshd.floating-exclusive";
 
   private final Cluster cluster = Cluster.shared(FloatingAddressTest.class);
   private final ServiceCommands services = new ServiceCommands(cluster);
@@ -194,6 +195,78 @@ class FloatingAddressTest {
     } finally {
       cluster.meshctl(List.of("service", "update", "-d", "--label-rm", CONSTRAINTS, "web"));
     }
+  }
+
+  @Test
+  void ownPortsAreClosedAndLabelClosesAllOthers() {
+    String node = holder();
+    awaitOnlyHolder(node);
+    Process server =
+        cluster.background(
+            cluster.state().resolve("host-server"), node, "busybox", "httpd", "-f", "-p", "2222");
+    // As the Engine translates a host-mode port.
+    cluster.sh(
+        node,
+        "nft 'table ip translated { chain prerouting { type nat hook prerouting priority dstnat;"
+            + " tcp dport 2223 dnat to %s:2222; }; }'".formatted(Cluster.address(node)));
+    try {
+      awaitOpen(IPV4 + "/2222", IPV6 + "/2222", IPV4 + "/2223", Cluster.address(node) + "/2377");
+      assertClosed(IPV4 + "/2377", IPV6 + "/2377", IPV4 + "/7946");
+
+      cluster.meshctl(List.of("service", "update", "-d", "--label-add", EXCLUSIVE + "=1", "web"));
+      for (String worker : WORKERS) {
+        CommandWait.await(worker + " has the rules")
+            .until(() -> filter(worker), rules -> rules.contains("\tcounter packets"));
+      }
+      String[] others = {IPV4 + "/2222", IPV6 + "/2222", IPV4 + "/2223", IPV4 + "/2377"};
+      assertClosed(others);
+      awaitOpen(IPV4 + "/8080", IPV6 + "/8080", Cluster.address(node) + "/2222");
+      for (String address : List.of(IPV4, IPV6)) {
+        cluster.sh("client", "ip neigh flush to " + address);
+        CommandWait.await("a ping's reply")
+            .until(() -> cluster.run("client", "ping", "-c1", "-W1", address).ok());
+      }
+      CommandWait.await("trace names the label")
+          .until(
+              () -> cluster.meshctl("n1", "trace", "client", IPV4 + ":2222").out(),
+              trace -> trace.contains("floating_exclusive"));
+
+      if (Boolean.getBoolean("meshd.long")) {
+        cluster.sh(node, "nft delete table inet meshd_floating_ports");
+        CommandWait.await("the rules are back").until(() -> !filter(node).isEmpty());
+        cluster.script("stop", "--replaced", node).orFail();
+        assertTrue(has(node, IPV4));
+        assertClosed(others);
+        cluster.start(node);
+        awaitOnlyHolder(node);
+        assertClosed(others);
+      }
+    } finally {
+      cluster.meshctl(List.of("service", "update", "-d", "--label-rm", EXCLUSIVE, "web"));
+      cluster.sh(node, "nft delete table ip translated");
+      server.descendants().forEach(ProcessHandle::destroy);
+      server.destroy();
+    }
+  }
+
+  private String filter(String node) {
+    return cluster.sh(node, "nft list table inet meshd_floating_ports 2>/dev/null; true");
+  }
+
+  /** Those of the servers, each as ADDRESS/PORT, that accept the client's connection. */
+  private List<String> accepting(String... servers) {
+    String script = "for s in %s; do (timeout 1 bash -c \"</dev/tcp/$s\" && echo $s) & done; wait";
+    return cluster.sh("client", script.formatted(String.join(" ", servers))).lines().toList();
+  }
+
+  private void awaitOpen(String... servers) {
+    for (String server : servers) {
+      CommandWait.await(server + " accepts").until(() -> !accepting(server).isEmpty());
+    }
+  }
+
+  private void assertClosed(String... servers) {
+    assertEquals(List.of(), accepting(servers));
   }
 
   /** Drops a node's matching packets in both directions while {@code meanwhile} runs. */

@@ -28,7 +28,8 @@ public enum ServiceSetting {
   DEVICES("devices", "/TaskTemplate/ContainerSpec/HostAccess/Devices"),
   PRIVILEGED("privileged", "/TaskTemplate/ContainerSpec/HostAccess/Privileged"),
   SHM_SIZE("shm-size", "/TaskTemplate/ContainerSpec/HostAccess/ShmSize"),
-  PUBLISH_NETWORK("publish-network", "/EndpointSpec/PublishNetwork");
+  PUBLISH_NETWORK("publish-network", "/EndpointSpec/PublishNetwork"),
+  FLOATING_EXCLUSIVE("floating-exclusive", "/EndpointSpec/FloatingExclusive");
 
   /** Stands for an empty list of clients, which admits nobody. */
   public static final String NOBODY = "none";

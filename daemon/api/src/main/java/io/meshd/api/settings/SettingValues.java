@@ -33,7 +33,7 @@ public final class SettingValues {
       case CLIENT_ADDRESS ->
           NODES.textNode(oneOf(text, "snat", "proxy-v2", "preserve", "preserve-strict"));
       case POLICY_MODE -> NODES.textNode(oneOf(text, "enforce", "audit"));
-      case PREFER_LOCAL, EJECT, PUBLISH_WITH_DNSRR, PRIVILEGED -> {
+      case PREFER_LOCAL, EJECT, PUBLISH_WITH_DNSRR, PRIVILEGED, FLOATING_EXCLUSIVE -> {
         require(TRUE.contains(word) || FALSE.contains(word), "use true or false");
         yield NODES.booleanNode(TRUE.contains(word));
       }

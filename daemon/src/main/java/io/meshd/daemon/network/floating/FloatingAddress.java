@@ -204,7 +204,7 @@ final class FloatingAddress {
 
   private static String reasonToLeave(Situation now) {
     if (now.retiring()) {
-      return "meshd stops, or this node does not meet the address's constraints";
+      return "meshd stops, or this node does not meet the address's constraints or cannot filter it";
     }
     if (now.contact().cutOff()) {
       return "this node is cut off from most nodes";

@@ -1,11 +1,14 @@
 package io.meshd.daemon.network.floating;
 
+import io.meshd.daemon.host.firewall.HostTables;
 import io.meshd.daemon.host.link.HostAddress;
+import io.meshd.daemon.host.socket.ListeningPort;
 import io.meshd.daemon.network.ingress.PortStatus;
 import io.meshd.daemon.network.peers.PeerFacts.Life;
 import io.meshd.daemon.network.peers.Peers;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
+import io.meshd.daemon.state.FloatingIps;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.state.TaskRecord;
@@ -14,6 +17,7 @@ import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -26,12 +30,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * This node's part in all floating addresses of the cluster. One thread makes the ticks; it exists
  * only while a service has such an address.
  */
 public final class FloatingAddresses implements StateListener, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(FloatingAddresses.class);
+
   /** Interval for reading interfaces and ports, and for renewing the addresses. */
   private static final Duration REFRESH = Duration.ofMillis(900);
 
@@ -62,6 +70,9 @@ public final class FloatingAddresses implements StateListener, AutoCloseable {
   // Guarded by this.
   private final Map<String, FloatingAddress> addresses = new TreeMap<>();
   private final SynFilter filter = new SynFilter();
+  private final PortFilter portFilter;
+  private @Nullable IOException filterFailure;
+  private Map<String, AddressUsers> filtered = Map.of();
   private CompletableFuture<?> portsRead = CompletableFuture.completedFuture(null);
   private long refreshed = System.nanoTime() - REFRESH.toNanos();
   private boolean stopping;
@@ -70,12 +81,17 @@ public final class FloatingAddresses implements StateListener, AutoCloseable {
   /**
    * @param ports this node's published ports, or null before they are set up; may block
    * @param silentVteps the VTEPs that do not answer this node's probes
+   * @param ownPorts meshd's ports that must not respond on a floating address
    */
   public FloatingAddresses(
       String self,
       Peers peers,
       Supplier<@Nullable List<PortStatus>> ports,
-      Supplier<Set<IpAddress>> silentVteps) {
+      Supplier<Set<IpAddress>> silentVteps,
+      HostTables tables,
+      List<ListeningPort> ownPorts) {
+    portFilter = new PortFilter(tables, ownPorts);
+    removeUnusedFilter();
     this.silentVteps = silentVteps;
     this.self = self;
     this.peers = peers;
@@ -105,7 +121,7 @@ public final class FloatingAddresses implements StateListener, AutoCloseable {
 
   private synchronized void run() throws IOException {
     idle = true; // first: an address that is wanted from now on wakes the loop
-    if (!closed && !(wanted.isEmpty() && addresses.isEmpty())) {
+    if (!closed && !(wanted.isEmpty() && addresses.isEmpty() && portFilter.isEmpty())) {
       idle = false;
       loop.repeatIn(Election.TICK);
       tick();
@@ -129,8 +145,7 @@ public final class FloatingAddresses implements StateListener, AutoCloseable {
           }
         });
     addresses.keySet().retainAll(now.keySet());
-    boolean refresh =
-        System.nanoTime() - refreshed >= REFRESH.toNanos() || addresses.size() < now.size();
+    boolean refresh = System.nanoTime() - refreshed >= REFRESH.toNanos() || !now.equals(filtered);
     if (refresh && portsRead.isDone()) {
       portsRead = CompletableFuture.runAsync(this::readPorts, Thread::startVirtualThread);
     }
@@ -143,6 +158,9 @@ public final class FloatingAddresses implements StateListener, AutoCloseable {
     }
     List<HostAddress> listed = refresh || lacksHeldAddress() ? HostAddress.list() : null;
     Map<String, NodeRecord> nodes = state.nodes();
+    if (refresh && listed != null) {
+      filterPorts(now, listening, listed, nodes.values());
+    }
     Set<String> silent = silentNodes(nodes);
     Contact contact = contact(nodes, silent);
     NodeRecord own = nodes.get(self);
@@ -156,6 +174,7 @@ public final class FloatingAddresses implements StateListener, AutoCloseable {
               addresses.computeIfAbsent(ip, _ -> new FloatingAddress(ip, self));
           Map<String, Claim> others = others(ip, nodes);
           boolean excluded = own == null ? !users.constraints().isEmpty() : !users.allow(own);
+          boolean unprotected = !portFilter.protects(ip, !users.exclusive().isEmpty());
           address.tick(
               new Participant.Situation(
                   contact,
@@ -163,7 +182,7 @@ public final class FloatingAddresses implements StateListener, AutoCloseable {
                   users.ports().size(),
                   unserved(users, listening, silent),
                   drained,
-                  stopping || excluded),
+                  stopping || excluded || unprotected),
               nodes.values(),
               listed);
           claims.put(ip, address.claim().text());
@@ -175,6 +194,43 @@ public final class FloatingAddresses implements StateListener, AutoCloseable {
     peers.announceFloating(claims);
     statuses = List.copyOf(reports);
     filter.apply(moving);
+    if (filterFailure != null) {
+      throw new IOException(
+          "cannot close ports on them, so this node holds none that is unprotected: "
+              + filterFailure.getMessage(),
+          filterFailure);
+    }
+  }
+
+  /** Leaves out nodes' own addresses, which never float: the rules would cut their node off. */
+  private void filterPorts(
+      Map<String, AddressUsers> all,
+      List<PortStatus> listening,
+      List<HostAddress> listed,
+      Collection<NodeRecord> nodes) {
+    Set<String> names = listening.stream().map(PortStatus::port).collect(Collectors.toSet());
+    Map<String, PortFilter.Rules> rules = new TreeMap<>();
+    all.forEach(
+        (ip, users) -> {
+          if (!Placement.isOwn(ip, listed) && FloatingIps.nodeAt(ip, nodes) == null) {
+            rules.put(ip, users.rules(names));
+          }
+        });
+    filtered = all;
+    try {
+      portFilter.apply(rules);
+      filterFailure = null;
+    } catch (IOException e) {
+      filterFailure = e;
+    }
+  }
+
+  private void removeUnusedFilter() {
+    try {
+      portFilter.removeIfUnused();
+    } catch (IOException e) {
+      LOG.warn("cannot remove the rules of floating addresses: {}", e.getMessage());
+    }
   }
 
   /** Runs on a thread of its own: a busy ingress must not delay the renewal of addresses. */
@@ -214,7 +270,7 @@ public final class FloatingAddresses implements StateListener, AutoCloseable {
 
   /** How many of an address's ports are not bound here, or have backends on silent nodes only. */
   private int unserved(AddressUsers users, List<PortStatus> listening, Set<String> silent) {
-    Set<String> names = new HashSet<>(users.ports());
+    Set<String> names = new HashSet<>(users.ports().keySet());
     for (PortStatus port : listening) {
       if (names.contains(port.port())
           && port.backends().stream().anyMatch(backend -> !silent.contains(nodeOf(backend.id())))) {
@@ -294,5 +350,6 @@ public final class FloatingAddresses implements StateListener, AutoCloseable {
     addresses.clear();
     statuses = List.of();
     filter.apply(Set.of());
+    removeUnusedFilter();
   }
 }

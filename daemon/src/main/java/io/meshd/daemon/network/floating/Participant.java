@@ -39,7 +39,8 @@ final class Participant {
    *
    * @param gossip the claims of the other live nodes, by node ID
    * @param unserved how many of the address's {@code ports} are not bound here or reach no task
-   * @param retiring whether the daemon stops, or constraints exclude the node
+   * @param retiring whether the daemon stops, constraints exclude the node, or it cannot filter the
+   *     address
    */
   record Situation(
       Contact contact,

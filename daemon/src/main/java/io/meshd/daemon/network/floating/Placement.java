@@ -24,7 +24,7 @@ record Placement(Device device, String own) {
    * @throws IOException with the reason if there is none
    */
   static Placement find(String address, List<HostAddress> all) throws IOException {
-    if (all.stream().anyMatch(own -> !own.floating() && own.address().equals(address))) {
+    if (isOwn(address, all)) {
       throw new IOException("it is one of this node's own addresses");
     }
     String reason = "it is not a host address in the subnet of any interface";
@@ -44,6 +44,11 @@ record Placement(Device device, String own) {
       }
     }
     throw new IOException(reason);
+  }
+
+  /** Whether the machine has the address permanently. */
+  static boolean isOwn(String address, List<HostAddress> all) {
+    return all.stream().anyMatch(own -> !own.floating() && own.address().equals(address));
   }
 
   /** Whether the address is in a subnet, and is neither its first nor its broadcast address. */

@@ -13,6 +13,9 @@
  * <p>The holder renews the address every second, with a lifetime of four seconds, so the kernel
  * removes it when the daemon is killed or hangs. Before a restart the lifetime is 30 seconds.
  *
+ * <p>A node holds an address only while {@code PortFilter} closes the ports that must not respond
+ * there.
+ *
  * <p>TCP connections do not move with the address. So before a planned move the holder drops SYNs
  * ({@code SynFilter}) and lets its connections finish; clients repeat the SYN to the new holder.
  */

@@ -1,14 +1,44 @@
 package io.meshd.daemon.observe.trace;
 
+import io.meshd.api.Services.PortConfig;
 import io.meshd.api.Traces;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.FloatingIps;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.ServiceSpecs;
 import org.jspecify.annotations.Nullable;
 
 /** The first step of a trace to a floating address: finds the node that holds it. */
 final class FloatingTrace {
   private FloatingTrace() {}
+
+  /** Ends the trace if the address is exclusive, and no port names it with that number. */
+  static void checkPort(
+      TraceRun run,
+      ClusterState state,
+      NodeRecord node,
+      String address,
+      int number,
+      String protocol)
+      throws TraceRun.Stop {
+    String closer = null;
+    for (ServiceRecord service : state.services().values()) {
+      for (PortConfig port : service.ports()) {
+        if (FloatingIps.of(port).contains(address)) {
+          if (ServiceSpecs.publishedPort(port) == number
+              && ServiceSpecs.protocol(port).equals(protocol)) {
+            return;
+          }
+          closer = FloatingIps.isExclusive(service.spec()) ? service.name() : closer;
+        }
+      }
+    }
+    if (closer != null) {
+      run.hop(node.id(), "firewall", "service %s has floating-exclusive".formatted(closer));
+      throw TraceRun.end(Traces.End.FLOATING_EXCLUSIVE);
+    }
+  }
 
   /** Adds a hop and returns the node to continue on; null if the address is not a floating one. */
   static @Nullable NodeRecord enter(TraceRun run, ClusterState state, String address)

@@ -235,6 +235,7 @@ final class Tracer {
       throws TraceRun.Stop, InterruptedException {
     String name = port + "/" + (protocol == TraceRun.UDP ? "udp" : "tcp");
     String word = protocol == TraceRun.UDP ? "udp" : "tcp";
+    FloatingTrace.checkPort(run, state, node, asked, port, word);
     AllowListTrace.check(run, state, node, name, client, asked);
     Traces.Port found = run.ask(node.id(), new Traces.Connect(word, port, client, asked)).port();
     if (found == null) {

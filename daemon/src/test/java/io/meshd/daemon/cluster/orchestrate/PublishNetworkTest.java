@@ -58,7 +58,7 @@ class PublishNetworkTest {
         null,
         null,
         null,
-        new Services.EndpointSpec(null, ports, null, null, null, null, null, network));
+        new Services.EndpointSpec(null, ports, null, null, null, null, null, network, null));
   }
 
   private void deploy(ServiceSpec spec) {
