@@ -197,7 +197,7 @@ public final class JsonBody {
             : e.getCause() instanceof JsonProcessingException cause
                 ? cause.getOriginalMessage()
                 : "not allowed here";
-    return new ApiException(400, INVALID + "%s%s".formatted(place(e.getPath()), reason));
+    return quoting(INVALID + place(e.getPath()) + reason);
   }
 
   private static ApiException syntax(JsonProcessingException e) {
@@ -210,7 +210,12 @@ public final class JsonBody {
                 "Unexpected character \\(('.').*to start field name",
                 "invalid character $1 looking for beginning of object key string");
     int end = reason.indexOf('\n');
-    return new ApiException(400, INVALID + (end < 0 ? reason : reason.substring(0, end)) + where);
+    return quoting(INVALID + (end < 0 ? reason : reason.substring(0, end)) + where);
+  }
+
+  /** The parser's message quotes the body at the error, which may be within a password. */
+  private static ApiException quoting(String text) {
+    return new ApiException(400, INVALID + "the body cannot be read", text);
   }
 
   private static String allowed(MismatchedInputException e, String subject) {

@@ -170,7 +170,7 @@ public final class SwarmRoutes {
           requester, new Change(verb, "swarm", "", result.clusterId()), Math.max(version, now));
       return result.answer();
     } catch (ApiException e) {
-      AuditLog.refused(requester, new Change(verb, "swarm", "", ""), version, e.text());
+      AuditLog.refused(requester, new Change(verb, "swarm", "", ""), version, e.logged());
       throw e;
     }
   }
