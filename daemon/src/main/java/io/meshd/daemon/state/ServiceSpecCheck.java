@@ -84,7 +84,7 @@ final class ServiceSpecCheck {
   private static void checkEnvironment(@Nullable List<String> env) {
     for (String entry : env == null ? List.<String>of() : env) {
       if (entry.isEmpty() || entry.startsWith("=")) {
-        throw Refusal.invalid("invalid environment variable: " + entry);
+        throw Refusal.invalid("invalid environment variable: its name is empty");
       }
     }
   }

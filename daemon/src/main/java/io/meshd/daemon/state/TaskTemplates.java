@@ -15,6 +15,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +36,12 @@ public final class TaskTemplates {
   private static final SpecDialect SPEC_SAMPLE = new SpecDialect(Map.of(), true);
   private static final SpecDialect PAYLOAD_SAMPLE =
       new SpecDialect(Map.of("env", Map.of(), "secret", Map.of(), "config", Map.of()), true);
+
+  /** A variable's name, unless that is a template itself. */
+  private static final Pattern VARIABLE = Pattern.compile("([\\w.-]+)=");
+
+  /** The engine puts this before the error of a function, whose name is one of the dialect's. */
+  private static final Pattern FUNCTION = Pattern.compile("error calling (\\w+):");
 
   private record Struct(String type, Map<String, Object> fields) implements GoValues.Struct {}
 
@@ -115,14 +123,14 @@ public final class TaskTemplates {
   /**
    * Checks the templates of a service before it has tasks.
    *
-   * @throws IllegalArgumentException with a message for the user
+   * @throws TemplateFailure for the first mistake
    */
   public static void check(Services.ServiceSpec spec) {
     TaskTemplates sample = new TaskTemplates(spec.name(), spec.labels());
     var _ =
         each(
             spec.taskTemplate(),
-            text -> {
+            (_, text) -> {
               var _ = sample.check(text, SPEC_SAMPLE);
               return text;
             });
@@ -140,7 +148,7 @@ public final class TaskTemplates {
    *
    * @param stored the service's present and previous spec. A label that is missing in one of them
    *     may stay missing: earlier versions accepted it, and it expands to nothing
-   * @throws IllegalArgumentException with a message for the user
+   * @throws TemplateFailure for the first missing label
    */
   public static void requireLabels(
       Services.ServiceSpec spec, List<Services.ServiceSpec> stored, PayloadStore payloads) {
@@ -150,17 +158,22 @@ public final class TaskTemplates {
     }
     if (!missing.isEmpty()) {
       MissingLabel first = missing.iterator().next();
-      throw new IllegalArgumentException(
-          ("expanding %s: the service has no label %s: add it, or write {{index .Service.Labels"
-                  + " \"NAME\"}} for a label that may be missing")
-              .formatted(
-                  first.place(),
-                  first.ofSecret() ? "that the template names" : '"' + first.name() + '"'));
+      String error = "expanding " + first.place() + ": the service has no label ";
+      String unnamed = "that the template names";
+      throw new TemplateFailure(
+          error + unnamed,
+          error
+              + (first.ofSecret() ? unnamed : '"' + first.name() + '"')
+              + ": add it, or write {{index .Service.Labels \"NAME\"}} for a label that may be"
+              + " missing");
     }
   }
 
-  /** {@code ofSecret}: the name is part of a secret, and must not be shown. */
-  private record MissingLabel(String place, String name, boolean ofSecret) {}
+  /**
+   * @param template of the spec, which tells a changed one from a stored one; else empty
+   * @param ofSecret whether the name is part of a secret, and must not be shown
+   */
+  private record MissingLabel(String place, String template, String name, boolean ofSecret) {}
 
   private static Set<MissingLabel> missingLabels(Services.ServiceSpec spec, PayloadStore payloads) {
     TaskTemplates sample = new TaskTemplates(spec.name(), spec.labels());
@@ -168,10 +181,10 @@ public final class TaskTemplates {
     var _ =
         each(
             spec.taskTemplate(),
-            text -> {
+            (place, text) -> {
               sample
                   .missingLabels(text)
-                  .forEach(name -> missing.add(new MissingLabel('"' + text + '"', name, false)));
+                  .forEach(name -> missing.add(new MissingLabel(place, text, name, false)));
               return text;
             });
     for (PayloadReference reference : PayloadReference.of(spec.taskTemplate())) {
@@ -181,7 +194,7 @@ public final class TaskTemplates {
         boolean secret = payload.kind() == PayloadKind.SECRET;
         sample
             .missingLabels(new String(payloads.content(payload), StandardCharsets.UTF_8))
-            .forEach(name -> missing.add(new MissingLabel(place, name, secret)));
+            .forEach(name -> missing.add(new MissingLabel(place, "", name, secret)));
       }
     }
     return missing;
@@ -198,30 +211,31 @@ public final class TaskTemplates {
   /**
    * Checks a secret or config that is a template.
    *
-   * @return what is wrong and in which line, or null. Of a secret it quotes nothing.
+   * @throws TemplateFailure with the line of the mistake; of a secret it never quotes anything
    */
-  public static @Nullable String mistake(PayloadKind kind, String payload) {
-    TaskTemplates sample = new TaskTemplates("service", null);
+  public static void check(PayloadKind kind, String name, String payload) {
     try {
-      var _ = sample.check(payload, PAYLOAD_SAMPLE);
-      return null;
+      var _ = new TaskTemplates("service", null).check(payload, PAYLOAD_SAMPLE);
     } catch (TemplateException e) {
-      String place = "line " + e.line() + " of the template";
-      return kind == PayloadKind.SECRET ? place + " has an error" : place + ": " + e.explanation();
+      String place =
+          "expanding %s %s: line %d of the template".formatted(kind.noun(), name, e.line());
+      String message = place + " has an error";
+      throw new TemplateFailure(
+          message, kind == PayloadKind.SECRET ? message : place + ": " + e.explanation());
     }
   }
 
   /**
    * Returns the spec with its templates filled in.
    *
-   * @throws IllegalArgumentException with a message for the user
+   * @throws IllegalArgumentException with a message for the user, which quotes nothing
    */
   public Services.TaskSpec fill(Services.TaskSpec spec) {
     long[] total = {0};
     Services.TaskSpec filled =
         each(
             spec,
-            text -> {
+            (_, text) -> {
               String result = filled(text);
               total[0] += result.length();
               requireAtMost(MAX_SPEC_CHARS, total[0], "the templates of the spec");
@@ -244,15 +258,23 @@ public final class TaskTemplates {
   /**
    * Fills in a secret or config that is a template.
    *
+   * @param place its kind and name, for the error
    * @param found texts by name for each of the functions env, secret and config
-   * @throws IllegalArgumentException with a message for the user, which may quote the payload
+   * @throws IllegalArgumentException with a message for the user, which quotes nothing
    */
-  public String fill(String payload, Map<String, Map<String, String>> found) {
+  public String fill(String place, String payload, Map<String, Map<String, String>> found) {
     try {
       return expand(payload, new SpecDialect(found, false));
     } catch (TemplateException e) {
-      throw new IllegalArgumentException(e.explanation(), e);
+      throw new IllegalArgumentException(failed("line " + e.line() + " of " + place, e));
     }
+  }
+
+  /** The engine's explanation is left out: it may quote the template, and any value. */
+  private static String failed(String place, TemplateException error) {
+    Matcher function = FUNCTION.matcher(error.explanation());
+    return "expanding %s failed%s"
+        .formatted(place, function.lookingAt() ? " in the function " + function.group(1) : "");
   }
 
   private String expand(String template, SpecDialect dialect) {
@@ -269,18 +291,17 @@ public final class TaskTemplates {
     return expand(whole, SPEC) + text.substring(whole.length());
   }
 
-  /** Fills or checks one text. */
+  /** Fills or checks one text; {@code place} names it without quoting it. */
   @FunctionalInterface
   private interface Filling {
-    String of(String text);
+    String of(String place, String text);
   }
 
-  private static String named(String what, String text, Filling filling) {
+  private static String named(String place, String text, Filling filling) {
     try {
-      return text.contains("{{") ? filling.of(text) : text;
+      return text.contains("{{") ? filling.of(place, text) : text;
     } catch (TemplateException e) {
-      throw new IllegalArgumentException(
-          "expanding %s \"%s\": %s".formatted(what, text, e.explanation()), e);
+      throw new TemplateFailure(failed(place, e), "expanding " + place + ": " + e.explanation());
     }
   }
 
@@ -288,7 +309,8 @@ public final class TaskTemplates {
     Services.ContainerSpec container = spec.containerSpec();
     List<String> env = new ArrayList<>();
     for (String entry : container.env() == null ? List.<String>of() : container.env()) {
-      env.add(named("env", entry, filling));
+      Matcher name = VARIABLE.matcher(entry);
+      env.add(named(name.lookingAt() ? "env " + name.group(1) : "env", entry, filling));
     }
     List<Containers.Mount> mounts = new ArrayList<>();
     for (Containers.Mount mount :
@@ -336,7 +358,8 @@ public final class TaskTemplates {
     Map<String, String> filled = new LinkedHashMap<>();
     for (Map.Entry<String, @Nullable String> entry : texts.entrySet()) {
       String text = entry.getValue();
-      filled.put(entry.getKey(), text == null ? "" : named(what, text, filling));
+      filled.put(
+          entry.getKey(), text == null ? "" : named(what + " " + entry.getKey(), text, filling));
     }
     return filled;
   }

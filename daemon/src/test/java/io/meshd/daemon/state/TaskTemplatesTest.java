@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -122,14 +123,13 @@ class TaskTemplatesTest {
   void missingLabelIsRefusedUnlessStored(String template) {
     Services.ServiceSpec spec = labelled("A=" + template);
     assertEquals(
-        "expanding \"A=%s\": the service has no label \"none\": add it, or write"
-                .formatted(template)
+        "expanding env A: the service has no label \"none\": add it, or write"
             + " {{index .Service.Labels \"NAME\"}} for a label that may be missing",
         assertThrows(
-                IllegalArgumentException.class,
+                TemplateFailure.class,
                 () ->
                     TaskTemplates.requireLabels(spec, List.of(labelled("A=")), PayloadStore.EMPTY))
-            .getMessage());
+            .quoting());
     assertDoesNotThrow(() -> TaskTemplates.requireLabels(spec, List.of(spec), PayloadStore.EMPTY));
   }
 
@@ -154,6 +154,7 @@ class TaskTemplatesTest {
         "set false",
         new TaskTemplates(cluster.task("t2"), cluster.state())
             .fill(
+                "config c",
                 "{{or (env `A`) (secret `none`)}} {{and false (secret `none`)}}",
                 Map.of("env", Map.of("A", "set"), "secret", Map.of())));
   }
@@ -269,25 +270,41 @@ class TaskTemplatesTest {
     String text =
         "a = {{secret \"x\"}}{{slice (env \"A\") 3}}\n{{/* c\n */}}{{if .Task.Nam}}\n{{end}}\n";
     assertEquals(
-        "line 3 of the template: there is no field .Task.Nam: there are ID, Name, Slot",
-        TaskTemplates.mistake(PayloadKind.CONFIG, text));
+        "expanding config a: line 3 of the template: there is no field .Task.Nam: there are ID,"
+            + " Name, Slot",
+        quoting(() -> TaskTemplates.check(PayloadKind.CONFIG, "a", text)));
     assertEquals(
-        "line 3 of the template has an error", TaskTemplates.mistake(PayloadKind.SECRET, text));
-    assertNull(TaskTemplates.mistake(PayloadKind.CONFIG, text.replace("Nam}", "Name}")));
+        "expanding secret a: line 3 of the template has an error",
+        quoting(() -> TaskTemplates.check(PayloadKind.SECRET, "a", text)));
+    TaskTemplates.check(PayloadKind.CONFIG, "a", text.replace("Nam}", "Name}"));
+  }
+
+  private static String quoting(Executable check) {
+    return assertThrows(TemplateFailure.class, check).quoting();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      value = {
+        "DSN=hush{{slice .Node.Hostname 9}}; expanding env DSN failed in the function slice",
+        "A={{hush}}; expanding env A failed",
+        "{{hush}}=hush; expanding env failed",
+        "hush{{hush}}; expanding env failed"
+      })
+  void failureNamesTheVariableAndQuotesNothing(String variable, String message) {
+    TemplateFailure failure = assertThrows(TemplateFailure.class, () -> filled(variable));
+    assertEquals(message, failure.getMessage());
+    assertNull(failure.getCause());
   }
 
   @Test
   void mistakesHaveClearMessages() {
     assertEquals(
-        "expanding env \"A={{.Task.Nam}}\": there is no field .Task.Nam: there are ID, Name, Slot",
-        assertThrows(
-                IllegalArgumentException.class,
-                () -> TaskTemplates.check(labelled("A={{.Task.Nam}}")))
-            .getMessage());
+        "expanding env A: there is no field .Task.Nam: there are ID, Name, Slot",
+        quoting(() -> TaskTemplates.check(labelled("A={{.Task.Nam}}"))));
     assertEquals(
-        "expanding env \"A={{if eq\": the action that begins with {{if eq is not closed",
-        assertThrows(
-                IllegalArgumentException.class, () -> TaskTemplates.check(labelled("A={{if eq")))
-            .getMessage());
+        "expanding env A: the action that begins with {{if eq is not closed",
+        quoting(() -> TaskTemplates.check(labelled("A={{if eq"))));
   }
 }

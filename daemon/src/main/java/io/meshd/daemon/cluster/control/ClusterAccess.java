@@ -13,6 +13,7 @@ import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Outcome;
+import io.meshd.daemon.state.TemplateFailure;
 import java.time.Clock;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
@@ -145,7 +146,7 @@ public final class ClusterAccess {
     try {
       handler.handle(exchange, audited);
     } catch (ApiException e) {
-      audited.refused(Change.of(exchange), e.text());
+      audited.refused(Change.of(exchange), e.logged());
       throw e;
     }
   }
@@ -213,6 +214,13 @@ public final class ClusterAccess {
             : "rpc error: code = %s desc = %s"
                 .formatted(refused.reason().rpcCode(), refused.message());
     return new ApiException(refused.reason().httpStatus(), message);
+  }
+
+  /** The API error of a template in a request. Only the client gets quotations from it. */
+  public static ApiException error(TemplateFailure failure) {
+    ApiException answer =
+        error(new Outcome.Refused(Outcome.Reason.INVALID_ARGUMENT, failure.quoting()), true);
+    return new ApiException(answer.status(), String.valueOf(failure.getMessage()), answer.text());
   }
 
   /** The required query parameter {@code version}, with Docker's error when it is no number. */

@@ -23,6 +23,7 @@ import io.meshd.daemon.state.PayloadKind;
 import io.meshd.daemon.state.PayloadPart;
 import io.meshd.daemon.state.PayloadRecord;
 import io.meshd.daemon.state.TaskTemplates;
+import io.meshd.daemon.state.TemplateFailure;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -115,12 +116,12 @@ final class PayloadRoutes {
     }
     byte[] content = content(spec);
     String template = template(spec.templating());
-    String mistake =
-        template == null
-            ? null
-            : TaskTemplates.mistake(kind, new String(content, StandardCharsets.UTF_8));
-    if (mistake != null) {
-      throw refused("expanding %s %s: %s".formatted(kind.noun(), name, mistake));
+    try {
+      if (template != null) {
+        TaskTemplates.check(kind, name, new String(content, StandardCharsets.UTF_8));
+      }
+    } catch (TemplateFailure e) {
+      throw ClusterAccess.error(e);
     }
     List<PayloadPart> parts = PayloadPart.split(content);
     String id = ids.next();

@@ -16,6 +16,7 @@ import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskTemplates;
+import io.meshd.daemon.state.TemplateFailure;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -76,6 +77,8 @@ final class ServiceBody {
       Constraint.of(task).stream()
           .filter(constraint -> !known.contains(constraint))
           .forEach(Constraint::checkAddress);
+    } catch (TemplateFailure e) {
+      throw ClusterAccess.error(e);
     } catch (IllegalArgumentException e) {
       throw ClusterAccess.error(
           new Outcome.Refused(Outcome.Reason.INVALID_ARGUMENT, String.valueOf(e.getMessage())),

@@ -116,16 +116,13 @@ public record TaskPayloads(Supplier<ClusterState> state) implements PayloadFolde
       return content;
     }
     Charset charset = charset(content);
-    Map<String, Map<String, String>> found = found(task, state, charset);
     try {
-      String filled = new TaskTemplates(task, state).fill(new String(content, charset), found);
-      return filled.getBytes(charset);
+      String place = payload.kind().noun() + " " + payload.name();
+      return new TaskTemplates(task, state)
+          .fill(place, new String(content, charset), found(task, state, charset))
+          .getBytes(charset);
     } catch (IllegalArgumentException e) {
-      String failed = "expanding %s %s failed".formatted(payload.kind().noun(), payload.name());
-      // The exception's message may quote the secret.
-      throw payload.kind() == PayloadKind.SECRET
-          ? new IOException(failed)
-          : new IOException(failed + ": " + e.getMessage(), e);
+      throw new IOException(e.getMessage(), e);
     }
   }
 

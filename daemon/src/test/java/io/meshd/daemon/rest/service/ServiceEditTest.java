@@ -255,7 +255,7 @@ final class ServiceEditTest extends ApiOnSocket {
     createNetwork();
     assertRefused(
         400,
-        "rpc error: code = InvalidArgument desc = expanding env \"A={{if .Task.Slot}}x\":"
+        "rpc error: code = InvalidArgument desc = expanding env A:"
             + " {{if .Task.Slot}} has no {{end}}",
         "POST",
         "/services/create",

@@ -1,8 +1,10 @@
 package io.meshd.daemon.tasks.reconcile;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import com.google.common.base.Throwables;
 import io.meshd.api.Json;
 import io.meshd.api.Services;
 import io.meshd.daemon.state.Command;
@@ -107,8 +109,8 @@ class TaskPayloadsTest {
             () ->
                 files(
                     "{\"File\":{\"Name\":\"k\"},\"SecretID\":\"key\",\"SecretName\":\"key\"}", ""));
-    assertEquals("expanding secret key failed", error.getMessage());
-    assertEquals(null, error.getCause());
+    assertEquals("expanding line 1 of secret key failed", error.getMessage());
+    assertFalse(Throwables.getStackTraceAsString(error).contains("hunter2"));
   }
 
   private List<PayloadFile> filesWithNdots(String runtime) throws IOException {
