@@ -52,7 +52,7 @@ final class EngineCalls {
     try (EngineAnswer answer = engine.ask(method, pathAndQuery, json, Map.of(), limit)) {
       return answer.json();
     } catch (ApiException e) {
-      throw new RefusedException(e.status(), e.text());
+      throw new RefusedException(e.status(), EngineErrors.withoutSecrets(e.text()));
     }
   }
 

@@ -258,7 +258,7 @@ final class EngineContainers {
         state.path("Status").asText(),
         state.path("Pid").asInt(),
         state.path("ExitCode").asInt(),
-        state.path("Error").asText(""),
+        EngineErrors.withoutSecrets(state.path("Error").asText("")),
         health.equals("none") ? "" : health,
         ports(found.path("NetworkSettings").path("Ports")));
   }

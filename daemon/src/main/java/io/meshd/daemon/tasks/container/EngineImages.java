@@ -51,7 +51,11 @@ final class EngineImages {
   private final Duration patience;
 
   /** The Engine's last message about a pull, and whether it reports an error. */
-  private record Pulled(String message, boolean failed) {}
+  private record Pulled(String message, boolean failed) {
+    Pulled {
+      message = EngineErrors.withoutSecrets(message);
+    }
+  }
 
   /** Registries that did not answer, with the time of that (System.nanoTime). */
   private final Map<String, Long> silent = new ConcurrentHashMap<>();
