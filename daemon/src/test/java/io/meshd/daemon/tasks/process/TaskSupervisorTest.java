@@ -147,10 +147,11 @@ class TaskSupervisorTest {
             "/dev/null"),
         lines.subList(0, 9));
     assertEquals(10, lines.size());
-    String odd =
-        node.start(TaskNode.task(TaskNode.id(), List.of("odd.name=x"), List.of(), null, "env"));
+    List<String> dropped = List.of("-u=", "MESHD_VARIABLE_0=own", "odd.name=x '${HOME}' \\c #y");
+    String odd = node.start(TaskNode.task(TaskNode.id(), dropped, List.of(), null, "env"));
     node.awaitPhase(odd, Phase.COMPLETE);
-    assertTrue(node.output(odd).contains("odd.name=x"));
+    assertEquals(
+        dropped, node.output(odd).stream().filter(l -> !l.matches("[A-Z_]+=.*")).sorted().toList());
   }
 
   @Test
