@@ -236,7 +236,7 @@ check_after_reboot() {
 
 check_no_restarts() {
   prints NRestarts=0 guest systemctl show meshd -p NRestarts
-  guest test ! -e /var/cache/meshd/crash.log
+  guest test ! -s /var/cache/meshd/crash.log
 }
 
 cut_power_and_boot_without_address() {

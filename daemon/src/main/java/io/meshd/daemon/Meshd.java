@@ -98,6 +98,7 @@ public final class Meshd {
     StartupChecks.checkSocket(config.socket());
     logMissingPrivileges();
     DataDirLock lock = DataDirLock.take(config.dataDir());
+    createRunDir(config.runDir());
     HeapTrimmer.start();
     Node node = new Node(config);
     try {
@@ -127,6 +128,15 @@ public final class Meshd {
     LOG.info("ready in {} ms", (System.nanoTime() - begun) / 1_000_000);
     awaitAddresses(node, manager, "API listening on " + config.socket());
     ended.await();
+  }
+
+  /** Comes before the first private file, which would close the directory to the socket's group. */
+  private static void createRunDir(Path runDir) {
+    try {
+      Files.createDirectories(runDir);
+    } catch (IOException e) {
+      LOG.warn("cannot create the run-dir {}: {}", runDir, e.toString());
+    }
   }
 
   private static void exitOnHangUp(AtomicBoolean successorFollows) {

@@ -4,6 +4,7 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.meshd.dataplane.sys.PrivateFiles;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -28,13 +29,18 @@ public final class PreallocatedFile implements AutoCloseable {
     this.channel = channel;
   }
 
-  /** Opens the file; creates it and its folder if they are missing. */
+  /** Opens the file; creates it, for root alone, and its folder if they are missing. */
   public static PreallocatedFile open(Path file) throws IOException {
     Path folder = file.toAbsolutePath().getParent();
     if (folder != null) {
       Files.createDirectories(folder);
     }
-    return new PreallocatedFile(FileChannel.open(file, CREATE, READ, WRITE));
+    return new PreallocatedFile(PrivateFiles.open(file, CREATE, READ, WRITE));
+  }
+
+  /** Opens a file in a directory that is for root alone, too. */
+  public static PreallocatedFile openIn(Path directory, String name) throws IOException {
+    return open(PrivateFiles.directory(directory).resolve(name));
   }
 
   /**

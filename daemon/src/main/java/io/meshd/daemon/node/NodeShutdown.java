@@ -6,6 +6,7 @@ import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.process.RunningProcess;
 import io.meshd.daemon.tasks.runtime.RunningTask;
 import io.meshd.daemon.tasks.runtime.ShutdownStop;
+import io.meshd.dataplane.sys.PrivateFiles;
 import io.meshd.dataplane.sys.thread.PeriodicCheck;
 import java.io.File;
 import java.io.IOException;
@@ -68,7 +69,7 @@ public final class NodeShutdown {
 
   private static boolean announce(MeshdConfig config) {
     try {
-      Files.write(announcement(config), new byte[0]);
+      PrivateFiles.write(announcement(config), new byte[0]);
       return true;
     } catch (IOException e) {
       LOG.warn("cannot tell meshd of the shutdown: {}", e.toString());

@@ -22,8 +22,8 @@ import io.meshd.daemon.tasks.reconcile.TaskPayloads;
 import io.meshd.daemon.tasks.reconcile.TaskReports;
 import io.meshd.daemon.tasks.runtime.CombinedRuntime;
 import io.meshd.daemon.tasks.runtime.PayloadFolders;
+import io.meshd.dataplane.sys.PrivateFiles;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -69,7 +69,7 @@ final class NodeTasks implements AutoCloseable {
       processes =
           opened.add(
               new TaskSupervisor(
-                  Files.createDirectories(config.dataDir().resolve("tasks")),
+                  PrivateFiles.directory(config.dataDir().resolve("tasks")),
                   plumbing.namespaces(),
                   plumbing.hostNetns(),
                   plumbing.bridges().tables(),

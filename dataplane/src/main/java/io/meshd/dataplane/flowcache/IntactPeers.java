@@ -1,8 +1,10 @@
 package io.meshd.dataplane.flowcache;
 
 import io.meshd.dataplane.IpAddress;
+import io.meshd.dataplane.sys.PrivateFiles;
 import io.meshd.dataplane.vxlan.OffloadCheck;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -52,7 +54,7 @@ final class IntactPeers {
     }
     try {
       if (changed && file != null) {
-        Files.write(file, addresses);
+        PrivateFiles.write(file, String.join("\n", addresses).getBytes(StandardCharsets.UTF_8));
       }
     } catch (IOException e) {
       LOG.warn("flow-cache: cannot save the probes' results in {}: {}", file, e.toString());

@@ -79,7 +79,7 @@ public final class PolicyState {
 
   private MemorySegment map(String name, long bytes) {
     if (directory != null) {
-      try (PreallocatedFile file = PreallocatedFile.open(directory.resolve(name))) {
+      try (PreallocatedFile file = PreallocatedFile.openIn(directory, name)) {
         if (file.allocate(0, bytes)) {
           return file.map(bytes, Arena.ofAuto());
         }

@@ -137,6 +137,7 @@ class PackageTest {
             + "; done");
     assertEquals("", run("ls /root/crashes"));
     assertEquals("1", run("grep -c 'A fatal error has been detected' /var/cache/meshd/crash.log"));
+    assertEquals("600", run("stat -c %a /var/cache/meshd/crash.log"));
   }
 
   /** The level at which the JVM compiled a method first, by the output of PrintCompilation. */

@@ -1,5 +1,6 @@
 package io.meshd.daemon.host.disk;
 
+import io.meshd.dataplane.sys.PrivateFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -58,7 +59,7 @@ public final class DiskProbe {
   /** Writes and syncs a temporary file on this thread; returns why that failed, or empty. */
   public static String tryWrite(Path directory) {
     try (FileChannel file =
-        FileChannel.open(
+        PrivateFiles.open(
             directory.resolve(".probe"),
             StandardOpenOption.CREATE,
             StandardOpenOption.WRITE,

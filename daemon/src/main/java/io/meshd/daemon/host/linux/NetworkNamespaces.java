@@ -1,6 +1,7 @@
 package io.meshd.daemon.host.linux;
 
 import io.meshd.dataplane.sys.Netns;
+import io.meshd.dataplane.sys.PrivateFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -68,7 +69,7 @@ public final class NetworkNamespaces {
     if (isBound(file)) {
       return false;
     }
-    Files.createDirectories(base);
+    PrivateFiles.directory(base);
     if (!Files.exists(file)) {
       Files.createFile(file);
     }

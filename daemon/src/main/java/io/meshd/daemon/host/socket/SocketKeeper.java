@@ -5,6 +5,7 @@ import io.meshd.daemon.host.disk.DurableFiles;
 import io.meshd.dataplane.sys.DescriptorKeeper;
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
+import io.meshd.dataplane.sys.PrivateFiles;
 import io.meshd.dataplane.sys.Spawn;
 import java.io.FileInputStream;
 import java.io.IOException;
@@ -58,7 +59,7 @@ public final class SocketKeeper implements DescriptorKeeper {
    */
   private static final String AWAIT_END =
       "read end <&3; read -r first <\"$3\"; case $first in *'\"Pid\":'$$,*) ;; *) exit ;; esac;"
-          + " read up idle </proc/uptime; echo $up >\"$1\";";
+          + " read up idle </proc/uptime; umask 077; echo $up >\"$1\";";
 
   /** The holder's script; $2 is {@link #FOLLOWED}. */
   static final String HOLDER_SCRIPT =
@@ -240,7 +241,7 @@ public final class SocketKeeper implements DescriptorKeeper {
       return;
     }
     try {
-      Files.write(file.resolveSibling(FOLLOWED), new byte[0]);
+      PrivateFiles.write(file.resolveSibling(FOLLOWED), new byte[0]);
     } catch (IOException e) {
       LOG.warn(
           "cannot tell the socket holder process that meshd is restarting: {}", e.getMessage());

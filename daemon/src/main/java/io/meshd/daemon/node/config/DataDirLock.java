@@ -1,5 +1,6 @@
 package io.meshd.daemon.node.config;
 
+import io.meshd.dataplane.sys.PrivateFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -39,7 +40,7 @@ public final class DataDirLock implements AutoCloseable {
       }
       return take(
           dataDir,
-          FileChannel.open(
+          PrivateFiles.open(
               dataDir.resolve("meshd.lock"),
               StandardOpenOption.CREATE,
               StandardOpenOption.READ,

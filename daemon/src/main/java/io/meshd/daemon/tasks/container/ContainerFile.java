@@ -5,6 +5,7 @@ import io.meshd.daemon.host.disk.DurableFiles;
 import io.meshd.daemon.tasks.runtime.StoredTask;
 import io.meshd.daemon.tasks.runtime.TaskSpecFiles;
 import io.meshd.daemon.tasks.runtime.TaskStatus;
+import io.meshd.dataplane.sys.PrivateFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -22,7 +23,7 @@ record ContainerFile(Path path) {
   }
 
   static List<ContainerFile> all(Path folder) throws IOException {
-    Files.createDirectories(folder);
+    PrivateFiles.directory(folder);
     List<ContainerFile> all = new ArrayList<>();
     try (Stream<Path> files = Files.list(folder)) {
       files.filter(ContainerFile::isTask).map(ContainerFile::new).forEach(all::add);

@@ -3,6 +3,7 @@ package io.meshd.daemon.tasks.reconcile;
 import io.meshd.daemon.host.disk.DurableFiles;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.dataplane.sys.PrivateFiles;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -95,7 +96,7 @@ final class SeenVersion {
     // The file is renamed, not synced: a crash of the machine ends the tasks as well.
     Path next = file.resolveSibling(file.getFileName() + ".new");
     try {
-      Files.write(next, (clusterId + " " + version).getBytes(StandardCharsets.UTF_8));
+      PrivateFiles.write(next, (clusterId + " " + version).getBytes(StandardCharsets.UTF_8));
       Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
       written = true;
     } catch (IOException e) {

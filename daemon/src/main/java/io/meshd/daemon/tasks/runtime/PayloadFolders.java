@@ -2,6 +2,7 @@ package io.meshd.daemon.tasks.runtime;
 
 import io.meshd.daemon.host.disk.DurableFiles;
 import io.meshd.daemon.host.linux.ToolRun;
+import io.meshd.dataplane.sys.PrivateFiles;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -47,9 +48,11 @@ public final class PayloadFolders {
   /** A read-only bind mount: a file or folder of the node, and its path in the task. */
   public record Binding(Path source, Path target) {}
 
-  /** {@code root}: where the file system is mounted, when the first task needs it. */
+  /**
+   * {@code root}: the absolute path where the file system is mounted, when the first task needs it.
+   */
   public PayloadFolders(Path root, Source source) {
-    this.root = root.toAbsolutePath();
+    this.root = root;
     this.source = source;
   }
 
@@ -125,7 +128,7 @@ public final class PayloadFolders {
     if (mounted()) {
       return;
     }
-    Files.createDirectories(root);
+    PrivateFiles.directory(root);
     ToolRun run = mount("mode=0700,noswap");
     if (run.exit() != 0) {
       run = mount("mode=0700");
