@@ -28,9 +28,10 @@ final class ConfigLimits {
   private static final int DEVICES_BYTES = 16 << 10;
 
   /** PATH_MAX, less the names of a task's files. */
-  private static final int DATA_DIR_BYTES = 3800;
+  static final int DATA_DIR_BYTES = 3800;
 
-  private static final String LONGEST_SOCKET_IN_RUN_DIR = "/task-socket/own/meshd.sock";
+  /** Leaves space for the longest name of a socket in that directory. */
+  static final int RUN_DIR_BYTES = SOCKET_BYTES - "/task-socket/own/meshd.sock".length();
 
   private final long descriptors;
   private final Consumer<String> warnings;
@@ -78,7 +79,7 @@ final class ConfigLimits {
     checkLength(
         ConfigKey.RUN_DIR,
         config.runDir(),
-        SOCKET_BYTES - LONGEST_SOCKET_IN_RUN_DIR.length(),
+        RUN_DIR_BYTES,
         "containers may fail to mount the API socket");
     checkLength(
         ConfigKey.DOCKER_SOCKET,

@@ -217,13 +217,17 @@ public final class ConfigReader {
 
   private MeshdConfig typed(Map<ConfigKey, Value> values, ConfigLimits limits)
       throws StartupException {
-    Path runDir = path(values.get(ConfigKey.RUN_DIR), Path.of("/run/meshd"));
+    Path runDir =
+        RealPaths.ofDirectory(
+            path(values.get(ConfigKey.RUN_DIR), Path.of("/run/meshd")), ConfigLimits.RUN_DIR_BYTES);
     int dataLoops =
         loops(values.get(ConfigKey.DATA_LOOPS), Math.clamp(processors, 1, DEFAULT_LOOPS), limits);
     return new MeshdConfig(
-        path(values.get(ConfigKey.DATA_DIR), Path.of("/var/lib/meshd")),
+        RealPaths.ofDirectory(
+            path(values.get(ConfigKey.DATA_DIR), Path.of("/var/lib/meshd")),
+            ConfigLimits.DATA_DIR_BYTES),
         runDir,
-        path(values.get(ConfigKey.SOCKET), runDir.resolve("meshd.sock")),
+        RealPaths.ofSocket(path(values.get(ConfigKey.SOCKET), runDir.resolve("meshd.sock"))),
         address(values.get(ConfigKey.LISTEN_ADDR)),
         number(values.get(ConfigKey.GOSSIP_PORT), Peers.PORT, LAST_PORT, "a port"),
         dataLoops,
@@ -234,7 +238,8 @@ public final class ConfigReader {
         optionalAddress(values.get(ConfigKey.METRICS_ADDR)),
         optionalAddress(values.get(ConfigKey.PAGE_ADDR)),
         path(values.get(ConfigKey.DOCKER_SOCKET), Path.of("/var/run/docker.sock")),
-        path(values.get(ConfigKey.PLUGIN_SOCKET), Path.of("/run/docker/plugins/meshd.sock")),
+        RealPaths.ofSocket(
+            path(values.get(ConfigKey.PLUGIN_SOCKET), Path.of("/run/docker/plugins/meshd.sock"))),
         word(values.get(ConfigKey.TASK_SOCKET), TaskSocket.SWARM, "swarm or engine"),
         word(values.get(ConfigKey.FLOW_CACHE), FlowCache.OFF, "off or kernel"),
         isTrue(values.get(ConfigKey.IP_FORWARD_NO_DROP)),

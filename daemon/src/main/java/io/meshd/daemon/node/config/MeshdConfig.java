@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * meshd's settings, by flags ({@code --data-dir X}) or by the same keys in /etc/meshd/meshd.yaml
- * ({@code data-dir: X}); flags win. Read by {@link ConfigReader}.
+ * ({@code data-dir: X}); flags win. Read by {@link ConfigReader}. Paths are {@link RealPaths},
+ * except the Engine's socket, whose links may change at any time.
  *
  * @param dataDir {@code data-dir}: state that outlives a restart; default /var/lib/meshd
  * @param runDir {@code run-dir}: state that a reboot ends; default /run/meshd

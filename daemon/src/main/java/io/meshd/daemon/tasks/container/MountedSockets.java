@@ -6,6 +6,8 @@ import io.meshd.daemon.tasks.engine.MovedSocket;
 import io.meshd.daemon.tasks.runtime.DesiredContainer;
 import io.meshd.daemon.tasks.runtime.DesiredTask;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +29,7 @@ public final class MountedSockets implements AutoCloseable {
   private final MovedSocket engine;
   private final boolean enabled;
   private final List<String> enginePaths;
-  private final String ownPath;
+  private final Path own;
   private final LastingSocket forEngine;
   private final LastingSocket forOwn;
 
@@ -42,7 +44,7 @@ public final class MountedSockets implements AutoCloseable {
     this.engine = new MovedSocket(engine);
     this.enabled = enabled;
     enginePaths = List.of("/run/docker.sock", canonical(engine.toString()));
-    ownPath = canonical(own.toString());
+    this.own = own;
     forEngine = new LastingSocket(server, folder.resolve("docker.sock"), this.engine::engine, true);
     forOwn = new LastingSocket(server, folder.resolve("own/meshd.sock"), () -> own, false);
   }
@@ -105,7 +107,18 @@ public final class MountedSockets implements AutoCloseable {
 
   /** Whether a container gets {@link #forOwn()} in place of a path of the host. */
   boolean isOwn(String source) {
-    return ownPath.equals(canonical(source)) && !isEngines(source);
+    return (canonical(own.toString()).equals(canonical(source)) || leadsToOwn(source))
+        && !isEngines(source);
+  }
+
+  /** A mount may name the socket as meshd.yaml does: by a symbolic link to its directory. */
+  private boolean leadsToOwn(String source) {
+    try {
+      return source.endsWith("/" + own.getFileName())
+          && Files.isSameFile(Path.of(source).resolveSibling("."), own.resolveSibling("."));
+    } catch (IOException | InvalidPathException _) {
+      return false;
+    }
   }
 
   /** Keeps a socket beyond the end of meshd only if one of these tasks mounts it. */

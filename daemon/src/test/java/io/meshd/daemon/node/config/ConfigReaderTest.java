@@ -14,6 +14,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -122,6 +123,31 @@ class ConfigReaderTest {
     assertEquals(Path.of("/flag/meshd.sock"), config.socket());
     assertEquals(3, config.dataLoops());
     assertEquals("n1", config.hostname());
+  }
+
+  @Test
+  void linksInPathsAreResolved() throws Exception {
+    Path real = Files.createDirectory(folder.resolve("r")).toRealPath();
+    Path link = Files.createSymbolicLink(folder.resolve("link"), real);
+    List<String> warnings = new ArrayList<>();
+    MeshdConfig config =
+        new ConfigReader(file(), "machine", 2, 1 << 20)
+            .read(
+                warnings::add,
+                "--run-dir=" + link + "/new",
+                "--data-dir=" + real + "/new",
+                "--plugin-socket=" + link + "/p.sock");
+    assertEquals(
+        List.of(real.resolve("new"), real.resolve("new/meshd.sock"), real.resolve("p.sock")),
+        List.of(config.runDir(), config.socket(), config.pluginSocket()));
+    assertTrue(warnings.toString().contains("are the same directory"), warnings.toString());
+  }
+
+  @Test
+  void socketThatIsShortEnoughOnlyByALinkKeepsIt() throws Exception {
+    Path real = Files.createDirectory(folder.resolve("r".repeat(100)));
+    Path link = Files.createSymbolicLink(folder.resolve("link"), real);
+    assertEquals(link.resolve("meshd.sock"), read("--run-dir=" + link).socket());
   }
 
   @Test

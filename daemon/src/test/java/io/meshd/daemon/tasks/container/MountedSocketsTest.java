@@ -125,7 +125,7 @@ class MountedSocketsTest {
 
   @Test
   void mountOfOwnSocketSurvivesRestartWithItsAccess() throws Exception {
-    String own = folder.resolve("api").toString();
+    String own = Files.createSymbolicLink(folder.resolve("link"), Path.of(".")) + "/api";
     ApiServer before = server("before");
     MountedSockets first = socket(before, true);
     first.start();
