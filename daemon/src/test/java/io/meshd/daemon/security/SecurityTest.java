@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.daemon.host.disk.DataKeys;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -187,9 +188,11 @@ final class SecurityTest {
     NodeIdentity identity = identity(NodeRole.MANAGER);
     store.save(identity);
     byte[] sealed = store.dataKeys().seal("text", new byte[] {1, 2, 3});
+    DataKeys exposed = DataKeys.of(store.dataKeys().encoded());
     UnlockKey key = UnlockKey.drawn();
     store.lock(UnlockKey.parse(key.toString()));
     byte[] later = store.dataKeys().seal("text", new byte[] {4});
+    assertThrows(DataKeys.UnknownKeyException.class, () -> exposed.open("text", later));
 
     String file = Files.readString(place.resolve("node.pem"));
     assertFalse(file.contains("PRIVATE KEY"), file);
@@ -208,6 +211,16 @@ final class SecurityTest {
     assertNull(new IdentityStore(place).unlock(key));
     again.lock(null);
     assertEquals(identity, new IdentityStore(place).load());
+  }
+
+  @Test
+  void eachNodeHasItsOwnDataKeys() throws Exception {
+    IdentityStore one = new IdentityStore(folder.resolve("one"));
+    IdentityStore other = new IdentityStore(folder.resolve("other"));
+    one.save(identity(NodeRole.MANAGER));
+    other.save(identity(NodeRole.MANAGER));
+    byte[] sealed = one.dataKeys().seal("text", new byte[] {1});
+    assertThrows(DataKeys.UnknownKeyException.class, () -> other.dataKeys().open("text", sealed));
   }
 
   @Test

@@ -49,6 +49,8 @@ class RegistryAuthTest {
     assertAuths(SECOND, FIRST);
     update(spec("web:2"), null, RegistryAuth.NONE);
     assertAuths(null, SECOND);
+    update(spec("web:3"), null, null);
+    assertAuths(null, null);
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.meshd.daemon.tasks.runtime;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.daemon.tasks.process.TaskNode;
 import io.meshd.daemon.tasks.runtime.PayloadFolders.PayloadFile;
@@ -96,6 +97,14 @@ class PayloadFoldersTest {
       List<Path> files =
           payloads.write("task").stream().map(PayloadFolders.Binding::source).toList();
       assertEquals("secret", Files.readString(files.getFirst()));
+      String mount =
+          Files.readAllLines(Path.of("/proc/self/mounts")).stream()
+              .filter(line -> line.contains(folder.getFileName() + "/payloads "))
+              .findFirst()
+              .orElseThrow();
+      String[] linux = System.getProperty("os.version").split("\\D+", -1);
+      boolean canPin = Integer.parseInt(linux[0]) * 100 + Integer.parseInt(linux[1]) >= 604;
+      assertTrue(mount.contains("noswap") || !canPin, mount);
       payloads.empty("task");
       for (Path file : files) {
         assertEquals(0, Files.size(file));
