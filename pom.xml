@@ -32,6 +32,7 @@
     <logback.version>1.5.32</logback.version>
     <picocli.version>4.7.7</picocli.version>
     <pcollections.version>5.0.0</pcollections.version>
+    <re2j.version>1.8</re2j.version>
     <prometheus.version>1.8.0</prometheus.version>
     <bouncycastle.version>1.83</bouncycastle.version>
     <atomix.version>3.1.12</atomix.version>
@@ -89,6 +90,7 @@
       <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>${logback.version}</version></dependency>
       <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>
       <dependency><groupId>org.pcollections</groupId><artifactId>pcollections</artifactId><version>${pcollections.version}</version></dependency>
+      <dependency><groupId>com.google.re2j</groupId><artifactId>re2j</artifactId><version>${re2j.version}</version></dependency>
       <dependency>
         <groupId>io.prometheus</groupId>
         <artifactId>prometheus-metrics-bom</artifactId>

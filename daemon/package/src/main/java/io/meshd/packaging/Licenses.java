@@ -34,7 +34,11 @@ public final class Licenses {
 
   /** Licenses by group, where a POM has only a name such as "BSD", or none. */
   private static final Map<String, String> READ_BY_HAND =
-      Map.of("org.ow2.asm", "BSD-3-Clause", "org.bouncycastle", "MIT", OWN_GROUP, APACHE);
+      Map.ofEntries(
+          Map.entry("org.ow2.asm", "BSD-3-Clause"),
+          Map.entry("com.google.re2j", "BSD-3-Clause"),
+          Map.entry("org.bouncycastle", "MIT"),
+          Map.entry(OWN_GROUP, APACHE));
 
   private static final Pattern TEXT = Pattern.compile("(?i)META-INF/[^/]*(LICEN[CS]E|NOTICE)[^/]*");
   private static final ObjectMapper JSON = new ObjectMapper();

@@ -11,7 +11,6 @@ import io.meshd.daemon.rest.logs.LogMerge;
 import io.meshd.daemon.rest.logs.LogRequest;
 import io.meshd.daemon.rest.network.EngineNetworkMirror;
 import io.meshd.daemon.rest.request.Filters;
-import io.meshd.daemon.rest.request.NamePattern;
 import io.meshd.daemon.rest.service.ProcessImage;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.tasks.engine.Engine;
@@ -104,11 +103,7 @@ final class ContainerRoutes {
 
   private static boolean matches(LocalTask task, Filters filters, ClusterState state) {
     return filters.found("id", task.id())
-        && filters.any(
-            "name",
-            value ->
-                NamePattern.found(value, task.name())
-                    || NamePattern.found(value, "/" + task.name()))
+        && (filters.found("name", task.name()) || filters.found("name", "/" + task.name()))
         && filters.found("status", task.state())
         && filters.any("exited", code -> code.equals(String.valueOf(task.exitCode())))
         && filters.any("health", "none"::equals)

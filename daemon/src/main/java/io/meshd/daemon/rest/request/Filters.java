@@ -19,7 +19,20 @@ import org.jspecify.annotations.Nullable;
  * The {@code filters} parameter: {@code {"name":{"web":true}}} or, from old clients, {@code
  * {"name":["web"]}}. Values of one key are alternatives, keys must all hold.
  */
-public record Filters(Map<String, List<String>> values) {
+public final class Filters {
+  private final Map<String, List<String>> values;
+
+  /** By key; compiled once for all objects of a request. */
+  private final Map<String, NamePattern> patterns = new HashMap<>();
+
+  Filters(Map<String, List<String>> values) {
+    this.values = values;
+  }
+
+  public Map<String, List<String>> values() {
+    return values;
+  }
+
 
   /** Refuses another shape, and keys that are not allowed, with 400. */
   public static Filters of(Exchange exchange, Set<String> allowed) {
@@ -74,7 +87,8 @@ public record Filters(Map<String, List<String>> values) {
 
   /** Matches names and IDs of containers and networks; values are regular expressions. */
   public boolean found(String key, String text) {
-    return any(key, value -> NamePattern.found(value, text));
+    return get(key).isEmpty()
+        || patterns.computeIfAbsent(key, _ -> new NamePattern(get(key))).isFoundIn(text);
   }
 
   /**

@@ -1,71 +1,94 @@
 package io.meshd.daemon.rest.request;
 
+import com.google.re2j.Pattern;
+import com.google.re2j.PatternSyntaxException;
 import io.meshd.daemon.http.ApiException;
-import java.util.regex.Pattern;
-import java.util.regex.PatternSyntaxException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
 
 /**
- * Searches names and IDs for a filter's regular expression (moby daemon/internal/filters, Match).
- * Java's may take exponential time, unlike Go's, so a search ends after {@link #MAX_STEPS}
- * characters.
+ * Searches names and IDs for the regular expressions of one filter (moby daemon/internal/filters,
+ * Match). RE2/J has Go's syntax and matches in linear time, but lacks Go's limits on compiling: it
+ * expands nested repeats until the heap is full, and never finishes folding the case of some
+ * letters, such as U+1C80. So this class refuses such expressions before it compiles them.
  */
-public final class NamePattern {
-  private static final int MAX_STEPS = 1_000_000;
+final class NamePattern {
+  /** The largest {@link #size} of an expression. It bounds the depth of RE2/J's recursion too. */
+  static final int MAX_SIZE = 1000;
 
-  private NamePattern() {}
+  private static final int MAX_TOTAL_SIZE = 20_000;
+
+  private static final Pattern SPECIAL = Pattern.compile("[\\\\.+*?()|\\[\\]{}^$]");
+  private static final Pattern IGNORES_CASE = Pattern.compile("\\(\\?[-msU]*i");
+  private static final Pattern BEYOND_ASCII = Pattern.compile("[^\\x00-\\x7f]|\\\\[x0-7]");
+
+  private final List<Predicate<String>> alternatives = new ArrayList<>();
 
   /**
-   * Whether the text equals the value or contains a match of it. An invalid expression matches
-   * nothing, as in Docker.
+   * An invalid expression matches only itself, as in Docker.
    *
-   * @throws ApiException 400 for an expression that takes too many steps
+   * @throws ApiException 400 for expressions that are too large
    */
-  public static boolean found(String value, String text) {
-    if (value.equals(text)) {
-      return true;
-    }
-    try {
-      return Pattern.compile(value).matcher(new CountedText(text, value)).find();
-    } catch (PatternSyntaxException _) {
-      return false;
+  NamePattern(List<String> values) {
+    long total = 0;
+    for (String value : values) {
+      if (!SPECIAL.matcher(value).find()) {
+        alternatives.add(text -> text.contains(value));
+        continue;
+      }
+      long size = size(value);
+      total += size;
+      if (size > MAX_SIZE || total > MAX_TOTAL_SIZE) {
+        throw new ApiException(400, "invalid filter: the regular expression is too large");
+      }
+      if (IGNORES_CASE.matcher(value).find() && BEYOND_ASCII.matcher(value).find()) {
+        throw new ApiException(400, "invalid filter: (?i) allows only literal ASCII characters");
+      }
+      alternatives.add(value::equals);
+      try {
+        Pattern pattern = Pattern.compile(value);
+        alternatives.add(text -> pattern.matcher(text).find());
+      } catch (PatternSyntaxException _) {
+        // only equal text matches
+      }
     }
   }
 
-  /** Counts the characters that the search reads. */
-  private static final class CountedText implements CharSequence {
-    private final String text;
-    private final String value;
-    private int steps;
+  /** Whether the text equals one of the values or contains a match of it. */
+  boolean isFoundIn(String text) {
+    return alternatives.stream().anyMatch(alternative -> alternative.test(text));
+  }
 
-    CountedText(String text, String value) {
-      this.text = text;
-      this.value = value;
-    }
-
-    @Override
-    public char charAt(int index) {
-      if (++steps > MAX_STEPS) {
-        throw new ApiException(
-            400,
-            "invalid filter '%s': the regular expression takes too long to evaluate"
-                .formatted(value));
+  /**
+   * An upper bound of an expression's length with its counted repeats written out. It needs no
+   * parser, because it assumes that a repeat after {@code )} or {@code \E} repeats all before it.
+   */
+  private static long size(String value) {
+    long size = 0;
+    for (int i = 0; i < value.length() && size <= MAX_SIZE; i++) {
+      if (value.charAt(i) == '{') {
+        long count = Math.max(1, count(value, i + 1));
+        boolean afterGroup = value.startsWith(")", i - 1) || value.startsWith("\\E", i - 2);
+        size = afterGroup ? (size + 1) * count : size + 4 * count;
       }
-      return text.charAt(index);
+      size++;
     }
+    return size;
+  }
 
-    @Override
-    public int length() {
-      return text.length();
+  /** The larger number of {@code MIN,MAX} at an index; 0 if there is none. */
+  private static long count(String value, int from) {
+    long largest = 0;
+    long number = 0;
+    for (int i = from; i < value.length() && largest <= MAX_SIZE; i++) {
+      char c = value.charAt(i);
+      if (c != ',' && (c < '0' || c > '9')) {
+        break;
+      }
+      number = c == ',' ? 0 : number * 10 + (c - '0');
+      largest = Math.max(largest, number);
     }
-
-    @Override
-    public CharSequence subSequence(int start, int end) {
-      return text.subSequence(start, end);
-    }
-
-    @Override
-    public String toString() {
-      return text;
-    }
+    return largest;
   }
 }

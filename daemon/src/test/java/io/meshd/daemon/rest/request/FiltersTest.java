@@ -51,14 +51,12 @@ final class FiltersTest extends ApiOnSocket {
   }
 
   @Test
-  void refusesExponentialExpression() throws IOException {
-    String name = "a".repeat(40);
-    call("POST", "/networks/create", "{\"Name\":\"%s-b\",\"Driver\":\"overlay\"}".formatted(name));
+  void refusesExpressionWithNestedRepeats() throws IOException {
     assertRefused(
         400,
-        "invalid filter '^(a|aa)+\\1$': the regular expression takes too long to evaluate",
+        "invalid filter: the regular expression is too large",
         "GET",
-        "/networks?" + filters("{\"name\":[\"^(a|aa)+\\\\1$\"]}"),
+        "/networks?" + filters("{\"name\":[\"(((){1000}){1000}){1000}x\"]}"),
         "");
   }
 
