@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record PublishSpec(List<PortConfig> ports) {
   private static final Pattern IPV4 = Pattern.compile("\\d{1,3}(\\.\\d{1,3}){3}");
-  private static final Pattern LONG = Pattern.compile("\\w+=\\w+(,\\w+=\\w+)*");
+  private static final Pattern LONG = Pattern.compile("\\w+=\\w+(,\\w+=\\w+)*+");
 
   private record Range(int first, int last) {
     int size() {

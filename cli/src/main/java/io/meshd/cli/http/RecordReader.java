@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
+import io.meshd.api.JsonLimits;
 import java.io.IOException;
 import java.lang.reflect.Array;
 import java.lang.reflect.Constructor;
@@ -33,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * and {@code RecordReaderTest} compares the results of both.
  */
 final class RecordReader {
-  private static final JsonFactory FACTORY = new JsonFactory();
+  private static final JsonFactory FACTORY = JsonLimits.factory();
 
   private final JsonParser in;
   private final Map<Class<?>, Shape> shapes = new HashMap<>();

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 public record Device(String source, @Nullable String target, String permissions) {
   private static final String ALL = "rwm";
   private static final Pattern CDI = Pattern.compile("[A-Za-z][\\w.-]*/[A-Za-z][\\w.-]*=[\\w.:-]+");
-  private static final Pattern PERMISSIONS = Pattern.compile("(?!.*(.).*\\1)[rwm]{1,3}");
+  private static final Pattern PERMISSIONS = Pattern.compile("(?!.?(.).?\\1)[rwm]{1,3}");
 
   /**
    * Parses {@code HOST[:CONTAINER][:PERMISSIONS]} or {@code VENDOR/CLASS=NAME}.

@@ -1,11 +1,9 @@
 package io.meshd.api;
 
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,12 +55,30 @@ public record HostPermissions(List<String> devices, boolean privileged) {
 
   /** {@code source}: of a {@link Device}. Compares names only, and follows no symbolic link. */
   public boolean allows(String source) {
-    return devices.stream().anyMatch(pattern -> source.matches(regex(pattern)));
+    String[] names = source.split("/", -1);
+    return devices.stream()
+        .map(pattern -> Device.trimmed(pattern).split("/", -1))
+        .anyMatch(
+            pattern ->
+                pattern.length <= names.length
+                    && IntStream.range(0, pattern.length)
+                        .allMatch(i -> matches(pattern[i], names[i])));
   }
 
-  private static String regex(String pattern) {
-    return Arrays.stream(Device.trimmed(pattern).split("\\*", -1))
-        .map(Pattern::quote)
-        .collect(Collectors.joining("[^/]*", "", "(/.*)?"));
+  /** Does not backtrack, because the leader matches the patterns that workers announce. */
+  private static boolean matches(String pattern, String name) {
+    String[] parts = pattern.split("\\*", -1);
+    if (parts.length == 1 || !name.startsWith(parts[0])) {
+      return name.equals(pattern);
+    }
+    int at = parts[0].length();
+    for (int i = 1; i < parts.length - 1; i++) {
+      at = name.indexOf(parts[i], at);
+      if (at < 0) {
+        return false;
+      }
+      at += parts[i].length();
+    }
+    return name.substring(at).endsWith(parts[parts.length - 1]);
   }
 }

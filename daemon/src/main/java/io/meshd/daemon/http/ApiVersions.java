@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /** The range of API versions that are served, for example 1.24 to 1.47. */
 record ApiVersions(String oldest, String newest) {
 
-  private static final Pattern PREFIX = Pattern.compile("/v([0-9]+(?:\\.[0-9]+)*)(/.*)");
+  private static final Pattern PREFIX = Pattern.compile("/v([0-9]+(?:\\.[0-9]+)*+)(/.*)");
 
   /** A request's path without its version, and that version or null. */
   record Target(String path, @Nullable String version) {}

@@ -16,6 +16,7 @@ import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import com.fasterxml.jackson.databind.exc.UnrecognizedPropertyException;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.meshd.api.Json;
+import io.meshd.api.JsonLimits;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.lang.reflect.ParameterizedType;
@@ -195,7 +196,7 @@ public final class JsonBody {
         e.getCause() instanceof InputCoercionException
             ? "number out of range"
             : e.getCause() instanceof JsonProcessingException cause
-                ? cause.getOriginalMessage()
+                ? JsonLimits.reason(cause)
                 : "not allowed here";
     return quoting(INVALID + place(e.getPath()) + reason);
   }
@@ -205,12 +206,11 @@ public final class JsonBody {
     String where =
         at == null ? "" : " (line %d, column %d)".formatted(at.getLineNr(), at.getColumnNr());
     String reason =
-        e.getOriginalMessage()
+        JsonLimits.reason(e)
             .replaceFirst(
                 "Unexpected character \\(('.').*to start field name",
                 "invalid character $1 looking for beginning of object key string");
-    int end = reason.indexOf('\n');
-    return quoting(INVALID + (end < 0 ? reason : reason.substring(0, end)) + where);
+    return quoting(INVALID + reason + where);
   }
 
   /** The parser's message quotes the body at the error, which may be within a password. */

@@ -8,14 +8,13 @@ final class ObjectNames {
   private ObjectNames() {}
 
   private static final Pattern DNS_NAME =
-      Pattern.compile("^[a-zA-Z0-9](?:[-_]*[A-Za-z0-9]+)*$", Pattern.DOTALL);
+      Pattern.compile("[a-zA-Z0-9](?:[-_a-zA-Z0-9]*[a-zA-Z0-9])?");
   private static final int MAX_LENGTH = 63;
 
   static void check(@Nullable String name) {
     if (name == null || name.isEmpty()) {
       throw Refusal.invalid("meta: name must be provided");
     }
-    // Length comes first: the pattern would backtrack on a very long hostile name.
     if (name.length() > MAX_LENGTH) {
       throw Refusal.invalid(
           DNS_NAME.matcher(name.substring(0, MAX_LENGTH)).matches()

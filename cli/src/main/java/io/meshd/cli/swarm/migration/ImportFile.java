@@ -1,8 +1,11 @@
 package io.meshd.cli.swarm.migration;
 
+import com.fasterxml.jackson.core.JsonLocation;
+import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
+import io.meshd.api.JsonLimits;
 import io.meshd.cli.grammar.Failure;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -28,6 +31,11 @@ record ImportFile(JsonNode root) {
     JsonNode root;
     try {
       root = Json.MAPPER.readTree(content);
+    } catch (JsonProcessingException e) {
+      JsonLocation at = e.getLocation();
+      String place =
+          at == null ? "" : " line %d, column %d".formatted(at.getLineNr(), at.getColumnNr());
+      throw new Failure("%s%s: invalid JSON: %s".formatted(file, place, JsonLimits.reason(e)));
     } catch (IOException e) {
       throw unusable(file);
     }

@@ -211,8 +211,21 @@ final class ImportPlanTest {
   }
 
   @Test
+  void syntaxErrorNamesLineAndCause() {
+    byte[] comma = "{\n\"Format\": 1\n\"Swarm\": {}}".getBytes(StandardCharsets.UTF_8);
+    assertEquals(
+        "saved-swarm-1.json line 3, column 1: invalid JSON: Unexpected character ('\"' (code 34)):"
+            + " was expecting comma to separate Object entries",
+        assertThrows(Failure.class, () -> ImportFile.parse(FILE, comma)).text());
+    byte[] deep = "[".repeat(101).getBytes(StandardCharsets.UTF_8);
+    assertEquals(
+        "saved-swarm-1.json: invalid JSON: nested more than 100 levels deep",
+        assertThrows(Failure.class, () -> ImportFile.parse(FILE, deep)).text());
+  }
+
+  @Test
   void refusesOtherFiles() {
-    for (String text : List.of("", "[]", "{\"Format\":1}", "no JSON")) {
+    for (String text : List.of("", "[]", "{\"Format\":1}")) {
       byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
       assertEquals(
           "saved-swarm-1.json is not a saved Docker Swarm: create one with meshctl swarm"

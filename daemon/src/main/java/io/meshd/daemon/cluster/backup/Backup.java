@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.meshd.api.JsonLimits;
 import io.meshd.daemon.security.ClusterCa;
 import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.daemon.security.NodeKeys;
@@ -36,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * new key and certificate. Written as one line of JSON, then the state's JSON.
  */
 public record Backup(Head head, ClusterState state) {
-  private static final ObjectMapper MAPPER = JsonMapper.builder().build();
+  private static final ObjectMapper MAPPER = JsonMapper.builder(JsonLimits.factory()).build();
 
   /** Size of the records in one command; leaves room in the log's entries of 256 KiB. */
   private static final int COMMAND_BYTES = 128 << 10;

@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
  */
 public final class RequestTime {
   private static final Pattern PART = Pattern.compile("([0-9]{1,9}(?:\\.[0-9]{1,9})?)(ms|s|m|h)");
-  private static final Pattern DURATION = Pattern.compile("(?:" + PART.pattern() + ")+");
+  private static final Pattern DURATION = Pattern.compile("(?:" + PART.pattern() + ")++");
   private static final Pattern SECONDS = Pattern.compile("[0-9]{1,11}(\\.[0-9]{1,9})?");
   private static final Map<String, Long> MILLIS =
       Map.of("ms", 1L, "s", 1_000L, "m", 60_000L, "h", 3_600_000L);

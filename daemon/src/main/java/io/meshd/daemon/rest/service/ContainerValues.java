@@ -21,13 +21,13 @@ final class ContainerValues {
 
   private static final String LABEL = "[a-zA-Z0-9](?:[a-zA-Z0-9-]*[a-zA-Z0-9])?";
   private static final String HOST =
-      "(?:" + LABEL + "(?:\\." + LABEL + ")*|\\[[0-9a-fA-F:]+])(?::[0-9]+)?";
-  private static final String PART = "[a-z0-9]+(?:(?:\\.|__?|-+)[a-z0-9]+)*";
+      "(?:" + LABEL + "(?:\\." + LABEL + ")*+|\\[[0-9a-fA-F:]+])(?::[0-9]+)?";
+  private static final String PART = "[a-z0-9]+(?:(?:\\.|__?|-+)[a-z0-9]+)*+";
 
   /** {@code [HOST/]NAME[:TAG][@DIGEST]}. */
   private static final Pattern IMAGE =
       Pattern.compile(
-          "(?:%s/)?%s(?:/%s)*(?::\\w[\\w.-]{0,127})?(?:@[A-Za-z][\\w+.-]*:[0-9a-fA-F]{32,})?"
+          "(?:%s/)?%s(?:/%s)*+(?::\\w[\\w.-]{0,127})?(?:@[A-Za-z][\\w+.-]*:[0-9a-fA-F]{32,})?"
               .formatted(HOST, PART, PART));
 
   private static final int LONGEST_IMAGE = 1000;
