@@ -6,7 +6,8 @@ import java.util.regex.Pattern;
 /** One {@code --dns-search}: a domain, or {@code .} for none. */
 public record DomainSpec(String name) {
   private static final String LABEL = "[a-zA-Z0-9](?:[a-zA-Z0-9-]*[a-zA-Z0-9])?";
-  private static final Pattern DOMAIN = Pattern.compile("(" + LABEL + "(?:\\." + LABEL + ")*+)\\.?");
+  private static final Pattern DOMAIN =
+      Pattern.compile("(" + LABEL + "(?:\\." + LABEL + ")*+)\\.?");
   private static final Pattern LETTER = Pattern.compile("[a-zA-Z]");
   private static final int MAX_LENGTH = 254;
 

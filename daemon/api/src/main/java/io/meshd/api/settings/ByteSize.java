@@ -7,7 +7,8 @@ import java.util.regex.Pattern;
 
 /** Parses a size: a number, with k, m, g, t or p for powers of 1024 (go-units, RAMInBytes). */
 public final class ByteSize {
-  private static final Pattern SIZE = Pattern.compile("(\\d++\\.?\\d*+|\\.\\d+) ?([kmgtp]?)(?:i?b)?");
+  private static final Pattern SIZE =
+      Pattern.compile("(\\d++\\.?\\d*+|\\.\\d+) ?([kmgtp]?)(?:i?b)?");
   private static final String UNITS = "kmgtp";
 
   private ByteSize() {}

@@ -33,7 +33,6 @@ public final class Filters {
     return values;
   }
 
-
   /** Refuses another shape, and keys that are not allowed, with 400. */
   public static Filters of(Exchange exchange, Set<String> allowed) {
     String text = exchange.query("filters");

@@ -22,7 +22,8 @@ final class NamePatternTest {
 
   @Test
   void hasSyntaxOfGo() {
-    assertTrue(found("^(?P<stack>[[:alpha:]]+)_\\pL{3}\\.[0-9a-z]{25}$", "a_web." + "x".repeat(25)));
+    assertTrue(
+        found("^(?P<stack>[[:alpha:]]+)_\\pL{3}\\.[0-9a-z]{25}$", "a_web." + "x".repeat(25)));
     assertTrue(found("(?i)^WEB", "web"));
     assertFalse(found("(?=w)web", "web"));
     assertTrue(found("a[", "a["));
