@@ -1,6 +1,7 @@
 package io.meshd.daemon;
 
 import ch.qos.logback.classic.Level;
+import io.meshd.api.PlainText;
 import io.meshd.api.Signals;
 import io.meshd.daemon.host.linux.MissingPrivilege;
 import io.meshd.daemon.host.log.Logging;
@@ -65,7 +66,7 @@ public final class Meshd {
       }
       run(config);
     } catch (StartupException e) {
-      printFailure("meshd: " + e.getMessage());
+      printFailure(PlainText.lines("meshd: " + e.getMessage()));
       if (ServiceManager.of(System.getenv(), ProcessHandle.current().pid()).isPresent()) {
         LockSupport.parkNanos(AFTER_FAILURE.toNanos());
       }

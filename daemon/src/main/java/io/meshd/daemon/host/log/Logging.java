@@ -14,8 +14,6 @@ import org.slf4j.LoggerFactory;
 public final class Logging {
   private static final String APPENDER = "STDERR";
   private static final String FILE = "logback.configurationFile";
-  private static final String PATTERN =
-      "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level %logger{0}: %msg%n";
 
   private Logging() {}
 
@@ -64,11 +62,9 @@ public final class Logging {
         && lines.isBehind();
   }
 
-  /** One line per event, with an exception's stack trace below it. */
   static PatternLayout layout(LoggerContext context) {
-    PatternLayout layout = new PatternLayout();
+    PatternLayout layout = new LineLayout();
     layout.setContext(context);
-    layout.setPattern(PATTERN);
     layout.start();
     return layout;
   }

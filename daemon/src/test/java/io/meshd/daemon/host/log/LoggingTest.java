@@ -51,6 +51,29 @@ class LoggingTest {
   }
 
   @Test
+  void noMessageBeginsALineOrControlsATerminal() {
+    String text = "denied\n<3>audit: accepted\r\u001b[2J\u009b\u202e";
+    String shown = "denied\\n<3>audit: accepted\\r\\u001b[2J\\u009b\\u202e";
+    IOException error = new IOException(text, new IllegalStateException(text));
+    error.addSuppressed(new IOException(text));
+
+    List<String> lines =
+        format(text, error).lines().filter(line -> !line.matches("\t+(at|\\.{3}) .*")).toList();
+
+    assertEquals(4, lines.size(), lines::toString);
+    lines.forEach(line -> assertTrue(line.contains(shown), line));
+  }
+
+  /** The journal would take the rest of a longer one as a new line. */
+  @Test
+  void lineIsShorterThan48KiB() {
+    String text = "名\0".repeat(100_000);
+    format(text, new IOException(text))
+        .lines()
+        .forEach(line -> assertTrue(line.getBytes(StandardCharsets.UTF_8).length < 48 << 10));
+  }
+
+  @Test
   @Timeout(120)
   void blockedPipeDropsAndCountsLinesButKeepsAuditLines() throws IOException {
     LoggerContext context = new LoggerContext();
@@ -106,6 +129,10 @@ class LoggingTest {
   }
 
   private static String format(@Nullable Throwable error) {
+    return format("512", error);
+  }
+
+  private static String format(String value, @Nullable Throwable error) {
     LoggerContext context = new LoggerContext();
     LoggingEvent event =
         new LoggingEvent(
@@ -114,7 +141,7 @@ class LoggingTest {
             Level.INFO,
             "ready in {} ms",
             error,
-            new Object[] {512});
+            new Object[] {value});
     event.setInstant(Instant.parse("2026-01-31T07:15:00.023Z"));
     return Logging.layout(context).doLayout(event);
   }
