@@ -39,6 +39,7 @@ public final class Meshctl {
   }
 
   private final InputStream in;
+  private final PrintStream rawOut;
   private final PrintStream out;
   private final PrintStream err;
   private final boolean terminal;
@@ -54,8 +55,9 @@ public final class Meshctl {
       boolean terminal,
       @Nullable String environmentHost) {
     this.in = in;
-    this.out = out;
-    this.err = err;
+    this.rawOut = out;
+    this.out = new EscapedOutput(out);
+    this.err = new EscapedOutput(err);
     this.terminal = terminal;
     this.environmentHost = environmentHost;
   }
@@ -151,6 +153,7 @@ public final class Meshctl {
     String path = "meshctl " + words;
     Arguments rule = command.rule();
     String usage = (path + " " + rule.usage()).strip();
+    boolean hasFormat = false;
     if (args.stream().noneMatch(arg -> arg.startsWith("-"))) {
       // Building picocli's model from the annotations would add half to the CPU time of `service
       // ls` (about 320 instead of 210 ms). StartupCostTest checks that it is skipped.
@@ -160,6 +163,7 @@ public final class Meshctl {
       boolean asksHelp = args.size() == 1 && (args.contains("--help") || args.contains("-h"));
       if (!asksHelp) {
         read(line, args, rule.interspersed(), command, path, usage);
+        hasFormat = line.getParseResult().hasMatchedOption("--format");
       }
       if (asksHelp || command.wantsHelp()) {
         out.print(HelpText.command(usage, line.getCommandSpec()));
@@ -167,7 +171,9 @@ public final class Meshctl {
       }
     }
     checkArguments(rule, command.arguments().size(), path, usage);
-    command.bind(new Session(new ApiClient(host(globals)), in, out, err, terminal));
+    // A script gets the values that it asks for as they are.
+    boolean raw = !terminal && (hasFormat || command.printsFiles());
+    command.bind(new Session(new ApiClient(host(globals)), in, raw ? rawOut : out, err, terminal));
     return command.run();
   }
 

@@ -77,6 +77,14 @@ final class ExecTest {
   }
 
   @Test
+  void passesControlCharactersOn() {
+    daemon.upgrade("POST /exec/e1/start", _ -> List.of(frame(1, "\033[1m\r"), frame(2, "\0")));
+    assertEquals(7, run("", "exec", "web.1", "ls"));
+    assertEquals("\033[1m\r", out.toString(StandardCharsets.UTF_8));
+    assertEquals("\0", err.toString(StandardCharsets.UTF_8));
+  }
+
+  @Test
   void sendsInputAndItsEnd() {
     daemon.upgrade("POST /exec/e1/start", input -> List.of(frame(1, "got " + input)));
     int code = run("typed\n", "exec", "-i", "web.1", "cat");

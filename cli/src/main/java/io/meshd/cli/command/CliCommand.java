@@ -49,6 +49,11 @@ public abstract class CliCommand {
     return "";
   }
 
+  /** Whether the output has the content of files, which only a terminal gets escaped. */
+  public boolean printsFiles() {
+    return false;
+  }
+
   public final void bind(Session session) {
     this.session = session;
   }

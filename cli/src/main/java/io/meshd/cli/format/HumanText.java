@@ -1,5 +1,6 @@
 package io.meshd.cli.format;
 
+import io.meshd.api.PlainText;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.math.MathContext;
@@ -54,8 +55,8 @@ public final class HumanText {
             (key, value) ->
                 lines
                     .append(" - ")
-                    .append(key)
-                    .append(value.isEmpty() ? "" : "=" + value)
+                    .append(PlainText.line(key))
+                    .append(value.isEmpty() ? "" : "=" + PlainText.line(value))
                     .append('\n'));
     return lines.toString();
   }

@@ -26,7 +26,7 @@ public record Listing(String columns, String headings) {
     Template template = template(chosen);
     List<String> lines = new ArrayList<>();
     for (Row row : rows) {
-      lines.add(template.execute(row));
+      lines.add(template.execute(table ? row.asCells() : row));
     }
     if (table) {
       lines.addFirst(template.headings(headerRow()));
@@ -46,7 +46,7 @@ public record Listing(String columns, String headings) {
       out.flush();
     }
     return row -> {
-      String line = template.execute(row);
+      String line = template.execute(table ? row.asCells() : row);
       out.println(table ? columns.align(line) : line);
       out.flush();
     };

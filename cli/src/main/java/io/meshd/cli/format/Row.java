@@ -1,6 +1,8 @@
 package io.meshd.cli.format;
 
+import io.meshd.api.PlainText;
 import io.meshd.api.template.GoValues;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
@@ -24,6 +26,14 @@ public record Row(String type, Map<String, Object> fields, @Nullable UnaryOperat
   public static Row labelled(
       String type, Map<String, Object> fields, @Nullable Map<String, String> labels) {
     return new Row(type, fields, name -> labels == null ? "" : labels.getOrDefault(name, ""));
+  }
+
+  /** Returns the row for a table, in which no value may begin another cell or line. */
+  Row asCells() {
+    Map<String, Object> cells = new LinkedHashMap<>(fields);
+    cells.replaceAll((_, value) -> value instanceof String text ? PlainText.line(text) : value);
+    UnaryOperator<String> labels = label;
+    return new Row(type, cells, labels == null ? null : name -> PlainText.line(labels.apply(name)));
   }
 
   /** As a whole, a row is the map of its fields. */

@@ -1,5 +1,6 @@
 package io.meshd.cli.http;
 
+import io.meshd.api.PlainText;
 import io.meshd.cli.grammar.Failure;
 
 /** An error that the daemon answered, printed as {@code Error response from daemon: MESSAGE}. */
@@ -9,7 +10,7 @@ public final class ApiFailure extends Failure {
   private final int status;
 
   ApiFailure(int status, String message) {
-    super("Error response from daemon: " + message);
+    super("Error response from daemon: " + PlainText.line(message));
     this.status = status;
   }
 

@@ -2,6 +2,7 @@ package io.meshd.cli.monitor;
 
 import io.meshd.api.Overviews.Overview;
 import io.meshd.api.Paths;
+import io.meshd.api.PlainText;
 import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.command.TerminalMode;
 import io.meshd.cli.command.Terminals;
@@ -9,6 +10,7 @@ import io.meshd.cli.format.HumanText;
 import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.Failure;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -57,7 +59,7 @@ public final class MonitorShow extends CliCommand {
     Thread restore = new Thread(this::leave);
     Runtime.getRuntime().addShutdownHook(restore);
     try (TerminalMode _ = TerminalMode.raw()) {
-      out().print(ENTER);
+      control(ENTER);
       listen(ended);
       draw(first, ended);
     } finally {
@@ -72,7 +74,12 @@ public final class MonitorShow extends CliCommand {
   }
 
   private void leave() {
-    out().print(LEAVE);
+    control(LEAVE);
+  }
+
+  /** Writes bytes, because printed text has its control sequences escaped. */
+  private void control(String sequences) {
+    out().writeBytes(sequences.getBytes(StandardCharsets.UTF_8));
     out().flush();
   }
 
@@ -105,11 +112,10 @@ public final class MonitorShow extends CliCommand {
     for (int i = 0; i < Math.min(rows, lines.size()); i++) {
       screen
           .append(i == 0 ? "" : "\r\n")
-          .append(HumanText.ellipsis(lines.get(i), columns))
+          .append(HumanText.ellipsis(PlainText.line(lines.get(i)), columns))
           .append(REST_OF_LINE);
     }
-    out().print(screen.append(REST_OF_SCREEN));
-    out().flush();
+    control(screen.append(REST_OF_SCREEN).toString());
   }
 
   /** Waits for the next overview. Returns whether the user ended the command. */

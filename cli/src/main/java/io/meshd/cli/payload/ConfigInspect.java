@@ -21,6 +21,11 @@ public final class ConfigInspect extends PayloadInspect {
   }
 
   @Override
+  public boolean printsFiles() {
+    return flags.pretty();
+  }
+
+  @Override
   String text(Secrets.Secret config) {
     String data = Objects.requireNonNullElse(config.spec().data(), "");
     return """

@@ -2,6 +2,7 @@ package io.meshd.cli.service;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Paths;
+import io.meshd.api.PlainText;
 import io.meshd.cli.format.HumanText;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.http.ApiClient;
@@ -57,7 +58,8 @@ final class LogLines {
     if (style.timestamps) {
       out.append(words[0]).append(' ');
     }
-    out.append(prefix(take(details, NODE), take(details, SERVICE), take(details, TASK)));
+    out.append(
+        PlainText.line(prefix(take(details, NODE), take(details, SERVICE), take(details, TASK))));
     out.append("    | ");
     if (style.details) {
       out.append(HumanText.pairs(details, ",")).append(' ');

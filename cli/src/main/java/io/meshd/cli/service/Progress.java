@@ -1,8 +1,10 @@
 package io.meshd.cli.service;
 
+import io.meshd.api.PlainText;
 import io.meshd.api.Tasks;
 import io.meshd.cli.format.HumanText;
 import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -89,10 +91,15 @@ sealed interface Progress {
         out.print("\n");
       }
       int up = lines.size() - line;
-      out.print("\u001b[" + up + "A" + ERASE_LINE + "\r");
-      out.print(label(name) + text + " " + bar(current, total) + "\r");
-      out.print("\u001b[" + up + "B");
+      control("\u001b[" + up + "A" + ERASE_LINE + "\r");
+      out.print(PlainText.line(label(name) + text) + " " + bar(current, total));
+      control("\r\u001b[" + up + "B");
       out.flush();
+    }
+
+    /** Writes bytes, because printed text has its control sequences escaped. */
+    private void control(String sequences) {
+      out.writeBytes(sequences.getBytes(StandardCharsets.US_ASCII));
     }
 
     private static String bar(int current, int total) {

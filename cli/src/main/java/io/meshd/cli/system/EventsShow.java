@@ -3,6 +3,7 @@ package io.meshd.cli.system;
 import com.fasterxml.jackson.databind.MappingIterator;
 import io.meshd.api.Events;
 import io.meshd.api.Json;
+import io.meshd.api.PlainText;
 import io.meshd.api.http.UnixHttp;
 import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.format.HumanText;
@@ -90,7 +91,7 @@ public final class EventsShow extends CliCommand {
 
   private Function<Events.Message, String> formatter() {
     if (format == null || format.isEmpty()) {
-      return EventsShow::text;
+      return event -> PlainText.line(text(event));
     }
     if (format.equals("json") || format.equals("{{json .}}")) {
       return event -> Json.text(sorted(event));

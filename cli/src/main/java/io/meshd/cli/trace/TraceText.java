@@ -1,5 +1,6 @@
 package io.meshd.cli.trace;
 
+import io.meshd.api.PlainText;
 import io.meshd.api.Traces;
 import io.meshd.api.Traces.Candidate;
 import io.meshd.api.Traces.Hop;
@@ -14,7 +15,8 @@ final class TraceText {
 
   static String of(Trace trace) {
     StringBuilder text = new StringBuilder();
-    text.append(trace.source()).append(" -> ").append(trace.destination()).append("\n\n");
+    line(text, trace.source() + " -> " + trace.destination());
+    text.append('\n');
     int node = width(trace.hops().stream().map(Hop::node).toList());
     int step = width(trace.hops().stream().map(Hop::step).toList());
     for (Hop hop : trace.hops()) {
@@ -23,7 +25,8 @@ final class TraceText {
         backends(text, " ".repeat(node + step + 4), hop.backends());
       }
     }
-    line(text, (trace.hops().isEmpty() ? "" : "\n") + end(trace));
+    text.append(trace.hops().isEmpty() ? "" : "\n");
+    line(text, end(trace));
     return text.toString();
   }
 
@@ -72,7 +75,7 @@ final class TraceText {
   }
 
   private static void line(StringBuilder text, String line) {
-    text.append(line).append('\n');
+    text.append(PlainText.line(line)).append('\n');
   }
 
   private static int width(List<String> words) {

@@ -3,6 +3,7 @@ package io.meshd.cli.traffic;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Json;
+import io.meshd.api.PlainText;
 import io.meshd.api.Traffic;
 import io.meshd.api.http.UnixHttp;
 import io.meshd.cli.command.Session;
@@ -31,7 +32,7 @@ final class JsonLines {
         JsonNode document = Json.MAPPER.readTree(line);
         if (document.has("Note")) {
           Traffic.Note note = Json.MAPPER.treeToValue(document, Traffic.Note.class);
-          session.err().println(note.node() + ": " + note.note());
+          session.err().println(PlainText.line(note.node() + ": " + note.note()));
         } else {
           more = visitor.test(Json.MAPPER.treeToValue(document, type));
         }
