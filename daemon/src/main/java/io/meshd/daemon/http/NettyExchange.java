@@ -2,6 +2,7 @@ package io.meshd.daemon.http;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.meshd.api.Json;
+import io.meshd.api.PlainText;
 import io.meshd.api.Swarm;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -34,6 +35,7 @@ import org.jspecify.annotations.Nullable;
 
 /** An exchange on a {@link HttpConnection}, used by one virtual thread and the event loop. */
 final class NettyExchange implements Exchange {
+  private static final int MAX_ERROR = 8000;
 
   private final HttpConnection connection;
   private final Channel channel;
@@ -407,7 +409,9 @@ final class NettyExchange implements Exchange {
   }
 
   /** Answers with an error, or closes the connection when the response has begun already. */
-  void fail(int status, String message) {
+  void fail(int status, String text) {
+    // Clients print it as it is, and it may quote another node, the Engine or a registry.
+    String message = PlainText.line(text, MAX_ERROR);
     if (!answered.get() && ApiVersions.expectsPlainErrors(path)) {
       write(status, "text/plain; charset=utf-8", (message + "\n").getBytes(StandardCharsets.UTF_8));
     } else if (!answered.get()) {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
+import io.meshd.api.PlainText;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.JsonBody;
@@ -30,6 +31,7 @@ public final class RequestFields {
   // A body may have any number of unknown fields, with names of any length.
   private static final int MAX_WARNINGS = 20;
   private static final int MAX_NAME = 64;
+  private static final int MAX_WARNING = 8000;
 
   private final List<String> warnings = new ArrayList<>();
 
@@ -134,7 +136,12 @@ public final class RequestFields {
 
   /** One sentence for each ignored field, without its value, and the other warnings. */
   public List<String> warnings() {
-    return List.copyOf(warnings);
+    return printable(warnings);
+  }
+
+  /** Escapes warnings, which quote the request: Docker's clients print them as they are. */
+  public static List<String> printable(List<String> warnings) {
+    return warnings.stream().map(warning -> PlainText.line(warning, MAX_WARNING)).toList();
   }
 
   public void log(Exchange exchange) {

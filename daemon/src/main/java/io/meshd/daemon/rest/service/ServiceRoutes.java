@@ -148,7 +148,7 @@ final class ServiceRoutes {
             proposer,
             new Command.CreateService(cluster.now(), ids.next(), spec, forImage(spec, auth)));
     List<String> warnings = new ArrayList<>(fields.warnings());
-    warnings.addAll(PlacementWarnings.of(spec, proposer.state()));
+    warnings.addAll(RequestFields.printable(PlacementWarnings.of(spec, proposer.state())));
     exchange.respond(201, new Services.CreateResponse(id, warnings.isEmpty() ? null : warnings));
   }
 
@@ -229,7 +229,7 @@ final class ServiceRoutes {
             new Command.UpdateService(
                 cluster.now(), service.id(), newest, spec, rolledBack, credentials));
     List<String> warnings = new ArrayList<>(fields.warnings());
-    warnings.addAll(PlacementWarnings.of(spec, proposer.state()));
+    warnings.addAll(RequestFields.printable(PlacementWarnings.of(spec, proposer.state())));
     warnings.addAll(warnings(service, proposer.state()));
     exchange.respond(200, new Services.UpdateResponse(warnings.isEmpty() ? null : warnings));
   }
