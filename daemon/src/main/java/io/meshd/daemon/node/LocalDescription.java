@@ -2,6 +2,7 @@ package io.meshd.daemon.node;
 
 import io.meshd.api.Nodes;
 import io.meshd.api.Version;
+import io.meshd.daemon.cluster.control.NodeInput;
 import io.meshd.daemon.cluster.control.SelfDescription;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.node.config.MeshdConfig;
@@ -15,9 +16,15 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** What this node tells the managers about its machine, its daemon and its Docker Engine. */
 final class LocalDescription implements SelfDescription.Source {
+  private static final Logger LOG = LoggerFactory.getLogger(LocalDescription.class);
+
+  private final AtomicBoolean warned = new AtomicBoolean();
   private final MeshdConfig config;
   private final HostFacts host;
   private final Engine engine;
@@ -36,6 +43,18 @@ final class LocalDescription implements SelfDescription.Source {
 
   @Override
   public Nodes.NodeDescription read() {
+    Nodes.NodeDescription own = description();
+    Nodes.NodeDescription clean = NodeInput.description(own);
+    boolean changed = !clean.equals(own);
+    if (!warned.getAndSet(changed) && changed) {
+      LOG.warn(
+          "the Docker Engine's labels have control characters, which are escaped, or are too long"
+              + " and left out: constraints on them do not match this node");
+    }
+    return clean;
+  }
+
+  private Nodes.NodeDescription description() {
     return new Nodes.NodeDescription(
         host.hostname(),
         new Nodes.Platform(host.architecture(), "linux"),

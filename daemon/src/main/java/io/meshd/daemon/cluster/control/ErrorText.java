@@ -2,6 +2,7 @@ package io.meshd.daemon.cluster.control;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Json;
+import io.meshd.api.PlainText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.ConnectException;
@@ -12,6 +13,8 @@ import java.nio.channels.ClosedChannelException;
 
 /** The message of an error from another node. */
 public final class ErrorText {
+  private static final int MAX_BYTES = 64 << 10;
+
   private ErrorText() {}
 
   /** The message of an error response; reads its body. */
@@ -23,8 +26,8 @@ public final class ErrorText {
 
   /** The message of an error response. */
   public static String of(int status, InputStream body) throws IOException {
-    JsonNode message = Json.MAPPER.readTree(body).path("message");
-    return message.isTextual() ? message.asText() : "status " + status;
+    JsonNode message = Json.MAPPER.readTree(body.readNBytes(MAX_BYTES)).path("message");
+    return message.isTextual() ? PlainText.line(message.asText()) : "status " + status;
   }
 
   /** The message of the innermost cause, as Java's own exceptions often have none. */

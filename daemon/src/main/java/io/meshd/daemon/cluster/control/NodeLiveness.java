@@ -1,5 +1,6 @@
 package io.meshd.daemon.cluster.control;
 
+import io.meshd.api.PlainText;
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.command.WhileLeading;
 import io.meshd.daemon.state.ClusterState;
@@ -182,7 +183,7 @@ public final class NodeLiveness implements AutoCloseable {
   }
 
   private static String shortened(String reason) {
-    return reason.substring(0, Math.min(reason.length(), MAX_REASON)).replaceAll("\\p{Cc}", " ");
+    return PlainText.line(reason.replaceAll("\\p{Cc}", " "), MAX_REASON);
   }
 
   /** The heartbeats that were kept for the leader since the last call. */

@@ -1,8 +1,10 @@
 package io.meshd.daemon.cluster.control;
 
 import com.fasterxml.jackson.core.JacksonException;
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.type.TypeReference;
 import io.meshd.api.Json;
+import io.meshd.api.PlainText;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.state.NodeRecord;
@@ -22,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Sends requests to the cluster's nodes over :2377, of which this node answers its own itself. */
 public record NodeRequests(SwarmControl control, NodeReader reader) {
+  private static final int MAX_RESPONSE_BYTES = 32 << 20;
 
   /** A blocking request. */
   @FunctionalInterface
@@ -48,9 +51,10 @@ public record NodeRequests(SwarmControl control, NodeReader reader) {
     if (node.id().equals(control.localStatus().nodeId())) {
       return own.ask(node);
     }
-    try (InputStream answer = reader.get(node, target)) {
-      // Reads to the end, so that the connection can be reused.
-      return Json.MAPPER.readValue(answer.readAllBytes(), type);
+    // Reads to the end, so that the connection can be reused.
+    try (InputStream answer = reader.get(node, target);
+        JsonParser parser = NodeInput.response(answer.readNBytes(MAX_RESPONSE_BYTES))) {
+      return Json.MAPPER.readValue(parser, type);
     }
   }
 
@@ -124,7 +128,7 @@ public record NodeRequests(SwarmControl control, NodeReader reader) {
       return new Answer<>(
           target,
           null,
-          Objects.requireNonNullElse(cause.getMessage(), "" + cause),
+          PlainText.line(Objects.requireNonNullElse(cause.getMessage(), "" + cause)),
           cause instanceof BusyNodeException);
     }
   }

@@ -96,9 +96,9 @@ public final class TaskReportHandler {
    * more than its details.
    */
   private static Command.Report fitted(Command.Report report, boolean full) {
-    TaskRecord.Status status =
-        full ? report.status().withTextsCut(TEXT_AT_LIMIT) : report.status().abbreviated();
-    if (status.hostPorts() != null
+    TaskRecord.Status clean = NodeInput.status(report.status(), Instant.now());
+    TaskRecord.Status status = full ? clean.withTextsCut(TEXT_AT_LIMIT) : clean;
+    if ((status.hostPorts() != null || status.openPorts() != null)
         && Json.bytes(status).length > (full ? BYTES_AT_LIMIT : COMMAND_BYTES)) {
       LOG.warn("task {} has too many host-mode ports to list them in its status", report.taskId());
       status = status.withoutPorts();

@@ -2,6 +2,7 @@ package io.meshd.daemon.node.config;
 
 import io.meshd.api.HostAndPort;
 import io.meshd.api.HostPermissions;
+import io.meshd.api.PlainText;
 import io.meshd.api.Version;
 import io.meshd.daemon.host.linux.DescriptorLimit;
 import io.meshd.daemon.host.linux.Sysctls;
@@ -124,6 +125,11 @@ public final class ConfigReader {
     }
     ConfigLimits limits = new ConfigLimits(descriptors, warnings);
     MeshdConfig config = typed(values, limits);
+    if (!values.containsKey(ConfigKey.HOSTNAME) && !config.hostname().equals(machineName)) {
+      warnings.accept(
+          "the machine's hostname has control characters, so this node's name is %s: set hostname"
+              .formatted(config.hostname()));
+    }
     checkSockets(config);
     limits.checkPaths(config);
     return config;
@@ -345,7 +351,7 @@ public final class ConfigReader {
 
   private String name(@Nullable Value value) throws StartupException {
     if (value == null) {
-      return machineName;
+      return PlainText.line(machineName);
     }
     if (!value.text().matches("[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?")) {
       throw error(value, "a host name of at most 63 letters, digits, '.', '_' and '-'");

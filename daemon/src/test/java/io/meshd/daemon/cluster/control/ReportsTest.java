@@ -132,7 +132,7 @@ final class ReportsTest {
     for (String task : List.of(tasks.getFirst(), tasks.getLast())) {
       String stored = String.valueOf(statusOf(task).err());
       assertEquals(2000, stored.length());
-      assertEquals("expanding env  [...]  failed", stored.replace("\1", ""));
+      assertEquals("expanding env  [...]  failed", stored.replaceAll("[\\\\u01]", ""));
     }
   }
 

@@ -254,6 +254,25 @@ class ConfigReaderTest {
   }
 
   @Test
+  void machineHostnameWithControlCharactersIsEscapedWithWarning() throws Exception {
+    List<String> warnings = new ArrayList<>();
+    MeshdConfig config = new ConfigReader(file(), "a\u001b b", 2, 1 << 20).read(warnings::add);
+    assertEquals("a\\u001b b", config.hostname());
+    assertEquals(
+        List.of(
+            "the machine's hostname has control characters, so this node's name is a\\u001b b: set"
+                + " hostname"),
+        warnings);
+  }
+
+  @Test
+  void refusesNestedYaml() throws Exception {
+    Files.writeString(file(), "allow-devices: " + "[".repeat(5000) + "]".repeat(5000) + "\n");
+    String message = String.valueOf(assertThrows(StartupException.class, this::read).getMessage());
+    assertTrue(message.endsWith("must be a single value, not a list, map or alias"), message);
+  }
+
+  @Test
   void helpListsEveryFlag() throws Exception {
     ConfigReader reader = new ConfigReader();
     String help = reader.answer("--help").orElseThrow();
