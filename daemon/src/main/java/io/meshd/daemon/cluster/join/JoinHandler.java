@@ -11,6 +11,7 @@ import io.meshd.daemon.cluster.command.WhileLeading;
 import io.meshd.daemon.cluster.control.AgentMessages;
 import io.meshd.daemon.cluster.control.Authorities;
 import io.meshd.daemon.cluster.control.ManagerAddresses;
+import io.meshd.daemon.cluster.control.NodeInput;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.security.ClusterCa;
 import io.meshd.daemon.security.JoinToken;
@@ -90,7 +91,7 @@ public final class JoinHandler {
                 Instant.now().toString(),
                 nodeId,
                 new Nodes.NodeSpec(null, Map.of(), role.word(), call.availability()),
-                call.description(),
+                NodeInput.description(call.description()),
                 vtep,
                 control));
     if (outcome instanceof Outcome.Refused refused) {

@@ -15,6 +15,7 @@ import io.meshd.daemon.cluster.control.HeartbeatConnection;
 import io.meshd.daemon.cluster.control.HeartbeatReceiver;
 import io.meshd.daemon.cluster.control.LeaderForwarder;
 import io.meshd.daemon.cluster.control.Managers;
+import io.meshd.daemon.cluster.control.NodeInput;
 import io.meshd.daemon.cluster.control.NodeLiveness;
 import io.meshd.daemon.cluster.control.TaskReportHandler;
 import io.meshd.daemon.cluster.control.WhileActive;
@@ -291,8 +292,14 @@ public final class ControlRoutes {
    *     command format than the others
    */
   public void describe(String nodeId, Nodes.NodeDescription own) {
+    Proposer writer = reports.writer();
+    Nodes.NodeDescription clean = NodeInput.description(own);
+    NodeRecord node = writer.state().nodes().get(nodeId);
+    if (node != null && clean.equals(node.description()) && !clean.equals(own)) {
+      return; // a node of 0.4 repeats its description until the state has it unchanged
+    }
     Outcome outcome =
-        reports.writer().propose(new Command.DescribeNode(Instant.now().toString(), nodeId, own));
+        writer.propose(new Command.DescribeNode(Instant.now().toString(), nodeId, clean));
     if (outcome instanceof Outcome.Refused refused) {
       throw new ApiException(refused.reason().httpStatus(), refused.message());
     }

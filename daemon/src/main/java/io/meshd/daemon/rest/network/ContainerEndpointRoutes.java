@@ -5,6 +5,7 @@ import io.meshd.api.Paths;
 import io.meshd.daemon.cluster.command.Ids;
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.control.ClusterAccess;
+import io.meshd.daemon.cluster.control.NodeInput;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
@@ -47,8 +48,9 @@ final class ContainerEndpointRoutes {
   }
 
   private void name(Exchange exchange, Proposer proposer) {
+    Mesh.ContainerNames sent = exchange.json(Mesh.ContainerNames.class);
     var containers =
-        exchange.json(Mesh.ContainerNames.class).containers().stream()
+        NodeInput.names(sent, Mesh.ContainerNames.class).containers().stream()
             .map(
                 named ->
                     new Command.ContainerName(
