@@ -23,7 +23,10 @@ public final class HostileText {
   public static final String CONTROLS = "\r\nx\0\u001b[2J\u009b2J\u2028\u202e";
 
   public static final String QUOTES = "\"'`\\;}<b>$(id)/../";
-  public static final List<String> ALL = List.of("\n", CONTROLS, QUOTES, "x".repeat(100_000));
+
+  /** After an IPv6 address, a percent sign begins the name of a zone. */
+  public static final List<String> ALL =
+      List.of("\n", CONTROLS, QUOTES, "%" + QUOTES, "x".repeat(100_000));
 
   private static final Pattern CONTROL =
       Pattern.compile("[\\p{Cc}\\p{Zl}\\p{Zp}\\x{202a}-\\x{202e}]");

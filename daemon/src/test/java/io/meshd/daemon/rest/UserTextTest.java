@@ -80,6 +80,13 @@ final class UserTextTest extends ApiOnSocket {
           "PublishMode":"host","HostIP":"192.0.2.1","Allow":["192.0.2.0/24"]}]}}
         """;
     tryCreating(Paths.SERVICES, Services.ServiceSpec.class, hostPort, free);
+    String ipv6 =
+        """
+        {"Name":"web","TaskTemplate":{"ContainerSpec":{"Image":"process","Command":["serve"]}},
+         "EndpointSpec":{"Ports":[{"Protocol":"tcp","TargetPort":80,"PublishedPort":8080,
+          "PublishMode":"ingress","Allow":["2001:db8::1"],"FloatingIPs":["2001:db8::9"]}]}}
+        """;
+    tryCreating(Paths.SERVICES, Services.ServiceSpec.class, ipv6, free);
   }
 
   @Test
@@ -120,6 +127,40 @@ final class UserTextTest extends ApiOnSocket {
         "{\"Role\":\"worker\",\"Availability\":\"active\"}",
         "/Name",
         "/Labels/");
+  }
+
+  @Test
+  void endpoints() throws IOException {
+    call("POST", "/networks/create", "{\"Name\":\"a\",\"Driver\":\"overlay\",\"Attachable\":true}");
+    tryAll(
+        () -> Paths.ENDPOINTS,
+        Paths.ENDPOINTS,
+        Mesh.EndpointAttachRequest.class,
+        "{\"Network\":\"a\",\"Name\":\"e\",\"Netns\":\"/proc/self/ns/net\"}");
+    tryAll(
+        () -> Paths.CONTAINER_ENDPOINTS,
+        Paths.CONTAINER_ENDPOINTS,
+        Mesh.ContainerAttachRequest.class,
+        "{\"Network\":\"a\"}");
+  }
+
+  @Test
+  void networksOfDockerSwarm() throws IOException {
+    String id = "s".repeat(25);
+    tryAll(
+        () -> Paths.SWARM_NETWORKS,
+        "",
+        Mesh.AdoptedNetwork.class,
+        "{\"ID\":\"%s\",\"Name\":\"n\",\"Subnet\":\"10.9.0.0/24\"}".formatted(id));
+    tryAll(
+        () -> Paths.SWARM_NETWORKS + "/" + id + "/services",
+        "",
+        Mesh.AdoptedServices.class,
+        """
+        {"Services":[{"ID":"%s","Name":"web","VirtualIP":"10.9.0.2","Backends":["10.9.0.3"],
+         "Draining":["10.9.0.4"]}]}
+        """
+            .formatted(id));
   }
 
   /** A worker's containers may have any name, but not in the state. */
@@ -172,7 +213,9 @@ final class UserTextTest extends ApiOnSocket {
           assertFalse(answer.message().contains("internal error"), field + answer.message());
           continue;
         }
-        HostileText.strings(answer.json()).forEach(one -> HostileText.assertInert(one, field));
+        if (answer.status() != 204) {
+          HostileText.strings(answer.json()).forEach(one -> HostileText.assertInert(one, field));
+        }
         if (occurrences(text) > before && Stream.of(free).noneMatch(field::startsWith)) {
           stored.add(field);
         }

@@ -2,6 +2,7 @@ package io.meshd.daemon.rest.network;
 
 import io.meshd.api.Mesh;
 import io.meshd.api.Paths;
+import io.meshd.api.PlainText;
 import io.meshd.daemon.cluster.command.Ids;
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.control.ClusterAccess;
@@ -33,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class EndpointRoutes {
   private static final Path OWN_NETNS = Path.of("/proc/self/ns/net");
+  private static final int MAX_PATH = 4095;
 
   private final ClusterAccess cluster;
   private final Ids ids;
@@ -73,6 +75,10 @@ final class EndpointRoutes {
     if (netns != null) {
       if (!netns.startsWith("/")) {
         throw new ApiException(400, "Netns must be an absolute path, not '" + netns + "'");
+      }
+      if (!PlainText.line(netns, MAX_PATH).equals(netns)) {
+        throw new ApiException(
+            400, "Netns must have at most " + MAX_PATH + " characters, and no control characters");
       }
       return netns;
     }
