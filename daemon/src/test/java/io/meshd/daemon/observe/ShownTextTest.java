@@ -57,7 +57,7 @@ final class ShownTextTest {
 
   @Test
   void dashboardMakesNoMarkupOfTextAndLoadsOnlyItsOwnFiles() throws IOException {
-    new DashboardRoutes(address, null, exchange -> exchange.respond(200, Map.of()))
+    new DashboardRoutes(address, Path.of("unused"), exchange -> exchange.respond(200, Map.of()))
         .addToPlain(server.routes());
     List<String> names;
     try (Stream<Path> files = Files.list(FILES)) {

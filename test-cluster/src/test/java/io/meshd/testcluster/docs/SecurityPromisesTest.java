@@ -13,7 +13,9 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** Keeps {@code security-promises.txt} in step with SECURITY.md and with the tests that it names. */
+/**
+ * Keeps {@code security-promises.txt} in step with SECURITY.md and with the tests that it names.
+ */
 class SecurityPromisesTest {
   private static final String INDEX = "test-cluster/src/test/resources/security-promises.txt";
   private static final String SEPARATOR = " | ";
