@@ -33,8 +33,8 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("root")
 final class UserTextTest extends ApiOnSocket {
-  private static final String SPEC =
-      """
+  private static String fullSpec(String secret, String config) {
+    return """
       {"Name":"web","TaskTemplate":{"ContainerSpec":{"Image":"app:1","Hostname":"web",
         "Env":["A=b"],"StopSignal":"SIGTERM","Hosts":["192.0.2.1 db"],
         "DNSConfig":{"Nameservers":["192.0.2.1"],"Search":["example.com"],"Options":["ndots:1"]},
@@ -52,7 +52,9 @@ final class UserTextTest extends ApiOnSocket {
        "Policy":{"AllowFrom":["app:80"],"Mode":"enforce"},"Routes":["192.168.7.0/24"],
        "Ports":[{"Protocol":"tcp","TargetPort":80,"PublishedPort":8080,"PublishMode":"ingress",
         "ClientAddress":"snat","Allow":["192.0.2.0/24"],"FloatingIPs":["192.0.2.9"]}]}}
-      """;
+      """
+        .formatted(secret, config);
+  }
 
   @Test
   void services() throws IOException {
@@ -60,7 +62,7 @@ final class UserTextTest extends ApiOnSocket {
     machine.engines();
     String secret = id(call("POST", "/secrets/create", "{\"Name\":\"s\",\"Data\":\"eA==\"}"));
     String config = id(call("POST", "/configs/create", "{\"Name\":\"c\",\"Data\":\"eA==\"}"));
-    String spec = SPEC.formatted(secret, config);
+    String spec = fullSpec(secret, config);
     String[] free = {
       "/Labels/",
       "/TaskTemplate/ContainerSpec/",

@@ -244,8 +244,9 @@ class CallersTest {
                 "availability", "active",
                 "controlPort", 2377,
                 "description", ((ObjectNode) description).put("Hostname", name))));
-    String curl = "curl -fsk -d @'%s' https://%s:2377/mesh/v1/agent/join";
-    String script = curl.formatted(request, Cluster.address("n1"));
+    String script =
+        "curl -fsk -d @'%s' https://%s:2377/mesh/v1/agent/join"
+            .formatted(request, Cluster.address("n1"));
     // A busy manager ends a slow handshake.
     JsonNode joined =
         Json.MAPPER.readTree(

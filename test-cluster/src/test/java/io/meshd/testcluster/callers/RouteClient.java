@@ -50,9 +50,9 @@ record RouteClient(String node, String user, String url, String options) {
               }
               Files.writeString(
                   file, open.stream().map(this::request).collect(Collectors.joining("next\n")));
-              String curl = "setpriv %s curl -q -K - <'%s' | tr -cd '[:print:]\\n'";
-              Matcher response =
-                  RESPONSE.matcher(cluster.sh(node, curl.formatted(user, file)) + "\n");
+              String curl =
+                  "setpriv %s curl -q -K - <'%s' | tr -cd '[:print:]\\n'".formatted(user, file);
+              Matcher response = RESPONSE.matcher(cluster.sh(node, curl) + "\n");
               for (int i = 0; response.find(); i++) {
                 int status = Integer.parseInt(response.group(2));
                 if (status != 0) {

@@ -39,10 +39,11 @@ class FormerManagerTest {
                 return cluster.counter("n1", "managers.refused.node") > 0;
               });
       assertEquals(accepted, cluster.counter("n1", "managers.connections.accepted"));
-      String call = "curl -sk -m 30 --cert %s https://%s/mesh/v1/agent/leader; true";
+      String call =
+          "curl -sk -m 30 --cert %s https://%s/mesh/v1/agent/leader; true".formatted(removed, N1);
       CommandWait.await("the API refuses")
           .until(
-              () -> cluster.sh("client", call.formatted(removed, N1)),
+              () -> cluster.sh("client", call),
               response -> response.contains("is not in the responding node's cluster state"));
 
       // n1 returns to a disk from before n2 joined again, and n2 is the only other manager alive.

@@ -252,8 +252,10 @@ class SecretsStaySecretTest {
         await().until(() -> cluster.sh("n1", dashboard), t -> t.contains("expanding"));
     leaks.addAll(leaks("the dashboard", overview));
     for (String node : NODES) {
-      String urls = "%1$s:9323/metrics %1$s:30001/healthz %1$s:30001/healthz/template";
-      String text = cluster.sh("client", "curl -sS -m 60 " + urls.formatted(Cluster.address(node)));
+      String urls =
+          "%1$s:9323/metrics %1$s:30001/healthz %1$s:30001/healthz/template"
+              .formatted(Cluster.address(node));
+      String text = cluster.sh("client", "curl -sS -m 60 " + urls);
       leaks.addAll(leaks("metrics or health of " + node, text));
     }
     assertEquals(List.of(), leaks);

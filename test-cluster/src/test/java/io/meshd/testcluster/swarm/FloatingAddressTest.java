@@ -255,8 +255,10 @@ class FloatingAddressTest {
 
   /** Those of the servers, each as ADDRESS/PORT, that accept the client's connection. */
   private List<String> accepting(String... servers) {
-    String script = "for s in %s; do (timeout 1 bash -c \"</dev/tcp/$s\" && echo $s) & done; wait";
-    return cluster.sh("client", script.formatted(String.join(" ", servers))).lines().toList();
+    String script =
+        "for s in %s; do (timeout 1 bash -c \"</dev/tcp/$s\" && echo $s) & done; wait"
+            .formatted(String.join(" ", servers));
+    return cluster.sh("client", script).lines().toList();
   }
 
   private void awaitOpen(String... servers) {

@@ -7,6 +7,7 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TestCluster;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Base64;
@@ -31,7 +32,7 @@ class PeersTest {
         new Peers(
             "n1",
             LOOPBACK,
-            new InetSocketAddress(LOOPBACK, 0),
+            new InetSocketAddress(InetAddress.ofLiteral(LOOPBACK), 0),
             LOOPBACK,
             view -> delivered.add(view.live()),
             _ -> endlessPause())) {
