@@ -51,9 +51,6 @@ public final class Ingress implements AutoCloseable {
   /** How long connections of the last process wait for the first {@link #apply}. */
   private static final long RESUME_NANOS = TimeUnit.MINUTES.toNanos(2);
 
-  /** How long a port that is about to open waits to learn whether its tasks refuse. */
-  private static final long PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-
   /** Name of a gauge among {@link #counters}: connections and sessions open now. */
   public static final String CARRIED_NOW = "ingress.carried.now";
 
@@ -70,8 +67,7 @@ public final class Ingress implements AutoCloseable {
   /** Host thread only. */
   private final Map<IngressPort.Key, PublishedPort> ports = new HashMap<>();
 
-  /** By service name. Host thread only. */
-  private final Map<String, ServerWatch> watches = new HashMap<>();
+  private final ServerWatches watches;
 
   /** By service name; replaced as a whole. */
   private volatile Map<String, List<PortHealth>> health = Map.of();
@@ -99,6 +95,7 @@ public final class Ingress implements AutoCloseable {
     host =
         Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().daemon().name("ingress-host").factory());
+    watches = new ServerWatches(loops, host, this::followServer);
     next = host.schedule(this::retry, RETRY_MILLIS, TimeUnit.MILLISECONDS);
   }
 
@@ -225,7 +222,10 @@ public final class Ingress implements AutoCloseable {
       keeper.settle(); // frees the closed ports first: a new port may need the same number
     }
     stopping = false;
-    watchServers(wanted);
+    watches.use(wanted);
+    if (applied || !resumes(wanted)) {
+      watches.awaitSearches(wanted.stream().filter(port -> !isListening(port)));
+    }
     reportPorts(wanted);
     try (HandoverReader handover = new HandoverReader(keeper)) { // empty after the first time
       for (IngressPort port : fewestFirst(wanted)) {
@@ -241,24 +241,8 @@ public final class Ingress implements AutoCloseable {
     planRetry();
   }
 
-  /**
-   * A port that is about to open waits a moment for the result, so that it accepts nobody in vain.
-   */
-  private void watchServers(List<IngressPort> wanted) {
-    Map<String, List<IngressPort>> byService =
-        wanted.stream().collect(Collectors.groupingBy(IngressPort::serviceName));
-    byService.keySet().forEach(service -> watches.computeIfAbsent(service, this::newWatch));
-    watches.forEach((service, watch) -> watch.use(byService.getOrDefault(service, List.of())));
-    watches.keySet().retainAll(byService.keySet());
-    if (!applied && resumes(wanted)) {
-      return;
-    }
-    long until = System.nanoTime() + PROBE_NANOS;
-    for (IngressPort port : wanted) {
-      if (!(ports.get(port.key()) instanceof TcpPort tcp && tcp.isListening())) {
-        watchOf(port.serviceName()).awaitSearch(until);
-      }
-    }
+  private boolean isListening(IngressPort port) {
+    return ports.get(port.key()) instanceof TcpPort tcp && tcp.isListening();
   }
 
   /** Sorted by their service's number of ports, so that a large range delays no other service. */
@@ -280,15 +264,6 @@ public final class Ingress implements AutoCloseable {
                     ? TcpPort.listenerName(port)
                     : UdpPort.socketName(port))
         .anyMatch(keeper::inherits);
-  }
-
-  private ServerWatch newWatch(String service) {
-    return new ServerWatch(
-        loops, host, () -> Failures.isolate("service " + service, () -> followServer(service)));
-  }
-
-  private ServerWatch watchOf(String service) {
-    return Objects.requireNonNull(watches.get(service));
   }
 
   private void followServer(String service) {
@@ -360,7 +335,7 @@ public final class Ingress implements AutoCloseable {
 
   private PublishedPort open(IngressPort port, HandoverReader handover) {
     return switch (port.protocol()) {
-      case TCP -> new TcpPort(port, loops, limiter, keeper, main, this::watchOf);
+      case TCP -> new TcpPort(port, loops, limiter, keeper, main, watches::of);
       case UDP -> new UdpPort(port, loops, limiter, keeper, main, handover);
     };
   }
