@@ -52,8 +52,12 @@ final class RecordReader {
   }
 
   String text(int most) throws WireException {
-    Bytes text = bytes(most);
-    return new String(text.toArray(), StandardCharsets.UTF_8);
+    String text = new String(bytes(most).toArray(), StandardCharsets.UTF_8);
+    // Measured as it would be relayed: the replacement for an invalid byte has three.
+    if (text.getBytes(StandardCharsets.UTF_8).length > most) {
+      throw new WireException(Reason.TOO_LARGE, "text exceeds the limit of " + most + " bytes");
+    }
+    return text;
   }
 
   Bytes bytes(int most) throws WireException {

@@ -82,10 +82,12 @@ final class MsgpackReader {
 
   String text() throws IOException {
     byte[] bytes = octets(Math.min(rawLength(octet()), MAX_TEXT_BYTES + 1));
-    if (bytes.length > MAX_TEXT_BYTES) {
+    String text = new String(bytes, StandardCharsets.UTF_8);
+    // Measured as it would be relayed: the replacement for an invalid byte has three.
+    if (text.getBytes(StandardCharsets.UTF_8).length > MAX_TEXT_BYTES) {
       throw new WireException(Reason.TOO_LARGE, "string exceeds " + MAX_TEXT_BYTES + " bytes");
     }
-    return new String(bytes, StandardCharsets.UTF_8);
+    return text;
   }
 
   /** Reads bytes; nil gives none. */
