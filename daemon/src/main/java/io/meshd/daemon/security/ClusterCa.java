@@ -180,7 +180,7 @@ public final class ClusterCa {
     } catch (GeneralSecurityException
         | OperatorCreationException
         | PKCSException
-        | IllegalArgumentException e) {
+        | RuntimeException e) { // BouncyCastle throws many kinds
       throw new IOException("cannot parse the certificate request: " + e.getMessage());
     }
   }

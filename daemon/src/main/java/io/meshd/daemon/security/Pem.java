@@ -24,6 +24,9 @@ public final class Pem {
   private static final String PRIVATE_KEY = "PRIVATE KEY";
   private static final String REQUEST = "CERTIFICATE REQUEST";
 
+  /** Four times a node's request. BouncyCastle recurses for each level of nesting in it. */
+  private static final int MAX_REQUEST_BYTES = 1024;
+
   public static String of(X509Certificate certificate) {
     try {
       return block(CERTIFICATE, certificate.getEncoded());
@@ -82,7 +85,12 @@ public final class Pem {
   }
 
   static byte[] request(String text) throws IOException {
-    return content(REQUEST, text);
+    byte[] request = content(REQUEST, text);
+    if (request.length > MAX_REQUEST_BYTES) {
+      throw new IOException(
+          "the certificate request is larger than " + MAX_REQUEST_BYTES + " bytes");
+    }
+    return request;
   }
 
   static boolean has(String label, String text) {
@@ -98,8 +106,8 @@ public final class Pem {
   static byte[] content(String label, String text) throws IOException {
     String begin = "-----BEGIN " + label + "-----";
     int from = text.indexOf(begin);
-    int to = text.indexOf("-----END " + label + "-----");
-    if (from < 0 || to < from) {
+    int to = text.indexOf("-----END " + label + "-----", from + begin.length());
+    if (from < 0 || to < 0) {
       throw new IOException("no " + label + " block in PEM text");
     }
     try {

@@ -27,8 +27,10 @@ final class PrivateKeyReader {
           return converter.getPrivateKey(info);
         }
       }
-    } catch (IOException | IllegalArgumentException e) {
+    } catch (IOException | RuntimeException e) { // BouncyCastle throws many kinds
       throw new IOException("not a private key: " + e.getMessage(), e);
+    } catch (StackOverflowError e) { // BouncyCastle does not limit the nesting of ASN.1
+      throw new IOException("not a private key: it is nested too deeply");
     }
     throw new IOException("no unencrypted private key in PEM text");
   }
