@@ -12,6 +12,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -45,12 +46,20 @@ public record Assignment(
   /** The node, for receivers whose state is older than its join. */
   @JsonFormat(shape = JsonFormat.Shape.ARRAY)
   @JsonPropertyOrder({"id", "hostname", "vtep", "number"})
-  public record Owner(String id, String hostname, String vtep, @Nullable Integer number) {}
+  public record Owner(String id, String hostname, String vtep, @Nullable Integer number) {
+    public Owner {
+      requireFields(id, hostname, vtep);
+    }
+  }
 
   /** {@code aliases}: further DNS names on that network. */
   @JsonFormat(shape = JsonFormat.Shape.ARRAY)
   @JsonPropertyOrder({"network", "ip", "aliases"})
   public record Address(String network, String ip, List<String> aliases) {
+    public Address {
+      requireFields(network, ip, aliases);
+    }
+
     Attachment attachment() {
       return new Attachment(network, ip, Mac.of(Ipv4.parse(ip)));
     }
@@ -66,6 +75,10 @@ public record Assignment(
       long specVersion,
       @Nullable String hostname,
       List<Port> ports) {
+    public OfTask {
+      requireFields(serviceId, serviceName);
+      ports = List.copyOf(ports);
+    }
     /**
      * A version that no record of the state has, so that the task gets its own target ports and
      * aliases: ports can change without a new version.
@@ -79,6 +92,10 @@ public record Assignment(
   @JsonFormat(shape = JsonFormat.Shape.ARRAY)
   @JsonPropertyOrder({"protocol", "published", "target", "hostIp"})
   public record Port(String protocol, int published, int target, @Nullable String hostIp) {
+    public Port {
+      requireFields(protocol);
+    }
+
     PortConfig config() {
       return new PortConfig(null, protocol, target, published, "ingress", hostIp, null);
     }
@@ -87,7 +104,23 @@ public record Assignment(
   /** {@code containerId}: null for an attached namespace. */
   @JsonFormat(shape = JsonFormat.Shape.ARRAY)
   @JsonPropertyOrder({"name", "serviceId", "containerId"})
-  public record OfEndpoint(String name, @Nullable String serviceId, @Nullable String containerId) {}
+  public record OfEndpoint(String name, @Nullable String serviceId, @Nullable String containerId) {
+    public OfEndpoint {
+      requireFields(name);
+    }
+  }
+
+  public Assignment {
+    requireFields(id, node);
+    addresses = List.copyOf(addresses);
+  }
+
+  /** Makes the decoding of an incomplete assignment fail, rather than each later use. */
+  private static void requireFields(Object... fields) {
+    for (Object field : fields) {
+      Objects.requireNonNull(field, "a field of the assignment is missing");
+    }
+  }
 
   /** Null unless the state gives that node a task, an endpoint or an address with this ID. */
   public static @Nullable Assignment of(ClusterState state, String nodeId, String id) {
