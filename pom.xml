@@ -44,6 +44,7 @@
     <junit.version>5.14.2</junit.version>
     <archunit.version>1.5.0</archunit.version>
     <awaitility.version>4.3.0</awaitility.version>
+    <jazzer.version>0.30.0</jazzer.version>
     <testcontainers.version>2.0.5</testcontainers.version>
     <!-- What every JVM of ours needs: FFM for the data plane, Unsafe for Atomix's serializer. A system
          call inlined into a deep chain of callers ends the compiler's inlining in its middle, and a
@@ -114,6 +115,7 @@
       <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version></dependency>
       <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><version>${archunit.version}</version></dependency>
       <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><version>${awaitility.version}</version></dependency>
+      <dependency><groupId>com.code-intelligence</groupId><artifactId>jazzer</artifactId><version>${jazzer.version}</version></dependency>
       <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers</artifactId><version>${testcontainers.version}</version></dependency>
       <dependency><groupId>io.meshd</groupId><artifactId>meshd-ipam</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.meshd</groupId><artifactId>meshd-gossip</artifactId><version>${project.version}</version></dependency>

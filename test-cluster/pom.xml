@@ -17,6 +17,7 @@
     <dependency><groupId>io.meshd</groupId><artifactId>meshd-daemon</artifactId></dependency>
     <!-- Built before: its script makes the package that is tested here. -->
     <dependency><groupId>io.meshd</groupId><artifactId>meshd-package</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>com.code-intelligence</groupId><artifactId>jazzer</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers</artifactId><scope>test</scope></dependency>
   </dependencies>
   <build>
@@ -47,6 +48,16 @@
             <configuration>
               <includeScope>runtime</includeScope>
               <outputFile>${project.build.directory}/classpath</outputFile>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- For the script fuzz. -->
+            <id>test-classpath</id>
+            <phase>process-classes</phase>
+            <goals><goal>build-classpath</goal></goals>
+            <configuration>
+              <includeScope>test</includeScope>
+              <outputFile>${project.build.directory}/test-classpath</outputFile>
             </configuration>
           </execution>
         </executions>

@@ -1,6 +1,7 @@
 package io.meshd.dataplane.wire;
 
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.net.Inet6Address;
 import java.util.random.RandomGenerator;
 
@@ -129,6 +130,45 @@ public final class TestFrames {
     f[56] = (byte) (sum >>> 8);
     f[57] = (byte) sum;
     return f;
+  }
+
+  /**
+   * Makes the IP packet of any frame end with the frame, and corrects its checksums as far as it has
+   * headers. Those of TCP and UDP become partial.
+   */
+  public static void repair(MemorySegment m) {
+    int length = (int) m.byteSize();
+    if (length < 34) {
+      return;
+    }
+    if (EthernetHeader.etherType(m, 0) == EthernetHeader.ETHERTYPE_IPV4) {
+      Ipv4Header.totalLength(m, 14, length - 14);
+    } else if (EthernetHeader.etherType(m, 0) == EthernetHeader.ETHERTYPE_IPV6) {
+      Ipv6Header.payloadLength(m, 14, length - 54);
+    }
+    FrameView view = new FrameView();
+    if (view.parse(m, 0, length) != FrameView.Verdict.OK || view.isArp()) {
+      return;
+    }
+    long at = view.transport();
+    int rest = length - (int) at;
+    long pseudo;
+    if (view.isIpv6()) {
+      pseudo = InternetChecksum.ofPseudoHeader6(m, 14, view.protocol(), rest);
+    } else {
+      pseudo = InternetChecksum.ofPseudoHeader(m, 14, view.protocol(), rest);
+      Ipv4Header.updateChecksum(m, 14, view.ipHeaderLength());
+    }
+    if (view.hasTcpHeader()) {
+      TcpHeader.storePartialChecksum(m, at, pseudo);
+    } else if (view.hasPorts()) {
+      UdpHeader.length(m, at, rest);
+      UdpHeader.storePartialChecksum(m, at, pseudo);
+    } else if (view.isFirstFragment() && view.protocol() == (view.isIpv6() ? 58 : 1)) {
+      NetworkOrder.put16(m, at + 2, 0);
+      long sum = InternetChecksum.add(view.isIpv6() ? pseudo : 0, m, at, rest);
+      m.set(ValueLayout.JAVA_SHORT_UNALIGNED, at + 2, (short) ~InternetChecksum.fold(sum));
+    }
   }
 
   /** The 16 bytes of an IPv6 address in text form. */

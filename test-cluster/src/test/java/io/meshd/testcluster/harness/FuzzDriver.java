@@ -1,0 +1,94 @@
+package io.meshd.testcluster.harness;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.sun.management.ThreadMXBean;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.params.ParameterizedTest;
+
+/**
+ * Lets Jazzer run a fuzz target, for {@code test-cluster/fuzz}.
+ *
+ * <p>A target is a test class with one parameterized test, which takes a {@code byte[]} or a {@code
+ * String}, and a static method {@code seeds} that returns a stream of such inputs. JUnit replays the
+ * seeds; Jazzer begins with them. One instance gets all of Jazzer's inputs.
+ */
+public final class FuzzDriver {
+  private static final long MAX_CPU_NANOS = 2_000_000_000L;
+  private static final long MAX_ALLOCATED_BYTES = 256L << 20;
+  private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+
+  private static @Nullable FuzzDriver driver;
+
+  private final Object target;
+  private final Method test;
+  private final boolean takesText;
+
+  private FuzzDriver(Class<?> type) throws ReflectiveOperationException {
+    Constructor<?> constructor = type.getDeclaredConstructor();
+    constructor.setAccessible(true);
+    target = constructor.newInstance();
+    test =
+        Arrays.stream(type.getDeclaredMethods())
+            .filter(method -> method.isAnnotationPresent(ParameterizedTest.class))
+            .findAny()
+            .orElseThrow();
+    test.setAccessible(true);
+    takesText = test.getParameterTypes()[0].equals(String.class);
+  }
+
+  /** Called by Jazzer. {@code arguments}: the target's class, and the directory for its seeds. */
+  public static void fuzzerInitialize(String[] arguments)
+      throws IOException, ReflectiveOperationException {
+    Class<?> type = Class.forName(arguments[0]);
+    Method seeds = type.getDeclaredMethod("seeds");
+    seeds.setAccessible(true);
+    int number = 0;
+    for (Object seed : ((Stream<?>) seeds.invoke(null)).toList()) {
+      Files.write(
+          Path.of(arguments[1], "seed-" + number++),
+          seed instanceof String text ? text.getBytes(UTF_8) : (byte[]) seed);
+    }
+    driver = new FuzzDriver(type);
+  }
+
+  /** Called by Jazzer with each input. Whatever it throws is a finding. */
+  public static void fuzzerTestOneInput(byte[] input) throws Throwable {
+    FuzzDriver current = Objects.requireNonNull(driver);
+    // Only a second run counts, because the first may load and instrument classes.
+    if (current.exceededLimit(input) != null) {
+      String exceeded = current.exceededLimit(input);
+      if (exceeded != null) {
+        throw new AssertionError(input.length + " bytes of input took " + exceeded);
+      }
+    }
+  }
+
+  /** Runs the test; returns what it used too much of, or null. */
+  private @Nullable String exceededLimit(byte[] input) throws Throwable {
+    Object argument = takesText ? new String(input, UTF_8) : input.clone();
+    long bytesBefore = THREADS.getCurrentThreadAllocatedBytes();
+    long nanosBefore = THREADS.getCurrentThreadCpuTime();
+    try {
+      test.invoke(target, argument);
+    } catch (InvocationTargetException e) {
+      throw Objects.requireNonNullElse(e.getCause(), e);
+    }
+    long bytes = THREADS.getCurrentThreadAllocatedBytes() - bytesBefore;
+    long nanos = THREADS.getCurrentThreadCpuTime() - nanosBefore;
+    if (bytes > MAX_ALLOCATED_BYTES) {
+      return (bytes >> 20) + " MiB";
+    }
+    return nanos > MAX_CPU_NANOS ? nanos / 1_000_000 + " ms of CPU time" : null;
+  }
+}
