@@ -8,6 +8,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.time.DateTimeException;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
@@ -72,7 +73,7 @@ final class LineFrames {
     }
     int length = ByteBuffer.wrap(header).getInt(4);
     if ((header[0] != STDOUT && header[0] != STDERR) || length < 0 || length > MAX_PAYLOAD) {
-      throw new IOException("the response from node " + node + " is not a log stream");
+      throw notLogStream(node);
     }
     byte[] payload = in.readNBytes(length);
     if (payload.length < length) {
@@ -80,7 +81,7 @@ final class LineFrames {
     }
     boolean stderr = header[0] == STDERR;
     if (header[1] == 1) {
-      return withParts(stderr, payload);
+      return withParts(stderr, payload, node);
     }
     if (asked.needsTimes()) {
       throw new IOException(
@@ -89,13 +90,21 @@ final class LineFrames {
     return new Line(stderr, payload, null, "");
   }
 
-  private static Line withParts(boolean stderr, byte[] payload) {
+  private static Line withParts(boolean stderr, byte[] payload, String node) throws IOException {
     // Latin-1 maps each byte to one character, so the text keeps its bytes.
     String[] parts = new String(payload, StandardCharsets.ISO_8859_1).split(" ", 3);
-    return new Line(
-        stderr,
-        parts[2].getBytes(StandardCharsets.ISO_8859_1),
-        parts[0].isEmpty() ? null : Instant.parse(parts[0]),
-        parts[1]);
+    if (parts.length < 3) {
+      throw notLogStream(node);
+    }
+    try {
+      Instant time = parts[0].isEmpty() ? null : Instant.parse(parts[0]);
+      return new Line(stderr, parts[2].getBytes(StandardCharsets.ISO_8859_1), time, parts[1]);
+    } catch (DateTimeException _) {
+      throw notLogStream(node);
+    }
+  }
+
+  private static IOException notLogStream(String node) {
+    return new IOException("the response from node " + node + " is not a log stream");
   }
 }
