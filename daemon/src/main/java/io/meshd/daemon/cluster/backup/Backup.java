@@ -29,6 +29,7 @@ import java.security.KeyPair;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,7 +61,12 @@ public record Backup(Head head, ClusterState state) {
       String controlAddress,
       String vtep,
       int dataPathPort,
-      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String listenAddress) {}
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String listenAddress) {
+    private boolean lacksField() {
+      return Stream.of(createdAt, nodeId, managers, advertiseAddress, controlAddress, vtep)
+          .anyMatch(Objects::isNull);
+    }
+  }
 
   /**
    * @param state of this manager, with tokens and allocators
@@ -163,14 +169,21 @@ public record Backup(Head head, ClusterState state) {
       Head head = MAPPER.readValue(firstLine(content), Head.class);
       ClusterState state = StateCodec.decode(content);
       ClusterRecord cluster = state.cluster();
-      if (cluster == null || !cluster.id().equals(head.clusterId())) {
+      if (head == null || cluster == null || !isOf(head, cluster)) {
         throw new IOException("the backup is inconsistent: its state belongs to a different swarm");
+      }
+      if (head.lacksField()) {
+        throw new IOException("the backup is incomplete: it does not describe its manager");
       }
       var _ = ca(cluster);
       return new Backup(head, state);
     } catch (JsonProcessingException e) {
       throw new IOException("the backup contains data that this meshd version cannot read", e);
     }
+  }
+
+  private static boolean isOf(Head head, ClusterRecord cluster) {
+    return head.clusterId() != null && head.clusterId().equals(cluster.id());
   }
 
   private static byte[] firstLine(InputStream content) throws IOException {
@@ -196,7 +209,9 @@ public record Backup(Head head, ClusterState state) {
 
   private static Authority authority(ClusterRecord cluster) throws IOException {
     Authority authority = cluster.authority();
-    if (authority == null) {
+    if (authority == null
+        || authority.root() == null
+        || (authority.next() != null && authority.next().root() == null)) {
       throw new IOException("the backup does not contain the swarm's CA key");
     }
     return authority;
@@ -229,7 +244,7 @@ public record Backup(Head head, ClusterState state) {
     List<Command> commands = new ArrayList<>(RestoredState.commands(state, at, COMMAND_BYTES));
     NodeRecord self = state.nodes().get(head.nodeId);
     if (self != null
-        && !(self.vtep().equals(head.vtep) && self.controlAddress().equals(head.controlAddress))) {
+        && !(head.vtep.equals(self.vtep()) && head.controlAddress.equals(self.controlAddress()))) {
       commands.add(
           new Command.UpsertNode(
               at, head.nodeId, self.spec(), self.description(), head.vtep, head.controlAddress));
