@@ -48,6 +48,7 @@ final class PersistentVote implements AutoCloseable {
       ByteBuffer in = file.read(i);
       if (!in.hasRemaining()
           && in.getLong(CHECKSUM_OFFSET) == checksum(in)
+          && Byte.toUnsignedInt(in.get(CANDIDATE_OFFSET)) < CANDIDATE_BYTES
           && in.getLong(0) > sequence) {
         sequence = in.getLong(0);
         index = in.getLong(8);
