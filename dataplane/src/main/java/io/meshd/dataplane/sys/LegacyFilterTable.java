@@ -86,12 +86,22 @@ public final class LegacyFilterTable {
       return size; // the table has just been replaced, so any other value will do
     }
     Errno.check(result, "cannot read the rules of iptables-legacy");
+    return checksumWithoutCounters(table, ipv6);
+  }
+
+  /** {@code table}: a struct ipt_get_entries; its counters are cleared. */
+  static long checksumWithoutCounters(MemorySegment table, boolean ipv6) throws IOException {
+    int counters = ipv6 ? COUNTERS_OFFSET_IPV6 : COUNTERS_OFFSET;
+    int next = ipv6 ? NEXT_OFFSET_IPV6 : NEXT_OFFSET;
+    int header = counters + COUNTERS_BYTES;
     long at = ENTRIES_OFFSET;
-    while (at < end) {
-      table
-          .asSlice(at + (ipv6 ? COUNTERS_OFFSET_IPV6 : COUNTERS_OFFSET), COUNTERS_BYTES)
-          .fill((byte) 0);
-      at += table.get(JAVA_CHAR, at + (ipv6 ? NEXT_OFFSET_IPV6 : NEXT_OFFSET));
+    while (at < table.byteSize()) {
+      int length = at + header > table.byteSize() ? 0 : table.get(JAVA_CHAR, at + next);
+      if (length < header || length % 2 != 0) {
+        throw new IOException("the filter table of iptables-legacy has a malformed rule");
+      }
+      table.asSlice(at + counters, COUNTERS_BYTES).fill((byte) 0);
+      at += length;
     }
     CRC32 crc = new CRC32();
     crc.update(table.asByteBuffer());

@@ -30,12 +30,12 @@ public record NetlinkAttributes(ByteBuffer bytes) {
     return of.slice(from, length).order(ByteOrder.nativeOrder());
   }
 
-  /** The value of the first attribute of a type, or null. */
+  /** The value of the first attribute of a type, or null. A malformed one ends the search. */
   public @Nullable ByteBuffer find(int type) {
     int at = 0;
     while (at + HEADER <= bytes.limit()) {
       int length = bytes.getShort(at) & 0xffff;
-      if (length < HEADER) {
+      if (length < HEADER || at + length > bytes.limit()) {
         return null;
       }
       if ((bytes.getShort(at + 2) & TYPE_MASK) == type) {
@@ -69,10 +69,10 @@ public record NetlinkAttributes(ByteBuffer bytes) {
     return end < 0 ? text : text.substring(0, end);
   }
 
-  /** A number of 4 bytes, or the default when the attribute is missing. */
+  /** A number of 4 bytes, or the default when the attribute is missing or shorter. */
   public int number(int type, int otherwise) {
     ByteBuffer value = find(type);
-    return value == null ? otherwise : value.getInt(0);
+    return value == null || value.limit() < Integer.BYTES ? otherwise : value.getInt(0);
   }
 
   /** Builds an attribute of 4 bytes. */
