@@ -10,6 +10,7 @@ import io.meshd.cli.grammar.Failure;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -47,6 +48,11 @@ record ImportFile(JsonNode root) {
       throw new Failure(
           "%s was saved by a newer version of meshctl: use that version to import it"
               .formatted(file));
+    }
+    for (String list : List.of("Configs", "Secrets", "Nodes", "Services")) {
+      if (!root.path(list).valueStream().allMatch(object -> object.path("Spec").isObject())) {
+        throw new Failure("%s is corrupt: one of its %s has no Spec".formatted(file, list));
+      }
     }
     return new ImportFile(root);
   }
