@@ -79,6 +79,7 @@ public record Assignment(
       requireFields(serviceId, serviceName);
       ports = List.copyOf(ports);
     }
+
     /**
      * A version that no record of the state has, so that the task gets its own target ports and
      * aliases: ports can change without a new version.

@@ -8,6 +8,7 @@ import io.meshd.api.Json;
 import io.meshd.daemon.cluster.control.AgentMessages;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.codec.DecoderException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -49,6 +50,7 @@ class HttpRequestFuzzTest {
             "POST /agent/Renew HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\n{}",
             "POST /agent/Renew HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n\r\n",
             "POST /agent/Join HTTP/1.1\r\nContent-Length: 99999\r\n\r\n",
+            "GET / HTTP/1.1\r\n\r\n".repeat(130),
             // A regular expression recursed for each number of the version.
             "GET /v1" + ".1".repeat(8000) + "/info HTTP/1.1\r\n\r\n"));
   }
@@ -56,7 +58,8 @@ class HttpRequestFuzzTest {
   /** A request without a length, which {@link #handlesOrRefuses} adds. */
   private static String call(String name) {
     String resource = "/io/meshd/daemon/cluster/control/messages-1/" + name + "Call.json";
-    try (InputStream in = Objects.requireNonNull(HttpRequestFuzzTest.class.getResourceAsStream(resource))) {
+    try (InputStream in =
+        Objects.requireNonNull(HttpRequestFuzzTest.class.getResourceAsStream(resource))) {
       return "POST /agent/" + name + " HTTP/1.1\r\n\r\n" + new String(in.readAllBytes(), UTF_8);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -80,7 +83,12 @@ class HttpRequestFuzzTest {
         new EmbeddedChannel(
             ApiServer.codec(false),
             new RequestReader(null, null, () -> true, (_, _) -> false, _ -> false));
-    channel.writeInbound(Unpooled.wrappedBuffer(input.getBytes(UTF_8)));
+    try {
+      channel.writeInbound(Unpooled.wrappedBuffer(input.getBytes(UTF_8)));
+    } catch (DecoderException closesConnection) {
+      assertTrue(String.valueOf(closesConnection.getMessage()).contains("maxPipelineDepth"));
+      return;
+    }
     for (Object message : channel.inboundMessages()) {
       if (message instanceof RawRequest request) {
         assertTrue(request.body().length <= RequestReader.MAX_UNAUTHENTICATED_BODY);
@@ -103,7 +111,12 @@ class HttpRequestFuzzTest {
     if (target.length > 1) {
       QueryString query = QueryString.parse(target[1]);
       StringJoiner encoded = new StringJoiner("&");
-      query.first().forEach((name, value) -> encoded.add(URLEncoder.encode(name, UTF_8) + "=" + URLEncoder.encode(value, UTF_8)));
+      query
+          .first()
+          .forEach(
+              (name, value) ->
+                  encoded.add(
+                      URLEncoder.encode(name, UTF_8) + "=" + URLEncoder.encode(value, UTF_8)));
       assertEquals(query, QueryString.parse(encoded.toString()));
     }
     RouteTable.Match match = routes.find(request.method(), VERSIONS.split(target[0]).path(), NODE);

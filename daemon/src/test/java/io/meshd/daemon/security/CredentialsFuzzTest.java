@@ -26,7 +26,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("network-input")
 class CredentialsFuzzTest {
   private static final List<String> LABELS =
-      List.of("CERTIFICATE", "CERTIFICATE REQUEST", "PRIVATE KEY", "EC PRIVATE KEY", "RSA PRIVATE KEY");
+      List.of(
+          "CERTIFICATE", "CERTIFICATE REQUEST", "PRIVATE KEY", "EC PRIVATE KEY", "RSA PRIVATE KEY");
   private static final ClusterCa CA = ClusterCa.create();
   private static final Duration LIFE = Duration.ofDays(1);
 

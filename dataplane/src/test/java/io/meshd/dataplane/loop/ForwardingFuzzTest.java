@@ -33,8 +33,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Nothing may throw, and nothing with a forged sender may pass.
  *
  * <p>An input is a series of steps. Each has three bytes, then a frame or datagram: its kind with
- * the flags below, its sender, and the number of times that 256 zeros are added. Flows last from one
- * input to the next, so a finding may not repeat by itself.
+ * the flags below, its sender, and the number of times that 256 zeros are added. Flows last from
+ * one input to the next, so a finding may not repeat by itself.
  */
 @Tag("network-input")
 class ForwardingFuzzTest {
@@ -79,8 +79,7 @@ class ForwardingFuzzTest {
             TestFrames.icmpEcho(mac(6), mac(3), ip(6), ip(3), 3),
             Arrays.copyOfRange(TestFrames.udp(0, 0, ip(3), ip(6), 0), 14, 42));
     byte[] tooBig6 =
-        concat(
-            new byte[] {2, 0, 0, 0, 0, 0, 5, 0}, Arrays.copyOfRange(toVip6, 14, toVip6.length));
+        concat(new byte[] {2, 0, 0, 0, 0, 0, 5, 0}, Arrays.copyOfRange(toVip6, 14, toVip6.length));
     byte[] client =
         new TestFrames.Tcp(mac(11), mac(3), 0x08080808, ip(3), 1, true, 7, 2, 0, new byte[0])
             .bytes();
@@ -93,7 +92,11 @@ class ForwardingFuzzTest {
         MemorySegment.ofArray(gso), 0, VirtioNetHeader.GSO_TCPV4, 58, 1400, 34, 16);
     return Stream.of(
             port(0, 0, TestFrames.arp(1, mac(3), ip(3), ip(8))),
-            port(0, 0, TestFrames.icmpv6(mac(3), 0x3333ff000008L, ipv6(3), "ff02::1:ff00:8", solicitation)),
+            port(
+                0,
+                0,
+                TestFrames.icmpv6(
+                    mac(3), 0x3333ff000008L, ipv6(3), "ff02::1:ff00:8", solicitation)),
             port(0, 0, TestFrames.icmpEcho(mac(3), mac(8), ip(3), ip(8), 8)),
             port(0, 0, TestFrames.udp(mac(3), 0xffffffffffffL, ip(3), ip(255), 4)),
             port(0, 8, TestFrames.udp(mac(3), mac(6), ip(3), ip(6), 4)),
@@ -103,7 +106,8 @@ class ForwardingFuzzTest {
             port(2, 0, TestFrames.udp(mac(5), mac(3), 0xc0a80701, ip(3), 4)),
             port(3, 0, TestFrames.udp(mac(1), mac(6), ip(10), ip(6), 4)),
             port(0, 0, toVip) + vxlan(0, fromPeer) + vxlan(0, unreachable),
-            port(0, 0, toVip6) + vxlan(0, TestFrames.icmpv6(mac(6), mac(3), ipv6(6), ipv6(3), tooBig6)),
+            port(0, 0, toVip6)
+                + vxlan(0, TestFrames.icmpv6(mac(6), mac(3), ipv6(6), ipv6(3), tooBig6)),
             port(0, 0, tcp(3, 8, TcpHeader.SYN, 7))
                 + vxlan(0, reversed(tcp(3, 6, TcpHeader.RST | TcpHeader.ACK, 7)))
                 + step(3, 0, 0, new byte[0]),
@@ -119,7 +123,12 @@ class ForwardingFuzzTest {
   }
 
   private static String step(int kind, int sender, int zeros, byte[] bytes) {
-    return "" + (char) kind + (char) sender + (char) zeros + new String(bytes, ISO_8859_1) + SEPARATOR;
+    return ""
+        + (char) kind
+        + (char) sender
+        + (char) zeros
+        + new String(bytes, ISO_8859_1)
+        + SEPARATOR;
   }
 
   private static String port(int slot, int zeros, byte[] frame) {
@@ -167,7 +176,9 @@ class ForwardingFuzzTest {
       byte[] bytes = Arrays.copyOf(given, Math.min(given.length + 256 * step.charAt(2), LARGEST));
       int kind = flags & 3;
       if ((flags & REPAIR) != 0) {
-        repair(bytes, kind == FROM_PORT ? VirtioNetHeader.LENGTH : kind == DATAGRAM ? VxlanHeader.LENGTH : 0);
+        repair(
+            bytes,
+            kind == FROM_PORT ? VirtioNetHeader.LENGTH : kind == DATAGRAM ? VxlanHeader.LENGTH : 0);
       }
       switch (kind) {
         case FROM_PORT -> fromPort(step.charAt(1) % (2 * OfflineLoop.SLOTS + 1), bytes);

@@ -64,8 +64,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It has two equal networks, 10.0.1.0/24 and fd00:1::/64, one of them encrypted. In each, .3 to
  * .5 are local tasks, of which .4 is protected by a policy and .5 routes 192.168.7.0/24. The tasks
- * .6 and .7 are on other nodes, .8 is a virtual IP, .9 one without backends, and .10 and .11 are the
- * addresses of this node and of {@link #PEER}.
+ * .6 and .7 are on other nodes, .8 is a virtual IP, .9 one without backends, and .10 and .11 are
+ * the addresses of this node and of {@link #PEER}.
  */
 final class OfflineLoop implements AutoCloseable {
   static final int PLAIN = 4096;
@@ -204,15 +204,27 @@ final class OfflineLoop implements AutoCloseable {
         "s" + vip,
         address(vip),
         ForwardingSpec.Balancing.DEFAULT,
-        IntStream.of(backends).mapToObj(i -> new VipBackend("t" + i, ipv4(i), 100, false, 0)).toList(),
+        IntStream.of(backends)
+            .mapToObj(i -> new VipBackend("t" + i, ipv4(i), 100, false, 0))
+            .toList(),
         backends.length > 0);
   }
 
   private static ForwardingSpec peerSpec() {
     Network network =
         new Network(
-            "n", "n", ENCRYPTED, ipv4(1), null, List.of(), List.of(), List.of(SELF), false,
-            List.of(), Preserved.NONE, true);
+            "n",
+            "n",
+            ENCRYPTED,
+            ipv4(1),
+            null,
+            List.of(),
+            List.of(),
+            List.of(SELF),
+            false,
+            List.of(),
+            Preserved.NONE,
+            true);
     return new ForwardingSpec(List.of(network), KEYS);
   }
 

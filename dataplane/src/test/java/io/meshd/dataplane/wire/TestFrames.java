@@ -133,8 +133,8 @@ public final class TestFrames {
   }
 
   /**
-   * Makes the IP packet of any frame end with the frame, and corrects its checksums as far as it has
-   * headers. Those of TCP and UDP become partial.
+   * Makes the IP packet of any frame end with the frame, and corrects its checksums as far as it
+   * has headers. Those of TCP and UDP become partial.
    */
   public static void repair(MemorySegment m) {
     int length = (int) m.byteSize();

@@ -49,7 +49,8 @@ class GossipWireFuzzTest {
   void decodesOrRefuses(byte[] input) throws IOException {
     var _ = packet(SEALED_PACKETS, input);
     List<Message> messages = packet(PACKETS, input);
-    if (input.length == 0 || (input[0] != MessageType.CRC && input[0] != (byte) MessageType.LABEL)) {
+    if (input.length == 0
+        || (input[0] != MessageType.CRC && input[0] != (byte) MessageType.LABEL)) {
       assertEquals(messages, packet(SEALED_PACKETS, SEALED_PACKETS.encode(List.of(input), true)));
     }
     for (Message message : messages) {

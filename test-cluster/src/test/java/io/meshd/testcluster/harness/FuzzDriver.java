@@ -8,6 +8,7 @@ import java.lang.management.ManagementFactory;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -20,8 +21,9 @@ import org.junit.jupiter.params.ParameterizedTest;
  * Lets Jazzer run a fuzz target, for {@code test-cluster/fuzz}.
  *
  * <p>A target is a test class with one parameterized test, which takes a {@code byte[]} or a {@code
- * String}, and a static method {@code seeds} that returns a stream of such inputs. JUnit replays the
- * seeds; Jazzer begins with them. One instance gets all of Jazzer's inputs.
+ * String} and perhaps a temporary directory, and a static method {@code seeds} that returns a
+ * stream of such inputs. JUnit replays the seeds; Jazzer begins with them. One instance gets all of
+ * Jazzer's inputs.
  */
 public final class FuzzDriver {
   private static final long MAX_CPU_NANOS = 2_000_000_000L;
@@ -33,8 +35,9 @@ public final class FuzzDriver {
   private final Object target;
   private final Method test;
   private final boolean takesText;
+  private final Path directory = Files.createTempDirectory("fuzz");
 
-  private FuzzDriver(Class<?> type) throws ReflectiveOperationException {
+  private FuzzDriver(Class<?> type) throws IOException, ReflectiveOperationException {
     Constructor<?> constructor = type.getDeclaredConstructor();
     constructor.setAccessible(true);
     target = constructor.newInstance();
@@ -77,12 +80,18 @@ public final class FuzzDriver {
   /** Runs the test; returns what it used too much of, or null. */
   private @Nullable String exceededLimit(byte[] input) throws Throwable {
     Object argument = takesText ? new String(input, UTF_8) : input.clone();
+    Object[] arguments =
+        Arrays.copyOf(new Object[] {argument, directory}, test.getParameterCount());
     long bytesBefore = THREADS.getCurrentThreadAllocatedBytes();
     long nanosBefore = THREADS.getCurrentThreadCpuTime();
     try {
-      test.invoke(target, argument);
+      test.invoke(target, arguments);
     } catch (InvocationTargetException e) {
       throw Objects.requireNonNullElse(e.getCause(), e);
+    } finally {
+      if (arguments.length > 1) {
+        emptyDirectory();
+      }
     }
     long bytes = THREADS.getCurrentThreadAllocatedBytes() - bytesBefore;
     long nanos = THREADS.getCurrentThreadCpuTime() - nanosBefore;
@@ -90,5 +99,13 @@ public final class FuzzDriver {
       return (bytes >> 20) + " MiB";
     }
     return nanos > MAX_CPU_NANOS ? nanos / 1_000_000 + " ms of CPU time" : null;
+  }
+
+  private void emptyDirectory() throws IOException {
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
+      for (Path file : files) {
+        Files.delete(file);
+      }
+    }
   }
 }

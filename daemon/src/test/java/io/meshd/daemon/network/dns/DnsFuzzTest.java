@@ -38,7 +38,9 @@ class DnsFuzzTest {
     zone.name("tasks.web", tasks);
     zone.pointer(tasks.getFirst(), "web");
     zone.ports(
-        "_http._tcp.web", 80, tasks.stream().map(ip -> new NameRecords.Target(longName, ip)).toList());
+        "_http._tcp.web",
+        80,
+        tasks.stream().map(ip -> new NameRecords.Target(longName, ip)).toList());
     return zone.build();
   }
 
@@ -51,11 +53,15 @@ class DnsFuzzTest {
         new TestQuery("tasks.web.mynet", DnsRecordType.AAAA, 1232).bytes(),
         new TestQuery("_http._tcp.web", DnsRecordType.SRV, 512).bytes(),
         TestQuery.of("2.1.0.10.in-addr.arpa", DnsRecordType.PTR).bytes(),
-        TestQuery.of("2." + "0.".repeat(23) + "1.0.0.0.0.0.d.f.ip6.arpa", DnsRecordType.PTR).bytes(),
+        TestQuery.of("2." + "0.".repeat(23) + "1.0.0.0.0.0.d.f.ip6.arpa", DnsRecordType.PTR)
+            .bytes(),
         // Responses: an address, and NXDOMAIN with an SOA.
         hex.parseHex("123481800001000100000000" + question + "c00c000100010000003c00040a000001"),
         hex.parseHex(
-            "123481830001000000010000" + question + "c00e000600010000003c00160000" + "0000001e".repeat(5)));
+            "123481830001000000010000"
+                + question
+                + "c00e000600010000003c00160000"
+                + "0000001e".repeat(5)));
   }
 
   @ParameterizedTest

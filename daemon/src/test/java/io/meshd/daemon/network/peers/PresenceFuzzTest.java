@@ -77,7 +77,8 @@ class PresenceFuzzTest {
     PresenceCodec.Place place = PresenceCodec.place(Bytes.of(input));
     if (place != null) {
       Presence presence =
-          new Presence(place.address(), place.mac(), Presence.Answers.NOTHING, 0, place.assignment());
+          new Presence(
+              place.address(), place.mac(), Presence.Answers.NOTHING, 0, place.assignment());
       assertEquals(place, PresenceCodec.place(PresenceCodec.endpoint(presence)));
       for (Assignment accepted : hear(presence)) {
         assertEquals(Assignment.of(CLUSTER.state(), "n2", "task"), accepted, "forged");
