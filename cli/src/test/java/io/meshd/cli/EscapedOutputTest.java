@@ -142,6 +142,7 @@ final class EscapedOutputTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
+        "service inspect --pretty x",
         "node ls",
         "node ps --no-trunc x",
         "service ls",
@@ -167,7 +168,6 @@ final class EscapedOutputTest {
   @ValueSource(
       strings = {
         "node inspect --pretty x",
-        "service inspect --pretty x",
         "service access",
         "monitor --once",
         "info",

@@ -2,6 +2,7 @@ package io.meshd.cli.service;
 
 import io.meshd.api.Containers;
 import io.meshd.api.Json;
+import io.meshd.api.PlainText;
 import io.meshd.api.Services;
 import io.meshd.api.Services.PortConfig;
 import io.meshd.api.settings.ServiceSetting;
@@ -32,7 +33,8 @@ final class ServiceText {
   }
 
   String text() {
-    line("\nID:\t\t" + service.id());
+    line("");
+    line("ID:\t\t" + service.id());
     line("Name:\t\t" + service.spec().name());
     values("Labels:", " ", "=", service.spec().labels());
     mode(service.spec().mode());
@@ -293,21 +295,21 @@ final class ServiceText {
     }
     out.append("Ports:");
     for (PortConfig port : ports) {
-      out.append("\n PublishedPort = ").append(ServicePorts.published(port));
-      out.append("\n  Protocol = ").append(ServicePorts.protocol(port));
-      out.append("\n  TargetPort = ").append(port.targetPort());
-      out.append("\n  PublishMode = ").append(ServicePorts.mode(port));
+      portField(" PublishedPort = ", ServicePorts.published(port));
+      portField("  Protocol = ", ServicePorts.protocol(port));
+      portField("  TargetPort = ", port.targetPort());
+      portField("  PublishMode = ", ServicePorts.mode(port));
       if (port.hostIp() != null) {
-        out.append("\n  HostIP = ").append(port.hostIp());
+        portField("  HostIP = ", port.hostIp());
       }
       if (port.clientAddress() != null) {
-        out.append("\n  ClientAddress = ").append(port.clientAddress());
+        portField("  ClientAddress = ", port.clientAddress());
       }
       if (port.allow() != null) {
-        out.append("\n  Allow = ").append(clients(port.allow()));
+        portField("  Allow = ", clients(port.allow()));
       }
       if (port.floatingIps() != null) {
-        out.append("\n  FloatingIPs = ").append(String.join(" ", port.floatingIps()));
+        portField("  FloatingIPs = ", String.join(" ", port.floatingIps()));
       }
     }
     line(" ");
@@ -349,7 +351,7 @@ final class ServiceText {
     List<String> test = check.test();
     if (test != null && !test.isEmpty()) {
       out.append("\n  Tests:");
-      test.forEach(word -> out.append("\n\t Test = ").append(word));
+      test.forEach(word -> out.append("\n\t Test = ").append(PlainText.line(word)));
       out.append(' ');
     }
     line("");
@@ -380,13 +382,18 @@ final class ServiceText {
   }
 
   /** Adds a line, unless the value is missing or an empty text. */
+  private void portField(String name, Object value) {
+    out.append('\n').append(PlainText.line(name + value));
+  }
+
   private void field(String name, @Nullable Object value) {
     if (value != null && !value.equals("")) {
       line(name + value);
     }
   }
 
+  /** A label or another value must not begin a line. */
   private void line(String text) {
-    out.append(text).append('\n');
+    out.append(text.replace("\n", "\\n")).append('\n');
   }
 }
