@@ -273,8 +273,17 @@ public final class TaskTemplates {
   /** The engine's explanation is left out: it may quote the template, and any value. */
   private static String failed(String place, TemplateException error) {
     Matcher function = FUNCTION.matcher(error.explanation());
-    return "expanding %s failed%s"
-        .formatted(place, function.lookingAt() ? " in the function " + function.group(1) : "");
+    if (!function.lookingAt()) {
+      return "expanding %s failed".formatted(place);
+    }
+    String name = function.group(1);
+    return "expanding %s failed in the function %s%s"
+        .formatted(
+            place,
+            name,
+            error.explanation().startsWith(" " + name + " target ", function.end())
+                ? ": the service has no " + name + " with that target"
+                : "");
   }
 
   private String expand(String template, SpecDialect dialect) {

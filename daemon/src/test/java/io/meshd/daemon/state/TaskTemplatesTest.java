@@ -283,6 +283,21 @@ class TaskTemplatesTest {
     return assertThrows(TemplateFailure.class, check).quoting();
   }
 
+  @Test
+  void failureSaysThatASecretIsMissing() {
+    cluster.done(TestCluster.createService("own", TestCluster.spec("own", 1)));
+    cluster.tasks("own", "n1", "own-task");
+    TaskTemplates templates = new TaskTemplates(cluster.task("own-task"), cluster.state());
+    Map<String, Map<String, String>> none =
+        Map.of("env", Map.of(), "secret", Map.of(), "config", Map.of());
+    assertEquals(
+        "expanding line 1 of config c failed in the function secret: the service has no secret with that target",
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> templates.fill("config c", "{{secret `hush`}}", none))
+            .getMessage());
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = ';',
