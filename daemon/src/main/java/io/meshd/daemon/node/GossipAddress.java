@@ -36,7 +36,7 @@ final class GossipAddress {
     // A NAT may forward to any of the machine's addresses.
     boolean known = !translated && LocalAddress.isBindable(reached);
     LOG.warn(
-        "this node listens on {} but advertises {}, so gossip listens on {}",
+        "this node listens on {} but advertises {}: other nodes reach its control port only by a NAT or a proxy, and gossip listens on {}",
         Ipv6.textOf(listen),
         advertised,
         known ? advertised : "all addresses");

@@ -136,6 +136,7 @@ class SwarmRequestsTest {
   @Test
   void forceNewClusterKeepsListenPort() {
     assertNull(SwarmRequests.forcedListenAddress("127.0.0.1:2399", OWN));
+    assertEquals("[::]:2399", SwarmRequests.forcedListenAddress("[::]:2399", OWN));
     assertEquals(
         "--listen-addr lo:2400: --force-new-cluster keeps listening on 127.0.0.1:2399; omit the"
             + " flag",
