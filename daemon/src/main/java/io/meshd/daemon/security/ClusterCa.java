@@ -1,5 +1,6 @@
 package io.meshd.daemon.security;
 
+import java.io.EOFException;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.security.GeneralSecurityException;
@@ -177,6 +178,8 @@ public final class ClusterCa {
         throw new IOException("the certificate request is not signed by its own key");
       }
       return issue(publicKey, nodeId, role, clusterId, life);
+    } catch (EOFException e) { // may have no message
+      throw new IOException("the certificate request is truncated", e);
     } catch (GeneralSecurityException
         | OperatorCreationException
         | PKCSException

@@ -52,6 +52,8 @@ class CredentialsFuzzTest {
             "-----BEGIN PRIVATE KEY-----\nnot*Base64\n-----END PRIVATE KEY-----\n",
             // The two lines share their dashes.
             "-----BEGIN CERTIFICATE REQUEST-----END CERTIFICATE REQUEST-----",
+            // A sequence without an end.
+            "10\u0080",
             // Nested sequences, for each of which the parser of ASN.1 recurses.
             "1" + "0\u0080".repeat(8000),
             "2" + "0\u0080".repeat(8000))
