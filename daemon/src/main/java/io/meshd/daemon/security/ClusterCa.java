@@ -85,6 +85,11 @@ public final class ClusterCa {
   public static ClusterCa of(String root, String key) throws IOException {
     ClusterCa ca = new ClusterCa(Pem.certificate(root), PrivateKeyReader.of(key));
     try {
+      var _ = subject(ca.root);
+    } catch (IllegalArgumentException e) { // BouncyCastle is stricter than the JDK
+      throw new IOException("the subject of the CA certificate is malformed", e);
+    }
+    try {
       Signature proof = Signature.getInstance(NodeKeys.signatureFor(ca.key));
       proof.initSign(ca.key);
       byte[] signed = proof.sign();

@@ -1,5 +1,6 @@
 package io.meshd.daemon.cluster.backup;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -14,6 +15,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.Base64;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,8 +48,23 @@ class BackupFuzzTest {
         BackupFile.read(file, null).readAllBytes(),
         (Json.text(head) + "\n" + json.replace("vtep", "x")).getBytes(UTF_8),
         (Json.text(head) + "\n" + json.replace("root", "x")).getBytes(UTF_8),
+        (Json.text(head) + "\n" + json.replace(escaped(ca.rootPem()), escaped(withBadSubject(ca))))
+            .getBytes(UTF_8),
         ("null\n" + json).getBytes(UTF_8),
         ("{\"clusterId\":\"cluster\"}\n" + json).getBytes(UTF_8));
+  }
+
+  private static String escaped(String pem) {
+    return pem.replace("\n", "\\n");
+  }
+
+  /** The root, with a tag in place of UTF8String that only the JDK reads. */
+  private static String withBadSubject(ClusterCa ca) {
+    byte[] der = Base64.getMimeDecoder().decode(ca.rootPem().replaceAll("-----.*-----", ""));
+    byte[] bad =
+        new String(der, ISO_8859_1).replace("\f\bswarm-ca", "\21\bswarm-ca").getBytes(ISO_8859_1);
+    return "-----BEGIN CERTIFICATE-----\n%s\n-----END CERTIFICATE-----\n"
+        .formatted(Base64.getEncoder().encodeToString(bad));
   }
 
   @ParameterizedTest
