@@ -16,8 +16,8 @@ import java.util.List;
  * @param callers those that may call it
  * @param request method and target that reach the route
  */
-record RouteRow(String server, String route, List<String> callers, String request) {
-  static List<RouteRow> all() throws IOException {
+public record RouteRow(String server, String route, List<String> callers, String request) {
+  public static List<RouteRow> all() throws IOException {
     List<RouteRow> rows = new ArrayList<>();
     String server = "";
     try (InputStream in = requireNonNull(RouteRow.class.getResourceAsStream("/callers.txt"))) {

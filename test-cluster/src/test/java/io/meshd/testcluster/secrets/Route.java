@@ -1,61 +1,28 @@
 package io.meshd.testcluster.secrets;
 
-import io.meshd.api.Access;
-import io.meshd.api.Paths;
-import io.meshd.daemon.http.Handler;
-import io.meshd.daemon.http.Routes;
-import io.meshd.daemon.node.Node;
-import io.meshd.daemon.node.config.ConfigReader;
-import java.lang.reflect.Method;
-import java.nio.file.Path;
-import java.util.ArrayList;
+import io.meshd.testcluster.callers.RouteRow;
+import java.io.IOException;
 import java.util.List;
 
-/** A route of the API socket or of port 2377. */
-record Route(Routes.Access access, String method, String pattern) {
-  /** The routes that a node registers. It is never started, and its files are in the directory. */
-  static List<Route> all(Path directory) throws Exception {
-    List<Route> all = new ArrayList<>();
-    Routes recording =
-        new Routes() {
-          @Override
-          public void add(Access access, String method, String pattern, Handler handler) {
-            all.add(new Route(access, method, pattern));
-          }
-
-          @Override
-          public void addFallback(Handler handler) {}
-        };
-    try (Node node =
-        new Node(
-            new ConfigReader()
-                .read(
-                    "--config=/dev/null",
-                    "--data-dir=" + directory.resolve("data"),
-                    "--run-dir=" + directory.resolve("run"),
-                    "--docker-socket=" + directory.resolve("docker.sock"),
-                    "--plugin-socket=" + directory.resolve("plugin.sock")))) {
-      Object api = accessible(Node.class.getDeclaredMethod("api")).invoke(node);
-      accessible(api.getClass().getDeclaredMethod("addRoutes", Routes.class))
-          .invoke(api, recording);
-    }
-    // These two are registered with their listeners.
-    all.add(new Route(Routes.Access.LOCAL, "GET", "/metrics"));
-    all.add(new Route(Routes.Access.LOCAL, "GET", Paths.PAGE));
-    return all;
-  }
-
-  private static Method accessible(Method method) {
-    method.setAccessible(true);
-    return method;
+/** A route of the API socket or of port 2377, with those who may call it. */
+record Route(String method, String pattern, List<String> callers) {
+  /** Those of {@code callers.txt}, which {@code CallersTest} keeps complete. */
+  static List<Route> all() throws IOException {
+    return RouteRow.all().stream()
+        .filter(row -> row.server().equals("api") && row.route().contains(" /"))
+        .map(
+            row ->
+                new Route(
+                    row.route().split(" ", 2)[0], row.route().split(" ", 2)[1], row.callers()))
+        .toList();
   }
 
   boolean isOnSocket() {
-    return access == Routes.Access.LOCAL || access == Routes.Access.LOCAL_AND_NODES;
+    return callers.contains("root");
   }
 
   boolean isOnControlPort() {
-    return access != Routes.Access.LOCAL;
+    return callers.contains("manager");
   }
 
   /** The segment before the first parameter, such as "services"; empty without parameters. */

@@ -117,7 +117,7 @@ class SecretsStaySecretTest {
 
   @BeforeAll
   void plantMarkers() throws Exception {
-    routes.addAll(Route.all(cluster.state().resolve("routes")));
+    routes.addAll(Route.all());
     for (String node : NODES) { // before autolock encrypts that of n1
       Files.copy(cluster.inside(node, "/var/lib/meshd/node.pem"), certificate(node));
     }
