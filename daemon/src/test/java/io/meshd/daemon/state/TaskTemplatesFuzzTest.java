@@ -6,10 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Go templates of specs, secrets and configs: the check on a manager, and the result on a node. */
+@Tag("large-results")
 class TaskTemplatesFuzzTest {
   private static final Map<String, Map<String, String>> LOOKUPS =
       Map.of("env", Map.of("A", "1"), "secret", Map.of("key", "é"), "config", Map.of());
@@ -31,6 +33,7 @@ class TaskTemplatesFuzzTest {
         "{{define \"x\"}}{{.}}{{end}}{{template \"x\" .Task}}{{block \"y\" 1}}{{end}}",
         "{{with $x := secret `key`}}{{$x = env \"A\"}}{{slice $x 0 1 | len}}{{end}}",
         "{{printf \"%05d|%-8.3s|%q|%x|%e|%v\" 7 \"abcd\" \"\\u00e9\\n\" 'a' 1e3 .Node}}",
+        "{{range 9}}{{$a := printf `%.999999f %.999999e` 0.1 0.1}}{{end}}",
         "{{join \",\" .Service.Name 0x1F | html | urlquery | println}}{{or nil 1 | print}}");
   }
 

@@ -15,6 +15,7 @@ import java.util.Arrays;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 
 /**
@@ -24,10 +25,12 @@ import org.junit.jupiter.params.ParameterizedTest;
  * String} and perhaps a temporary directory, and a static method {@code seeds} that returns a
  * stream of such inputs. JUnit replays the seeds; Jazzer begins with them. One instance gets all of
  * Jazzer's inputs.
+ *
+ * <p>The limit on memory counts all allocations, also garbage. A target with the tag {@code
+ * large-results} gets more: a template may produce 16 million characters, and copy them.
  */
 public final class FuzzDriver {
   private static final long MAX_CPU_NANOS = 2_000_000_000L;
-  private static final long MAX_ALLOCATED_BYTES = 256L << 20;
   private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
   private static @Nullable FuzzDriver driver;
@@ -35,6 +38,7 @@ public final class FuzzDriver {
   private final Object target;
   private final Method test;
   private final boolean takesText;
+  private final long maxAllocatedBytes;
   private final Path directory = Files.createTempDirectory("fuzz");
 
   private FuzzDriver(Class<?> type) throws IOException, ReflectiveOperationException {
@@ -47,6 +51,10 @@ public final class FuzzDriver {
             .findAny()
             .orElseThrow();
     test.setAccessible(true);
+    boolean large =
+        Arrays.stream(type.getAnnotationsByType(Tag.class))
+            .anyMatch(tag -> tag.value().equals("large-results"));
+    maxAllocatedBytes = large ? 2L << 30 : 256L << 20;
     takesText = test.getParameterTypes()[0].equals(String.class);
   }
 
@@ -95,7 +103,7 @@ public final class FuzzDriver {
     }
     long bytes = THREADS.getCurrentThreadAllocatedBytes() - bytesBefore;
     long nanos = THREADS.getCurrentThreadCpuTime() - nanosBefore;
-    if (bytes > MAX_ALLOCATED_BYTES) {
+    if (bytes > maxAllocatedBytes) {
       return (bytes >> 20) + " MiB";
     }
     return nanos > MAX_CPU_NANOS ? nanos / 1_000_000 + " ms of CPU time" : null;

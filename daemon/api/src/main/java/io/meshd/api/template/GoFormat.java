@@ -134,7 +134,7 @@ public record GoFormat(String flags, int width, int precision, char verb) {
     int places = precision < 0 ? 6 : precision;
     String digits;
     switch (verb) {
-      case 'f', 'F' -> digits = exact.setScale(places, RoundingMode.HALF_EVEN).toPlainString();
+      case 'f', 'F' -> digits = fixed(exact, places);
       case 'e', 'E' -> digits = scientific(round(exact, places + 1), places);
       case 'g', 'G', 'v' -> {
         int significant = Math.max(1, places);
@@ -154,6 +154,13 @@ public record GoFormat(String flags, int width, int precision, char verb) {
     return pad(sign + zeros(inCaseOfVerb(digits), padsWithZeros() ? width - sign.length() : 0));
   }
 
+  /** Appends trailing zeros as text: BigDecimal would take seconds for a million of them. */
+  private static String fixed(BigDecimal number, int places) {
+    int computed = Math.min(places, Math.max(1, number.scale()));
+    return number.setScale(computed, RoundingMode.HALF_EVEN).toPlainString()
+        + "0".repeat(places - computed);
+  }
+
   private static BigDecimal round(BigDecimal number, int digits) {
     return number.round(new MathContext(digits, RoundingMode.HALF_EVEN));
   }
@@ -164,7 +171,7 @@ public record GoFormat(String flags, int width, int precision, char verb) {
 
   private static String scientific(BigDecimal number, int places) {
     int exponent = exponent(number);
-    return number.movePointLeft(exponent).setScale(places, RoundingMode.HALF_EVEN).toPlainString()
+    return fixed(number.movePointLeft(exponent), places)
         + (exponent < 0 ? "e-" : "e+")
         + zeros(Integer.toString(Math.abs(exponent)), 2);
   }
