@@ -62,10 +62,11 @@ class GrammarFuzzTest {
   @ParameterizedTest
   @MethodSource("seeds")
   void parsesOrRefuses(String text, @TempDir Path directory) throws IOException {
+    String argument = text.replace("\0", ""); // the kernel passes no such byte
     for (Class<?> type : TYPES) {
       Object value;
       try {
-        value = ValueParser.convert(type, text);
+        value = ValueParser.convert(type, argument);
       } catch (IllegalArgumentException refused) {
         assertEquals(IllegalArgumentException.class, refused.getClass(), refused::toString);
         continue;
