@@ -58,13 +58,7 @@ class FastPathPeersTest {
   private void start() {
     entry.apply();
     other.apply();
-    await()
-        .until(
-            () -> {
-              entry.dataplane().confirmPaths();
-              other.dataplane().confirmPaths();
-              return entry.hasIntactPeer() && other.hasIntactPeer();
-            });
+    entry.awaitProbes(other);
   }
 
   private TestNode node(String name, String vtep) throws Exception {

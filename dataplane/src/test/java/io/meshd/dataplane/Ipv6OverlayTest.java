@@ -64,10 +64,13 @@ class Ipv6OverlayTest {
 
   @InBothSettings
   void tcpTransfersArriveIntactInLargeFrames() throws Exception {
+    if (TestNode.flowCache) {
+      a.awaitProbes(b);
+    }
     Transfer.check(taskA, taskB, B, 200_000_000);
-    Transfer.check(taskB, taskA, A, 200_000_000);
     assertTrue(a.counter("vxlan.tx_datagrams") > 3 * a.counter("tap.rx_frames"), "TSO");
     assertTrue(b.counter("vxlan.rx_datagrams") > 3 * b.counter("tap.tx_frames"), "joined");
+    Transfer.check(taskB, taskA, A, 200_000_000);
   }
 
   @Test

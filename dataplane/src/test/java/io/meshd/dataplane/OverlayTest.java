@@ -100,10 +100,14 @@ class OverlayTest {
 
   @InBothSettings
   void tcpTransfersArriveIntact() throws Exception {
+    if (TestNode.flowCache) {
+      a.awaitProbes(b);
+    }
     Transfer.check(taskA, taskB, "10.0.1.4", 300_000_000);
-    Transfer.check(taskB, taskA, "10.0.1.3", 300_000_000);
+    // Before the other direction, whose number of ACKs depends on the scheduler.
     assertTrue(a.counter("vxlan.tx_datagrams") > 3 * a.counter("vxlan.tx_batches"));
     assertTrue(b.counter("vxlan.rx_datagrams") > 3 * b.counter("tap.tx_frames"));
+    Transfer.check(taskB, taskA, "10.0.1.3", 300_000_000);
   }
 
   @Test

@@ -1,5 +1,7 @@
 package io.meshd.dataplane;
 
+import static org.awaitility.Awaitility.await;
+
 import io.meshd.dataplane.ForwardingSpec.Address;
 import io.meshd.dataplane.ForwardingSpec.Balancing;
 import io.meshd.dataplane.ForwardingSpec.VipBackend;
@@ -270,8 +272,22 @@ final class TestNode implements AutoCloseable {
     dataplane.apply(new ForwardingSpec(List.of(network()), ring == null ? List.of() : ring));
   }
 
+  /**
+   * Waits until two nodes with a flow cache use the fast path to each other. While only one does, a
+   * veth delivers a whole write to the other as one datagram.
+   */
+  void awaitProbes(TestNode peer) {
+    await()
+        .until(
+            () -> {
+              dataplane.confirmPaths();
+              peer.dataplane.confirmPaths();
+              return hasIntactPeer() && peer.hasIntactPeer();
+            });
+  }
+
   /** Whether an offload probe has arrived intact, and the tables follow that result. */
-  boolean hasIntactPeer() {
+  private boolean hasIntactPeer() {
     Dataplane locked = dataplane;
     synchronized (locked) {
       return Files.exists(intactPeers());
