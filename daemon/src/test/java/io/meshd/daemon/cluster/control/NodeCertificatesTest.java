@@ -294,16 +294,20 @@ final class NodeCertificatesTest extends ManagerAndNodes {
     NodeIdentity node = manager.join("w1");
 
     for (NodeRole role : List.of(NodeRole.WORKER, NodeRole.MANAGER)) {
-      long version = Objects.requireNonNull(manager.state().nodes().get(node.nodeId())).version();
       var spec = new Nodes.NodeSpec(null, Map.of(), role.word(), "active");
-      manager.must(
-          new Command.UpdateNodeSpec("2026-01-01T00:00:00Z", node.nodeId(), version, spec));
+      // The leader changes the node's version too, when it sets its status.
+      await().atMost(LIMIT).untilAsserted(() -> updateSpec(node.nodeId(), spec));
 
       var renewed = CertifiedNode.of(reports(node).renew(NodeKeys.request(NodeKeys.generate())));
 
       assertEquals(node.nodeId(), renewed.nodeId());
       assertEquals(role, renewed.role());
     }
+  }
+
+  private void updateSpec(String nodeId, Nodes.NodeSpec spec) {
+    long version = Objects.requireNonNull(manager.state().nodes().get(nodeId)).version();
+    manager.must(new Command.UpdateNodeSpec("2026-01-01T00:00:00Z", nodeId, version, spec));
   }
 
   @Test
