@@ -8,7 +8,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -59,9 +60,17 @@ public final class ControlLoop implements AutoCloseable {
   private volatile @Nullable Thread thread;
   private volatile boolean stopped;
 
-  // Guarded by this.
-  private boolean woken;
-  private boolean urgent;
+  /**
+   * Not a monitor: before JDK 25.0.4, a virtual thread can miss the timeout of {@link Object#wait}
+   * after an earlier wait was notified (JDK-8373120), and the loop would then never retry.
+   */
+  private final ReentrantLock lock = new ReentrantLock();
+
+  private final Condition changed = lock.newCondition();
+
+  // Written under the lock.
+  private volatile boolean woken;
+  private volatile boolean urgent;
 
   /**
    * @param name of the thread, and of the loop in doctor and in the metrics
@@ -148,27 +157,31 @@ public final class ControlLoop implements AutoCloseable {
   }
 
   /** Asks for a pass that begins after this call. */
-  public synchronized void wake() {
+  public void wake() {
     if (!woken) {
-      woken = true;
-      notifyAll();
+      change(() -> woken = true);
     }
   }
 
   /** Also ends a {@link #pause}. */
-  public synchronized void wakeUrgently() {
-    woken = true;
-    urgent = true;
-    notifyAll();
+  public void wakeUrgently() {
+    change(
+        () -> {
+          woken = true;
+          urgent = true;
+        });
   }
 
   /**
    * For a pass that has not read its input yet: waits, so that it serves all changes of that time.
    */
-  public synchronized void pause(Duration time) throws InterruptedException {
+  public void pause(Duration time) throws InterruptedException {
     await(time.toNanos(), () -> urgent);
-    woken = false;
-    urgent = false;
+    change(
+        () -> {
+          woken = false;
+          urgent = false;
+        });
   }
 
   /** For a pass: sets the longest time from its end to the next one, even if it fails. */
@@ -207,9 +220,7 @@ public final class ControlLoop implements AutoCloseable {
   private void run() {
     try {
       while (!stopped) {
-        synchronized (this) {
-          woken = false;
-        }
+        change(() -> woken = false);
         requestedDelay = null;
         boolean done = attempt(pass);
         if (done && once) {
@@ -275,19 +286,30 @@ public final class ControlLoop implements AutoCloseable {
     }
   }
 
-  private synchronized void await(long nanos, BooleanSupplier over) throws InterruptedException {
-    long began = System.nanoTime();
-    long left = nanos;
-    while (left > 0 && !stopped && !over.getAsBoolean()) {
-      TimeUnit.NANOSECONDS.timedWait(this, left);
-      left = nanos - (System.nanoTime() - began);
+  private void change(Runnable action) {
+    lock.lock();
+    try {
+      action.run();
+      changed.signalAll();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void await(long nanos, BooleanSupplier over) throws InterruptedException {
+    lock.lock();
+    try {
+      for (long left = nanos; left > 0 && !stopped && !over.getAsBoolean(); ) {
+        left = changed.awaitNanos(left);
+      }
+    } finally {
+      lock.unlock();
     }
   }
 
   /** Starts no further pass, and lets a running one finish. Does not wait. */
   public synchronized void stop() {
-    stopped = true;
-    notifyAll();
+    change(() -> stopped = true);
   }
 
   /** Stops the loop, and waits for the end of a running pass. */
