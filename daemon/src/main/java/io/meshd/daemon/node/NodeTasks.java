@@ -196,6 +196,7 @@ final class NodeTasks implements AutoCloseable {
     ErrorList errors = new ErrorList();
     // In this order: the Engine tells the plugin which endpoints the tasks' containers release.
     errors.attempt(reconciler::leave);
+    errors.attempt(containers::removeContainers);
     containers.close();
     errors.attempt(plugin::leave);
     errors.attempt(payloads::close);

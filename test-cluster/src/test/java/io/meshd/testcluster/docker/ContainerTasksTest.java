@@ -779,9 +779,13 @@ class ContainerTasksTest {
   }
 
   private void awaitNothingLeft(String node) {
-    awaitTrue(
-        "the containers of " + node + " are gone",
-        () -> nonBlankLines(docker(node, "ps", "-aq").orFail()).isEmpty());
+    String format = "{{.Names}} {{.Status}}";
+    CommandWait.await("the containers of " + node + " are gone")
+        .untilAsserted(
+            () ->
+                assertEquals(
+                    List.of(),
+                    nonBlankLines(docker(node, "ps", "-a", "--format", format).orFail())));
     awaitTrue(
         "the networks of " + node + " are gone",
         () ->

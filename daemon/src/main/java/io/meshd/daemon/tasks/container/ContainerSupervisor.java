@@ -261,6 +261,11 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
     last.read(selection, sink);
   }
 
+  /** Removes the containers of all tasks, for a node that leaves its cluster. */
+  public void removeContainers() throws IOException {
+    orphans.removeAll();
+  }
+
   /** Stops watching the containers, which run on. */
   @Override
   public void close() {

@@ -2,11 +2,14 @@ package io.meshd.daemon.tasks.container;
 
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.tasks.engine.NoEngineException;
+import io.meshd.dataplane.sys.thread.Backoff;
 import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -18,6 +21,7 @@ import java.util.function.Supplier;
 final class OrphanContainers implements AutoCloseable {
   private static final Duration IDLE = Duration.ofSeconds(60);
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(10);
+  private static final Duration RETRY_LIMIT = Duration.ofSeconds(30);
 
   private final EngineContainers containers;
   private final Predicate<String> known;
@@ -58,16 +62,52 @@ final class OrphanContainers implements AutoCloseable {
     wanted.set(false);
     ErrorList errors = new ErrorList();
     try {
-      for (Map.Entry<String, String> container : containers.all().entrySet()) {
-        if (!known.test(container.getValue())) {
-          errors.attempt(() -> containers.remove(container.getKey()));
-        }
-      }
+      removeContainers(known, errors);
     } catch (NoEngineException _) {
       return;
     }
     errors.attempt(() -> containers.networks().removeOthers(networks));
     errors.throwIfAny();
+  }
+
+  private void removeContainers(Predicate<String> keep, ErrorList errors) throws IOException {
+    for (Map.Entry<String, String> container : containers.all().entrySet()) {
+      if (!keep.test(container.getValue())) {
+        errors.attempt(() -> containers.remove(container.getKey()));
+      }
+    }
+  }
+
+  /**
+   * Removes the containers of all tasks, even of those that did not stop. It is for a node that
+   * leaves its cluster, where no later pass would: so it waits for a slow Engine, and retries for
+   * half a minute after the first error.
+   */
+  void removeAll() throws IOException {
+    loop.close();
+    Backoff pauses = new Backoff();
+    Long failingSince = null;
+    while (true) {
+      try {
+        ErrorList errors = new ErrorList();
+        removeContainers(_ -> false, errors);
+        errors.throwIfAny();
+        return;
+      } catch (NoEngineException _) {
+        return;
+      } catch (IOException e) {
+        failingSince = Objects.requireNonNullElseGet(failingSince, System::nanoTime);
+        if (System.nanoTime() - failingSince >= RETRY_LIMIT.toNanos()) {
+          throw e;
+        }
+      }
+      try {
+        Thread.sleep(pauses.next());
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new InterruptedIOException("interrupted while removing the tasks' containers");
+      }
+    }
   }
 
   /** Finishes requested removals, for ten seconds at most. */

@@ -93,6 +93,21 @@ class EngineContainersTest {
     assertEquals(List.of(), listed);
   }
 
+  /** The first attempt is refused, and the node still knows the task because it did not stop. */
+  @Test
+  void leavingNodeRemovesContainersDespiteRefusal(@TempDir Path folder) throws IOException {
+    List<Map<String, Object>> listed = new CopyOnWriteArrayList<>();
+    listed.add(container("busy", List.of("/web.1.t1"), "removing"));
+    listed.add(container("stuck", List.of("/web.2.t1"), "running"));
+    openEngine(folder, listed, createUnlessTaken(listed));
+
+    try (OrphanContainers orphans = new OrphanContainers(containers(folder), _ -> true, List::of)) {
+      orphans.removeAll();
+    }
+
+    assertEquals(List.of(), listed);
+  }
+
   /** While the cluster has no leader, a task that ends runs again as the same task. */
   @Test
   void containersOfLastRunsStayForTheirLogs(@TempDir Path folder) throws IOException {
