@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** DNS in containers that users run, beside a dockerd with stock settings. */
+/** DNS in containers, of tasks and of users, beside a dockerd with stock settings. */
 @SharesCluster(SharesCluster.Shape.DOCKER)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ContainerDnsTest {
@@ -40,6 +40,7 @@ class ContainerDnsTest {
             "--no-resolv",
             "--bind-interfaces",
             "--listen-address=" + Cluster.outside(),
+            "--txt-record=alias.test,spf",
             "--address=/outside.test/" + EXTERNAL);
     cluster.createNetwork("front", "--attachable");
     cluster.createNetwork("back", "--attachable", "--internal");
@@ -87,6 +88,26 @@ class ContainerDnsTest {
         "ask db; ask outside.test; grep -c ffff: /etc/hosts; true");
     sh("docker network connect back first");
     assertEquals(List.of(vip, EXTERNAL, "0"), start("first"));
+  }
+
+  /** An alias replaces only the addresses of its domain. */
+  @Test
+  void taskWithNdotsResolvesServiceAndPublicRecordsOfAlias() {
+    String script =
+        ASK
+            + "until ask db | grep ^10; do sleep 0.1; done; ask outside.test;"
+            + " nslookup -type=txt -timeout=60 alias.test | grep -o spf; echo end";
+    sh(
+        ("docker service create -d --no-resolve-image --name asker --constraint node.hostname==n1"
+                + " --restart-condition none --network back --network name=front,alias=alias.test"
+                + " --dns-option ndots:1 busybox sh -c '%s'")
+            .formatted(script.replace("'", "'\\''")));
+    String log =
+        CommandWait.await("the task's output")
+            .until(
+                () -> cluster.meshctl("n1", "service", "logs", "--raw", "asker").out(),
+                out -> out.contains("end"));
+    assertEquals(List.of(vip, EXTERNAL, "spf", "end"), log.lines().toList());
   }
 
   /** The second address is the one that earlier versions needed in the Engine's "dns" setting. */

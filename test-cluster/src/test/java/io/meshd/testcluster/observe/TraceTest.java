@@ -131,7 +131,7 @@ class TraceTest {
 
   @Test
   void failedTraceNamesReasonAsCountersDo() {
-    awaitEnd("dns.answers.nxdomain", "asker.1", "_81._tcp.empty:80");
+    awaitEnd("dns.answers.nxdomain", "asker.1", "250.1.0.10.in-addr.arpa:80");
     awaitEnd("virtual.rsts", "asker.1", "empty:80");
     awaitEnd("virtual.unreachables", "asker.1", "empty:80/udp");
     awaitEnd("not_listening", "asker.1", "web:80/udp");

@@ -14,9 +14,6 @@ import java.util.regex.Pattern;
 public record ResolvConf(List<String> nameservers, List<String> search, List<String> options) {
   public static final Path HOST = Path.of("/etc/resolv.conf");
 
-  /** The option that says from how many dots on a name is asked for before the search list. */
-  public static final String NDOTS = "ndots:";
-
   private static final Pattern SPACE = Pattern.compile("[ \\t]+");
   private static final int LARGEST = 1 << 16;
 

@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers at 127.0.0.11 in one container that a user runs. The Engine's DNS server there does not
- * know the swarm's names, and a network plugin cannot tell it whom to ask. So a listener in the
+ * Answers at 127.0.0.11 in one container, a task's or a user's. The Engine's DNS server there does
+ * not know the swarm's names, and a network plugin cannot tell it whom to ask. So a listener in the
  * container's network namespace gets the queries first, by a NAT rule ahead of the Engine's, and
  * {@link EngineForwarder} passes on those for other names.
  *
@@ -40,20 +40,26 @@ final class ContainerResolver {
   private final Path sandbox;
   private final NameServer server;
   private final NameSockets sockets;
+  private final Runnable onProblem;
   private volatile DnsClient client;
+  private volatile @Nullable String problem;
 
   // Guarded by this.
   private @Nullable NameListener listener;
   private OptionalInt tableOwner = OptionalInt.empty();
   private boolean closed;
-  private boolean failed;
 
-  /** {@code sandbox}: the container's network namespace, which may not exist yet. */
-  ContainerResolver(Path sandbox, DnsClient client, NameServer server, NameSockets sockets) {
+  /**
+   * @param sandbox the container's network namespace, which may not exist yet
+   * @param onProblem called when {@link #problem} is no longer null; must not block
+   */
+  ContainerResolver(
+      Path sandbox, DnsClient client, NameServer server, NameSockets sockets, Runnable onProblem) {
     this.sandbox = sandbox;
     this.client = client;
     this.server = server;
     this.sockets = sockets;
+    this.onProblem = onProblem;
   }
 
   /** Replaces what the container may see, from the next query on. */
@@ -78,36 +84,39 @@ final class ContainerResolver {
   private void openLater(int fastPolls) {
     try {
       for (int i = 0; !open(); i++) {
-        Thread.sleep(i < fastPolls && !hasFailed() ? POLL : RETRY);
+        Thread.sleep(i < fastPolls && problem == null ? POLL : RETRY);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private synchronized boolean hasFailed() {
-    return failed;
+  /** Why the container's queries still go to the Engine, or null. */
+  @Nullable String problem() {
+    return problem;
   }
 
   /** Returns false if it has to be called again. */
   private synchronized boolean open() {
     try {
       if (closed || !Files.exists(sandbox) || !NetworkNamespaces.isBound(sandbox)) {
+        problem = null;
         return closed;
       }
       if (listener == null) {
         listener = server.listenInContainer(sandbox, sockets, _ -> client);
       }
       redirect(listener);
+      problem = null;
       return true;
     } catch (IOException e) {
-      if (!failed) {
-        LOG.warn(
-            "container {} cannot resolve the swarm's names, will retry: {}",
-            client.name(),
-            e.getMessage());
+      boolean known = problem != null;
+      problem =
+          "container %s cannot resolve the swarm's names: %s"
+              .formatted(client.name(), e.getMessage());
+      if (!known) {
+        onProblem.run();
       }
-      failed = true;
       return false;
     }
   }
@@ -155,7 +164,10 @@ final class ContainerResolver {
     }
     try {
       if (owned) {
-        sockets.letGo();
+        // This starts a process. A task leaves its last network when it stops, so it can wait.
+        if (client.taskNetns() == null) {
+          sockets.letGo();
+        }
       } else if (NetworkNamespaces.isBound(sandbox)) {
         new NftTable(TABLE).apply(sandbox);
       }

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param resolvers for names outside the swarm; empty for the node's own
  * @param isolated whether all its networks are internal: the node's resolvers would carry data out
  *     of them, so without resolvers it learns no names of the outside
- * @param sandbox the network namespace of a container that a user runs, else null. It may have
- *     networks of the Engine too, so for it {@code isolated} has yet to be confirmed
+ * @param sandbox the network namespace of a container that has a {@link ContainerResolver}, else
+ *     null
  * @param viaEngine whether other names are left to the Engine's DNS server in {@code sandbox}
  * @param taskNetns a task's network namespace, from which its own resolvers are asked
  */
@@ -49,9 +49,23 @@ public record DnsClient(
     return new DnsClient(name, zones, resolvers, isolated, sandbox, viaEngine, netns);
   }
 
-  /** This container when it asks at 127.0.0.11. The Engine itself handles internal networks. */
+  /** This container when it asks at 127.0.0.11. The Engine confirms the isolation itself. */
   DnsClient beforeEngine() {
-    return new DnsClient(name, zones, resolvers, false, sandbox, true, taskNetns);
+    boolean certain = isolated && !mayBeIsolated();
+    return new DnsClient(name, zones, resolvers, certain, sandbox, true, taskNetns);
+  }
+
+  /**
+   * Whether {@code isolated} has yet to be confirmed: a container that a user runs may be on
+   * networks of the Engine too, which the cluster's state does not have.
+   */
+  boolean mayBeIsolated() {
+    return isolated && sandbox != null && taskNetns == null;
+  }
+
+  /** False if no resolver may be asked for this client. */
+  boolean hasExternalDns() {
+    return !isolated || mayBeIsolated() || !resolvers.isEmpty();
   }
 
   /** This client on internal networks only, with those of its resolvers that are there. */
@@ -62,7 +76,7 @@ public record DnsClient(
 
   /** This client without doubt about its isolation. {@code isolation} gets the sandbox. */
   DnsClient confirm(Predicate<Path> isolation) {
-    return sandbox == null || !isolated
+    return sandbox == null || !mayBeIsolated()
         ? this
         : new DnsClient(name, zones, resolvers, isolation.test(sandbox), null, false, taskNetns);
   }

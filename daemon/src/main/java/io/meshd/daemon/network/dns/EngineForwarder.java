@@ -2,6 +2,7 @@ package io.meshd.daemon.network.dns;
 
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.EventLoop;
+import io.netty.handler.codec.dns.DnsResponseCode;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -92,7 +93,7 @@ final class EngineForwarder {
 
     private void done(@Nullable UpstreamAnswer answer) {
       shares.free(client, this);
-      if (answer == null) {
+      if (answer == null || answer.responseCode() == DnsResponseCode.SERVFAIL.intValue()) {
         counters.count(DnsCounter.FORWARD_FAILED);
       }
       callback.accept(answer);

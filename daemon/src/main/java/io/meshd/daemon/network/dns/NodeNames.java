@@ -77,7 +77,7 @@ public final class NodeNames implements StateListener, AutoCloseable {
     this.tables = tables;
     this.resolvers = new NodeResolvers(ResolvConf.HOST);
     this.server = NameServer.open(PORT, nodeNamespaceThreads, resolvers, keeper);
-    this.containers = new ContainerResolvers(server, keeper);
+    this.containers = new ContainerResolvers(server, keeper, loop::wake);
   }
 
   /**
@@ -261,6 +261,7 @@ public final class NodeNames implements StateListener, AutoCloseable {
     }
     containers.apply(names);
     server.apply(withResolver(names));
+    containers.check();
   }
 
   private Map<String, Path> withProcessTasks(ClusterState state, Map<String, Path> ofContainers) {
@@ -306,7 +307,11 @@ public final class NodeNames implements StateListener, AutoCloseable {
         .filter(network -> network.gateway().equals(gateway))
         .findFirst()
         .map(network -> network.clients().get(ReverseNames.ipv4(client)))
-        .map(known -> NameTrial.of(server.router().confirm(known), name))
+        .map(
+            known ->
+                containers.fails(known)
+                    ? new NameTrial(DnsCounter.BIND_FAILED.label(), List.of())
+                    : NameTrial.of(server.router().confirm(known), name))
         .orElse(new NameTrial(DnsCounter.REFUSED.label(), List.of()));
   }
 

@@ -66,7 +66,7 @@ final class QueryRouter {
     Path sandbox = client.sandbox();
     if (sandbox != null && client.viaEngine()) {
       engine.ask(query, client.name(), sandbox, callback);
-    } else if (sandbox == null || !client.isolated()) {
+    } else if (!client.mayBeIsolated()) {
       askResolvers(query, client, callback);
     } else if (unconfirmed.tryAcquire()) {
       // From the host's namespace, because starting a virtual thread may create its carrier.

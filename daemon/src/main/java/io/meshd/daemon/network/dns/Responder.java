@@ -12,10 +12,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Writes answers from zones straight into the output buffer. One for each event loop.
  *
- * <p>Never forwarded are: names in the client's zones; {@code _port._proto} below such a name; and
- * reverse names of the zones' subnets, IPv4 and IPv6. Negative answers carry no SOA, so that
- * clients do not cache them (RFC 2308 section 5) and see a new service at once. The Engine's DNS
- * server in a container gets all that the zones do not have.
+ * <p>Of a name in the client's zones, the types A, AAAA, MX, PTR and ANY are never forwarded. As in
+ * Docker, other types are, and so are names below it: an alias may be a public domain, whose SOA,
+ * TXT and SRV records stay visible. Reverse names of the zones' subnets are not forwarded, but the
+ * Engine's DNS server in a container gets all that the zones do not have. Negative answers carry no
+ * SOA, so that clients do not cache them (RFC 2308 section 5) and see a new service at once.
  */
 final class Responder {
   /** Time in seconds for which clients may cache an answer. */
@@ -58,10 +59,14 @@ final class Responder {
       write(query, DnsResponseCode.REFUSED, false, out);
       return true;
     }
+    boolean forwards = client.hasExternalDns() && query.recursionDesired();
     Ipv6 reversed = ReverseNames.ipv6(query.name());
     for (Zone zone : client.zones()) {
       NameRecords records = reversed == null ? zone.find(query.name()) : zone.pointer(reversed);
       if (records != null) {
+        if (forwards && !covers(records, query.type())) {
+          return false;
+        }
         write(query, zone, records, limit, out);
         return true;
       }
@@ -69,7 +74,8 @@ final class Responder {
     if (client.viaEngine()) {
       return false; // it knows the container's own address before the cluster has its name
     }
-    if (isLocalName(query, client)
+    if (isReverseName(query.name(), client)
+        || (!forwards && isPortName(query.name(), client))
         || (reversed != null && client.zones().stream().anyMatch(z -> z.contains(reversed)))) {
       counters.count(DnsCounter.NO_SUCH_NAME);
       write(query, DnsResponseCode.NXDOMAIN, true, out);
@@ -80,7 +86,7 @@ final class Responder {
       write(query, DnsResponseCode.REFUSED, false, out);
       return true;
     }
-    if (client.isolated() && client.sandbox() == null && client.resolvers().isEmpty()) {
+    if (!client.hasExternalDns()) {
       counters.count(DnsCounter.FORWARD_FAILED);
       write(query, DnsResponseCode.SERVFAIL, false, out);
       return true;
@@ -95,13 +101,32 @@ final class Responder {
         && query.type() != DnsRecordType.IXFR.intValue();
   }
 
-  private static boolean isLocalName(DnsQuery query, DnsClient client) {
-    DomainName name = query.name();
-    if (name.labels() > 2 && name.isServiceName()) {
-      DomainName service = name.without(2);
-      return service != null
-          && client.zones().stream().anyMatch(zone -> zone.find(service) != null);
-    }
+  /** Whether these records, or none, are the response to a query of this type for their name. */
+  private static boolean covers(NameRecords records, int type) {
+    return switch (records) {
+      case NameRecords.Addresses _ -> isLocalType(type);
+      case NameRecords.Ports _ -> isLocalType(type) || type == DnsRecordType.SRV.intValue();
+      case NameRecords.Pointer _ -> true;
+    };
+  }
+
+  /** An empty response for MX makes mail go to the name's address (RFC 5321 section 5.1). */
+  private static boolean isLocalType(int type) {
+    return type == DnsRecordType.A.intValue()
+        || type == DnsRecordType.AAAA.intValue()
+        || type == DnsRecordType.MX.intValue()
+        || type == DnsRecordType.PTR.intValue()
+        || type == DnsRecordType.ANY.intValue();
+  }
+
+  /** Whether this is {@code _port._proto} below a name in the client's zones. */
+  private static boolean isPortName(DomainName name, DnsClient client) {
+    DomainName service = name.labels() > 2 && name.isServiceName() ? name.without(2) : null;
+    return service != null && client.zones().stream().anyMatch(zone -> zone.find(service) != null);
+  }
+
+  /** Whether this is the reverse name of an IPv4 address on the client's networks. */
+  private static boolean isReverseName(DomainName name, DnsClient client) {
     Integer address = ReverseNames.ipv4(name);
     return address != null && client.zones().stream().anyMatch(zone -> zone.contains(address));
   }

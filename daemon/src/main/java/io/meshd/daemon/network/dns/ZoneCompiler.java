@@ -5,6 +5,7 @@ import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.NetworkRecord;
+import io.meshd.daemon.state.TaskNetworks;
 import io.meshd.daemon.state.TaskRecord;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -32,7 +33,7 @@ final class ZoneCompiler {
   /** Names of endpoints on this node, by client key. */
   private final Map<String, String> endpointNames = new HashMap<>();
 
-  /** Client keys of the containers on this node that are not tasks. */
+  /** Client keys of the containers on this node that have endpoints. */
   private final Set<String> containers = new HashSet<>();
 
   /** Network namespaces of the {@link #containers}, by client key. */
@@ -75,13 +76,20 @@ final class ZoneCompiler {
           String name =
               task == null ? endpointNames.getOrDefault(clientKey, clientKey) : task.name();
           List<String> resolvers = task == null ? List.of() : task.resolvers();
-          Path sandbox = clientSandboxes.get(clientKey);
           boolean inside =
-              (task != null || sandbox != null) && attachments.stream().allMatch(this::isInternal);
+              attachments.stream().allMatch(this::isInternal)
+                  && (task == null
+                      ? clientSandboxes.containsKey(clientKey)
+                      : TaskNetworks.isInternalOnly(state, task));
           boolean container =
               task == null
                   ? containers.contains(clientKey)
                   : !TaskSpec.PROCESS.equals(task.spec().runtime());
+          Path taskNetns = task == null ? null : sandboxes.get(task.id());
+          Path sandbox =
+              task != null && container && attachments.stream().anyMatch(this::hasNames)
+                  ? taskNetns
+                  : clientSandboxes.get(clientKey);
           for (Attachment attachment : attachments) {
             if (zones.containsKey(attachment.networkId())) {
               List<Attachment> order =
@@ -89,7 +97,7 @@ final class ZoneCompiler {
               DnsClient client =
                   new DnsClient(name, zonesOf(order, zones), resolvers)
                       .inSandbox(sandbox)
-                      .inTask(task == null ? null : sandboxes.get(task.id()));
+                      .inTask(taskNetns);
               clients
                   .computeIfAbsent(attachment.networkId(), id -> new HashMap<>())
                   .put(ReverseNames.ipv4(attachment.address()), inside ? client.isolate() : client);
@@ -105,6 +113,11 @@ final class ZoneCompiler {
                     new NetworkNames(
                         network(id).gateway(), Map.copyOf(clients.getOrDefault(id, Map.of())))));
     return List.copyOf(names);
+  }
+
+  private boolean hasNames(Attachment attachment) {
+    NetworkRecord network = state.networks().get(attachment.networkId());
+    return network != null && !network.ingress();
   }
 
   private boolean isInternal(Attachment attachment) {
@@ -160,13 +173,18 @@ final class ZoneCompiler {
 
   /**
    * Attachments on this node, by task ID; for endpoints by namespace or container, so that several
-   * endpoints in one namespace are one client.
+   * endpoints in one namespace are one client. Those in a task's container belong to the task.
    */
   private Map<String, List<Attachment>> attachedHere(List<TaskRecord> ownTasks) {
     Map<String, List<Attachment>> here = new TreeMap<>();
+    Map<Path, String> tasksBySandbox = new HashMap<>();
     for (TaskRecord task : ownTasks) {
       if (!task.status().state().terminal()) {
-        here.put(task.id(), task.ownAttachments(state));
+        here.put(task.id(), new ArrayList<>(task.ownAttachments(state)));
+        Path sandbox = sandboxes.get(task.id());
+        if (sandbox != null) {
+          tasksBySandbox.put(sandbox, task.id());
+        }
       }
     }
     state.endpoints().values().stream()
@@ -176,7 +194,10 @@ final class ZoneCompiler {
             endpoint -> {
               // The cluster learns only after a container's start which endpoints belong to it.
               Path sandbox = sandboxes.get(endpoint.id());
-              String clientKey = sandbox == null ? endpoint.namespaceKey() : sandbox.toString();
+              String clientKey =
+                  sandbox == null
+                      ? endpoint.namespaceKey()
+                      : tasksBySandbox.getOrDefault(sandbox, sandbox.toString());
               here.computeIfAbsent(clientKey, netns -> new ArrayList<>())
                   .add(endpoint.attachment());
               if (endpoint.container() != null) {

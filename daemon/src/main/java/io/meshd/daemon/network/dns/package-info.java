@@ -7,15 +7,17 @@
  * numbers of types and codes, and is the other end in the tests: it would make an object per record
  * and does not compress names.
  *
- * <p>A task's {@code /etc/resolv.conf} names the gateway of its first overlay, where NameListener
- * has sockets in the node namespace. The source address identifies the client, and the zones of the
- * client's networks are searched: for a process first that of the network on which it asks, for a
- * container all in Docker's order. Responder answers from a Zone; NodeNames has ZoneCompiler make
- * the zones anew from each state. AAAA records and {@code ip6.arpa} names follow from the IPv4
- * addresses.
+ * <p>A process task's {@code /etc/resolv.conf} names the gateway of its first overlay, where
+ * NameListener has sockets in the node namespace. The source address identifies the client, and the
+ * zones of the client's networks are searched: for a process first that of the network on which it
+ * asks, for a container all in Docker's order. Responder answers from a Zone; NodeNames has
+ * ZoneCompiler make the zones anew from each state. AAAA records and {@code ip6.arpa} names follow
+ * from the IPv4 addresses.
  *
- * <p>A container that a user runs has the Engine's 127.0.0.11 there. ContainerResolver answers at
- * that address, and leaves other names to the Engine.
+ * <p>A container, a task's or a user's, has the Engine's 127.0.0.11 there. ContainerResolver
+ * answers at that address, and leaves other names to the Engine. The Engine passes them back to
+ * 169.254.53.53, on every overlay, for tasks that have their own resolvers or only internal
+ * networks, and for all tasks that 0.4 or earlier has created.
  *
  * <p>Other names go to Forwarder, which asks the node's resolvers from the host's namespace; a
  * resolver of {@code --dns} is asked from the task's (TaskUpstreams). As in Docker, a name of one

@@ -13,13 +13,19 @@ final class ResolverTrace {
    * Follows the query to resolvers on the source's overlays, and ends the trace if it reaches none.
    * Other resolvers are assumed to respond.
    *
-   * @param resolvers those of {@code --dns}; empty for the node's
+   * @param resolvers those of {@code --dns}; empty for the node's or the Engine's
    */
   static void follow(TraceRun run, TraceLookup.Workload place, String name, List<String> resolvers)
       throws TraceRun.Stop, InterruptedException {
     String forwarded = name + " is not a name in the swarm: the query is forwarded to ";
     if (resolvers.isEmpty()) {
-      run.hop(place.nodeId(), "name", forwarded + "the node's DNS resolvers");
+      run.hop(
+          place.nodeId(),
+          "name",
+          forwarded
+              + (run.lookup().isContainer(place)
+                  ? "the Docker Engine's resolver"
+                  : "the node's DNS resolvers"));
     }
     TraceRun.Stop failure = null;
     for (String resolver : resolvers) {

@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.trace;
 
+import io.meshd.api.Services;
 import io.meshd.api.Traces;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.Attachment;
@@ -267,5 +268,13 @@ public final class TraceLookup {
     } catch (IllegalArgumentException e) {
       return false;
     }
+  }
+
+  boolean isContainer(Workload place) {
+    TaskRecord task = state.tasks().get(place.owner().id());
+    EndpointRecord endpoint = state.endpoints().get(place.owner().id());
+    return task == null
+        ? endpoint != null && endpoint.container() != null
+        : !Services.TaskSpec.PROCESS.equals(task.spec().runtime());
   }
 }

@@ -139,7 +139,7 @@ final class Tracer {
     }
     String gateway = lookup.network(first.networkId()).gateway();
     TaskRecord task = state.tasks().get(place.owner().id());
-    // A task's container asks first on the networks that a user has connected it to.
+    // On a node with 0.4, a task's container asks first on the networks that a user has added.
     List<EndpointRecord> connected = task == null ? List.of() : TaskNetworks.connected(state, task);
     Traces.Names names =
         query(place, connected.isEmpty() ? first : connected.getFirst().attachment());
@@ -149,6 +149,12 @@ final class Tracer {
     if (names.outcome().equals("dns.forward.sent")) {
       ResolverTrace.follow(run, place, to, task == null ? List.of() : task.resolvers());
       throw new TraceRun.Stop(Outcome.LEAVES, null, "an external DNS name");
+    }
+    if (names.outcome().equals("dns.bind_failed")) {
+      throw new TraceRun.Stop(
+          Outcome.ENDS,
+          names.outcome(),
+          "meshd cannot serve DNS in the container: see `meshctl doctor`");
     }
     if (names.addresses().isEmpty()) {
       run.hop(

@@ -31,11 +31,8 @@ final class CreateRequest {
   private final DesiredTask task;
   private final DesiredContainer container;
   private final Services.ContainerSpec spec;
-  private final ResolvConf node;
 
-  /** {@code node}: the node's resolv.conf, which Docker uses where the task sets nothing. */
-  CreateRequest(DesiredTask task, DesiredContainer container, ResolvConf node) {
-    this.node = node;
+  CreateRequest(DesiredTask task, DesiredContainer container) {
     this.task = task;
     this.container = container;
     this.spec = container.spec().containerSpec();
@@ -115,15 +112,9 @@ final class CreateRequest {
     String other = task.onHostNetwork() ? "host" : "default";
     host.put("NetworkMode", network == null ? other : network);
     host.put("RestartPolicy", Map.of("Name", "no"));
-    boolean named = container.networks().stream().anyMatch(DesiredContainer.Network::named);
-    List<String> nameservers = new ArrayList<>(task.names().nameservers());
-    if (named) {
-      nameservers.retainAll(ResolvConf.loopback(nameservers));
-      nameservers.addFirst(NodeNamespace.RESOLVER);
-    }
-    put(host, "Dns", nameservers);
+    put(host, "Dns", nameservers());
     put(host, "DnsSearch", task.names().search());
-    put(host, "DnsOptions", named ? optionsForOverlay() : task.names().options());
+    put(host, "DnsOptions", task.names().options());
     put(host, "ExtraHosts", extraHosts(task.names().hosts()));
     put(host, "PortBindings", PortBindings.of(task.hostPorts()));
     put(host, "Mounts", spec.mounts());
@@ -142,20 +133,34 @@ final class CreateRequest {
   }
 
   /**
-   * The task's options, without {@code ndots}: with it, whatever its value, Docker's name server
-   * does not pass on names without a dot, and the task would know no service. A task that asks for
-   * the option gets it in a resolv.conf of its own ({@code TaskPayloads}).
+   * The servers that the Engine asks for external names; empty for its own setting. On overlays
+   * meshd is that server in two cases where the Engine would break a rule:
+   *
+   * <ul>
+   *   <li>The task has resolvers outside its loopback. The Engine does not reach those that only
+   *       the node reaches ({@code dns.TaskUpstreams}).
+   *   <li>All its networks are internal. Older Engines would ask a resolver on the host's loopback
+   *       (CVE-2024-29018), also while meshd is stopped.
+   * </ul>
    */
-  private List<String> optionsForOverlay() {
-    List<String> asked = task.names().options();
-    List<String> all = asked.isEmpty() ? node.options() : asked;
-    List<String> others =
-        all.stream().filter(option -> !option.startsWith(ResolvConf.NDOTS)).toList();
-    if (others.size() == all.size()) {
-      return asked;
+  private List<String> nameservers() {
+    if (container.networks().stream().noneMatch(DesiredContainer.Network::named)) {
+      return task.names().nameservers();
     }
-    // Without any, Docker would use the node's. This one is the default of every libc.
-    return others.isEmpty() ? List.of("attempts:2") : others;
+    Containers.DnsConfig dns =
+        Json.MAPPER.convertValue(spec.dnsConfig(), Containers.DnsConfig.class);
+    List<String> own = dns == null || dns.nameservers() == null ? List.of() : dns.nameservers();
+    List<String> servers = new ArrayList<>(ResolvConf.loopback(own));
+    if (own.isEmpty() ? isInternalOnly() : servers.size() < own.size()) {
+      servers.addFirst(NodeNamespace.RESOLVER);
+    }
+    return servers;
+  }
+
+  private boolean isInternalOnly() {
+    return container.networks().stream().allMatch(one -> one.internal() || !one.named())
+        && container.nodeLocal().values().stream()
+            .allMatch(one -> Boolean.TRUE.equals(one.internal()));
   }
 
   private void logging(Map<String, Object> host) {

@@ -3,7 +3,6 @@ package io.meshd.daemon.tasks.container;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.HostPermissions;
 import io.meshd.api.Networks;
-import io.meshd.daemon.host.linux.ResolvConf;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.runtime.DesiredContainer;
 import io.meshd.daemon.tasks.runtime.DesiredTask;
@@ -139,7 +138,7 @@ final class EngineContainers {
     if (!container.nodeLocal().isEmpty()) {
       coverBridges.run();
     }
-    CreateRequest request = new CreateRequest(task, container, ResolvConf.read(ResolvConf.HOST));
+    CreateRequest request = new CreateRequest(task, container);
     String id = make(task, request.body(names.isEmpty() ? null : names.getFirst(), hostAccess));
     for (int i = 1; i < names.size(); i++) {
       var _ =

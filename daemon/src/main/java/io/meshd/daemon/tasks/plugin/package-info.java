@@ -27,10 +27,10 @@
  *       container's name and aliases.
  * </ol>
  *
- * <p>Containers ask Docker's own name server, 127.0.0.11. For those that users run, Join has {@code
- * dns.NodeNames} answer there first. For tasks Docker forwards to 169.254.53.53, their {@code
- * --dns}: the switch answers for that address on every overlay. Earlier versions needed it in the
- * Engine's {@code dns} setting, so Docker's bridges and the host still have external DNS there.
+ * <p>Containers ask Docker's own name server, 127.0.0.11, and Join has {@code dns.NodeNames} answer
+ * there first. For some tasks Docker forwards other names to 169.254.53.53, their {@code --dns}:
+ * the switch answers for that address on every overlay. Earlier versions needed it in the Engine's
+ * {@code dns} setting, so Docker's bridges and the host still have external DNS there.
  *
  * <p>Docker announces an endpoint once, so both sides compare after an absence. A restarted meshd
  * finds its TAPs in the containers by their MACs. OrphanEndpoints compares with the Engine's

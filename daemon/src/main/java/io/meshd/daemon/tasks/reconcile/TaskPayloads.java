@@ -3,13 +3,9 @@ package io.meshd.daemon.tasks.reconcile;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.meshd.api.Containers;
-import io.meshd.api.Json;
 import io.meshd.api.Services;
-import io.meshd.daemon.host.linux.ResolvConf;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Heap;
-import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.PayloadKind;
 import io.meshd.daemon.state.PayloadRecord;
 import io.meshd.daemon.state.PayloadReference;
@@ -32,15 +28,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The secrets and configs of this node's tasks, read from the newest state and made into files.
- * Some containers also get their resolv.conf here.
  *
  * @param state this node's, which includes the payloads of its tasks
  */
 public record TaskPayloads(Supplier<ClusterState> state) implements PayloadFolders.Source {
   private static final long READABLE = 0444;
-
-  /** Docker's name server in a container. */
-  private static final String DOCKER_DNS = "127.0.0.11";
 
   @Override
   public List<PayloadFile> of(String taskId) throws IOException {
@@ -56,48 +48,8 @@ public record TaskPayloads(Supplier<ClusterState> state) implements PayloadFolde
         }
         files.add(file(reference, () -> content));
       }
-      String resolvConf = resolvConf(task, now);
-      if (resolvConf != null && files.stream().noneMatch(f -> f.target().equals(ResolvConf.HOST))) {
-        files.add(
-            new PayloadFile(
-                ResolvConf.HOST, 0, 0, (int) READABLE, () -> resolvConf.getBytes(UTF_8)));
-      }
     }
     return files;
-  }
-
-  /**
-   * The resolv.conf of a container on an overlay that asks for the option {@code ndots}, else null.
-   * Docker itself must not see that option, see {@code containers.CreateRequest}.
-   */
-  private static @Nullable String resolvConf(TaskRecord task, ClusterState state)
-      throws IOException {
-    Services.ContainerSpec spec = task.spec().containerSpec();
-    Containers.DnsConfig dns =
-        Json.MAPPER.convertValue(spec.dnsConfig(), Containers.DnsConfig.class);
-    if (dns == null
-        || dns.options() == null
-        || dns.options().stream().noneMatch(option -> option.startsWith(ResolvConf.NDOTS))
-        || Services.TaskSpec.PROCESS.equals(task.spec().runtime())
-        || task.attachments().stream().allMatch(a -> isIngress(a.networkId(), state))
-        || mounts(spec, ResolvConf.HOST)) {
-      return null;
-    }
-    List<String> search =
-        dns.search() == null || dns.search().isEmpty()
-            ? ResolvConf.read(ResolvConf.HOST).search()
-            : dns.search();
-    return new ResolvConf(List.of(DOCKER_DNS), search, dns.options()).text();
-  }
-
-  private static boolean isIngress(String networkId, ClusterState state) {
-    NetworkRecord network = state.networks().get(networkId);
-    return network != null && network.ingress();
-  }
-
-  private static boolean mounts(Services.ContainerSpec spec, Path target) {
-    return spec.mounts() != null
-        && spec.mounts().stream().anyMatch(mount -> target.toString().equals(mount.target()));
   }
 
   private static PayloadRecord payload(PayloadReference reference, ClusterState state)

@@ -63,6 +63,32 @@ class ContainerZonesTest {
     assertEquals(List.of("NOERROR", "NOERROR"), codes);
   }
 
+  @Test
+  void taskContainerHasOneResolverForItsOwnAndConnectedNetworks() {
+    for (String network : List.of("own", "added")) {
+      cluster.done(TestCluster.createNetwork(network, network));
+      create(network + "-api", TestCluster.spec("api", 1, network).taskTemplate());
+    }
+    Services.TaskSpec web = TestCluster.spec("web", 1, "own").taskTemplate();
+    create("web", web.with(TestCluster.container("busybox", null), null));
+    String task = "webtask1aaaaaaaaaaaaaaaaa";
+    cluster.tasks("web", "n1", task);
+    cluster.done(new Command.AttachContainer(TestCluster.AT, "e1", "n1", "added", null));
+    Map<String, Path> sandboxes = Map.of(task, SANDBOX, "e1", SANDBOX);
+    List<DnsClient> clients =
+        ZoneCompiler.compile(cluster.state(), "n1", new CompiledZones("n1"), sandboxes).stream()
+            .flatMap(names -> names.clients().values().stream())
+            .toList();
+    assertEquals(2, clients.size());
+    for (DnsClient client : clients) {
+      assertEquals(SANDBOX, client.sandbox());
+      for (String name : List.of("own-api", "added-api")) {
+        assertEquals(
+            "NOERROR", TestQuery.of(name, DnsRecordType.A).ask(client.beforeEngine()).code());
+      }
+    }
+  }
+
   /** Its node says whether a container is on other networks than the cluster's too. */
   @Test
   void containerOnlyOnInternalNetworkLearnsNoOutsideNames() {

@@ -314,12 +314,23 @@ class ZoneCompilerTest {
   }
 
   @Test
-  void otherRecordTypesAreEmpty() {
-    for (DnsRecordType type : List.of(DnsRecordType.AAAA, DnsRecordType.MX, DnsRecordType.TXT)) {
+  void mailAndMissingAddressTypesAreEmpty() {
+    for (DnsRecordType type : List.of(DnsRecordType.AAAA, DnsRecordType.MX, DnsRecordType.PTR)) {
       Answer answer = ask("web", type);
       assertEquals("NOERROR", answer.code());
       assertEquals(-1, answer.ttl(), "a record of type " + type);
     }
+  }
+
+  @Test
+  void otherRecordTypesAreForwardedUnlessTaskHasNoExternalDns() {
+    DnsClient isolated = client("webtask1aaaaaaaaaaaaaaaaa").isolate();
+    for (DnsRecordType type :
+        List.of(DnsRecordType.SOA, DnsRecordType.NS, DnsRecordType.TXT, DnsRecordType.SRV)) {
+      assertEquals("OUTSIDE", ask("db", type).code(), type.name());
+      assertEquals("NOERROR", TestQuery.of("db", type).ask(isolated).code(), type.name());
+    }
+    assertEquals("NXDOMAIN", TestQuery.of("_81._tcp.db", DnsRecordType.SRV).ask(isolated).code());
   }
 
   @Test
@@ -342,7 +353,7 @@ class ZoneCompilerTest {
     }
     assertEquals(2, ask("_http._tcp.rr", DnsRecordType.SRV).ports().size());
     for (String name : List.of("_81._tcp.web", "_http._udp.web", "_81._tcp.db.mynet")) {
-      assertEquals("NXDOMAIN", ask(name, DnsRecordType.SRV).code(), name);
+      assertEquals("OUTSIDE", ask(name, DnsRecordType.SRV).code(), name);
     }
     assertEquals("OUTSIDE", ask("_ldap._tcp.example.com", DnsRecordType.SRV).code());
   }

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Json;
 import io.meshd.api.Services;
-import io.meshd.daemon.host.linux.ResolvConf;
 import io.meshd.daemon.tasks.runtime.DesiredContainer;
 import io.meshd.daemon.tasks.runtime.DesiredTask;
 import io.meshd.daemon.tasks.runtime.HostPort;
@@ -24,23 +23,18 @@ import org.junit.jupiter.params.provider.CsvSource;
 class CreateRequestTest {
   private static JsonNode body(String spec, List<HostPort> ports, @Nullable String network)
       throws IOException {
-    return body(spec, ports, network, List.of(), "");
+    return body(spec, ports, network, false);
   }
 
-  /** {@code node}: the node's resolv.conf. */
   private static JsonNode body(
-      String spec,
-      List<HostPort> ports,
-      @Nullable String network,
-      List<String> dnsOptions,
-      String node)
+      String spec, List<HostPort> ports, @Nullable String network, boolean internal)
       throws IOException {
     DesiredContainer container =
         new DesiredContainer(
             Json.MAPPER.readValue(spec, Services.TaskSpec.class),
             Map.of("a", "b"),
             List.of(
-                new DesiredContainer.Network("net", "mynet", "10.0.1.0/24", false, true, null)));
+                new DesiredContainer.Network("net", "mynet", "10.0.1.0/24", internal, true, null)));
     DesiredTask task =
         new DesiredTask(
             "id",
@@ -63,13 +57,12 @@ class CreateRequestTest {
             new TaskNames(
                 List.of("10.0.1.1", "127.0.0.1"),
                 List.of("x.org"),
-                dnsOptions,
+                List.of("ndots:1"),
                 List.of("192.0.2.7 h i")),
             container,
             List.of(),
             null);
-    return Json.MAPPER.valueToTree(
-        new CreateRequest(task, container, ResolvConf.parse(node)).body(network, Map.of()));
+    return Json.MAPPER.valueToTree(new CreateRequest(task, container).body(network, Map.of()));
   }
 
   private static JsonNode json(String text) throws IOException {
@@ -90,7 +83,7 @@ class CreateRequestTest {
         json(
             """
             {"NetworkMode": "mynet", "RestartPolicy": {"Name": "no"},
-             "Dns": ["169.254.53.53", "127.0.0.1"], "DnsSearch": ["x.org"], "ExtraHosts": ["h:192.0.2.7", "i:192.0.2.7"]}
+             "DnsSearch": ["x.org"], "DnsOptions": ["ndots:1"], "ExtraHosts": ["h:192.0.2.7", "i:192.0.2.7"]}
             """),
         body.path("HostConfig"));
     assertEquals(json("{\"a\": \"b\", \"io.meshd.task\": \"id\"}"), body.path("Labels"));
@@ -146,20 +139,21 @@ class CreateRequestTest {
   /** With that option, Docker's name server answers for services itself, and knows none. */
   @ParameterizedTest
   @CsvSource({
-    "'', options edns0, ",
-    "'', options ndots:2, attempts:2",
-    "'', options edns0 ndots:2, edns0",
-    "ndots:1, options edns0, attempts:2",
-    "ndots:0 timeout:3, '', timeout:3",
-    "timeout:3, options ndots:2, timeout:3",
+    "'', false, ''",
+    "'', true, 169.254.53.53",
+    "192.0.2.1, false, 169.254.53.53",
+    "127.0.0.1, true, 127.0.0.1",
+    "127.0.0.1 192.0.2.1, false, 169.254.53.53 127.0.0.1",
   })
-  void dockerDoesNotSeeNdots(String asked, String node, @Nullable String sent) throws IOException {
-    List<String> options = asked.isEmpty() ? List.of() : List.of(asked.split(" ", -1));
-    JsonNode host =
-        body("{\"ContainerSpec\":{\"Image\":\"i\"}}", List.of(), "mynet", options, node)
-            .path("HostConfig");
-    assertEquals(sent, host.path("DnsOptions").path(0).asText(null));
-    assertTrue(host.path("DnsOptions").size() <= 1);
+  void engineAsksMeshdOnlyForOwnResolversAndInternalNetworks(
+      String own, boolean internal, String sent) throws IOException {
+    String servers =
+        Json.MAPPER.writeValueAsString(own.isEmpty() ? List.of() : List.of(own.split(" ", -1)));
+    String spec =
+        "{\"ContainerSpec\":{\"Image\":\"i\",\"DNSConfig\":{\"Nameservers\":%s}}}"
+            .formatted(servers);
+    JsonNode dns = body(spec, List.of(), "mynet", internal).at("/HostConfig/Dns");
+    assertEquals(sent, String.join(" ", dns.valueStream().map(JsonNode::asText).toList()));
   }
 
   @Test

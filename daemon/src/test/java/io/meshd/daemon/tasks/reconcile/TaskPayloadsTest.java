@@ -112,29 +112,4 @@ class TaskPayloadsTest {
     assertEquals("expanding line 1 of secret key failed", error.getMessage());
     assertFalse(Throwables.getStackTraceAsString(error).contains("hunter2"));
   }
-
-  private List<PayloadFile> filesWithNdots(String runtime) throws IOException {
-    cluster.engines();
-    cluster.done(TestCluster.createNetwork("net", "mynet"));
-    return files(
-        """
-        {"Name": "web", "TaskTemplate": {"Runtime": "%s", "Networks": [{"Target": "mynet"}],
-          "ContainerSpec": {"Image": "alpine", "Command": ["a"],
-            "DNSConfig": {"Search": ["x.org"], "Options": ["ndots:1", "timeout:2"]}}}}
-        """
-            .formatted(runtime));
-  }
-
-  /** Docker's own name server must not be told of the option. */
-  @Test
-  void containerThatAsksForNdotsHasItInItsResolvConf() throws IOException {
-    PayloadFile file = filesWithNdots("container").getFirst();
-    assertEquals(Path.of("/etc/resolv.conf"), file.target());
-    assertEquals("nameserver 127.0.0.11\nsearch x.org\noptions ndots:1 timeout:2\n", text(file));
-  }
-
-  @Test
-  void processHasResolvConfFromItsRuntime() throws IOException {
-    assertEquals(List.of(), filesWithNdots("process"));
-  }
 }
