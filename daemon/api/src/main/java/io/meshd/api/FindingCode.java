@@ -84,6 +84,7 @@ public enum FindingCode {
   VETH_MANAGED("A network manager may take a task's veth off its bridge"),
   DNS_UNREACHABLE("Tasks cannot query meshd's name server"),
   DNS_QUERY_LIMIT("A client has or had too many pending external DNS queries"),
+  DNS_TASK_OUTDATED("A service has tasks from an earlier meshd, which ignore Docker's dns setting"),
   VIRTUAL_IP_FAILING(
       "All tasks of a service keep failing the connections to a port of its virtual IP"),
   FLOW_LIMIT("The flow table for virtual IPs is or was short of capacity"),

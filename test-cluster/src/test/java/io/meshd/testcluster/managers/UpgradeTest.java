@@ -146,6 +146,36 @@ class UpgradeTest {
     }
   }
 
+  @Test
+  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  void containerOfPreviousReleaseKeepsResolvingAndDoctorNamesItsService() throws Exception {
+    try (ReleasedCluster nodes = new ReleasedCluster(PREVIOUS_RELEASE, 1, 0, true)) {
+      Cluster cluster = nodes.cluster();
+      ServiceCommands services = new ServiceCommands(cluster);
+      cluster.createNetwork("net");
+      cluster.sh(
+          "n1",
+          "meshctl service create -d --no-resolve-image --name old --network net --stop-signal KILL"
+              + " --dns-option ndots:1 busybox sleep 1000000");
+      Task task = services.awaitTask("old");
+      nodes.upgrade("n1");
+      String container = task.name() + "." + task.id();
+      String ask =
+          "nslookup -type=a old.; nslookup -type=a old. 169.254.53.53; cat /etc/resolv.conf";
+      await()
+          .until(
+              () -> cluster.engine("n1", "exec", container, "sh", "-c", ask).out(),
+              out -> out.matches("(?s)(.*Address: 10[.]){2}.*ndots:1.*"));
+      String advice = "meshctl service update --force old";
+      await().until(() -> cluster.meshctl("n1", "doctor").out(), out -> out.contains(advice));
+      cluster.sh("n1", advice);
+      await()
+          .until(
+              () -> cluster.meshctl("n1", "doctor").out(),
+              out -> !out.isEmpty() && !out.contains(advice));
+    }
+  }
+
   /**
    * Three managers, then the worker n4, are upgraded while clients send requests. n3 and n4 have
    * {@code flow-cache: kernel}.

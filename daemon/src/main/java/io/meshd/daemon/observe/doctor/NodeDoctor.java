@@ -42,6 +42,7 @@ public final class NodeDoctor {
           new Named("fastpath", new FastPathCheck()),
           new Named("drops", new DropCheck()),
           new Named("names", new NamesCheck()),
+          new Named("names", new OldTaskDnsCheck()),
           new Named("flows", new FlowCheck()),
           new Named("disk", new DiskCheck()),
           new Named("log", new LogCheck()),
