@@ -171,8 +171,8 @@ final class CommandTree {
   static String alternative(String path, String host) {
     return switch (path) {
       case "inspect", "logs", "stack" ->
-          "\n\nUse the docker client for this command: DOCKER_HOST=%s docker %s"
-              .formatted(host, path);
+          "\n\nUse the docker client for this command: DOCKER_HOST=%s docker %s%s"
+              .formatted(host, host.startsWith("tcp://") ? "--tlsverify " : "", path);
       default -> "";
     };
   }

@@ -11,7 +11,7 @@ final class GlobalFlags {
   @Option(
       names = {"-H", "--host"},
       paramLabel = "string",
-      description = "Daemon socket to connect to (unix:///path)")
+      description = "Daemon socket to connect to (unix:///path, or tcp://host:port with TLS)")
   @Nullable String host;
 
   @Option(

@@ -9,6 +9,7 @@ import io.meshd.cli.service.ServiceList;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -41,6 +42,7 @@ final class StartupCostTest {
         Files.readAllLines(log).stream().map(line -> line.split(" ", 2)[0]).toList();
     assertTrue(loaded.contains(ServiceList.class.getName()), "the log lists loaded classes");
     assertFalse(loaded.contains(ObjectMapper.class.getName()), "Jackson's mapper was loaded");
+    assertFalse(loaded.contains(SSLContext.class.getName()), "TLS was loaded for a unix socket");
     assertFalse(loaded.contains(OptionSpec.Builder.class.getName()), "picocli's model was built");
   }
 }

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.NullNode;
 import io.meshd.api.Json;
 import io.meshd.api.Paths;
+import io.meshd.api.http.HttpWire;
 import io.meshd.api.http.UnixHttp;
 import io.meshd.api.settings.ServiceSetting;
 import io.meshd.cli.grammar.Failure;
@@ -38,33 +39,43 @@ public final class ApiClient {
 
   private static final String MESHCTL_ADVICE = "\"meshctl swarm ";
 
+  private static final String UNIX = "unix://";
+  private static final String TCP = "tcp://";
+
   private final String host;
   private final UnixHttp http;
   private final String prefix;
 
   /**
-   * @param host {@code unix:///path}
+   * @param host {@code unix:///path} or {@code tcp://host[:port]}
    */
   public ApiClient(String host) {
-    this(host, "/v" + Paths.COMMON_API_VERSION);
+    this(host, httpOf(host), "/v" + Paths.COMMON_API_VERSION);
   }
 
   /** A client that asks in the daemon's newest API version. */
   public ApiClient newest() {
-    return new ApiClient(host, "");
+    return new ApiClient(host, http, "");
   }
 
-  private ApiClient(String host, String prefix) {
+  private ApiClient(String host, UnixHttp http, String prefix) {
     this.prefix = prefix;
     this.host = host;
-    this.http = new UnixHttp(socketPath(host), ServiceSetting.USER_AGENT);
+    this.http = http;
   }
 
-  private static Path socketPath(String host) {
-    if (!host.startsWith("unix://") || host.length() == "unix://".length()) {
-      throw new Failure("unable to parse meshd host \"%s\": expected unix:///path".formatted(host));
+  private static UnixHttp httpOf(String host) {
+    if (host.startsWith(UNIX) && host.length() > UNIX.length()) {
+      return new UnixHttp(Path.of(host.substring(UNIX.length())), ServiceSetting.USER_AGENT);
     }
-    return Path.of(host.substring("unix://".length()));
+    HttpWire.Dialer dialer =
+        host.startsWith(TCP) ? TcpDialer.of(host.substring(TCP.length()), System.getenv()) : null;
+    if (dialer == null) {
+      throw new Failure(
+          "unable to parse meshd host \"%s\": expected unix:///path or tcp://host:port"
+              .formatted(host));
+    }
+    return new UnixHttp(dialer, ServiceSetting.USER_AGENT);
   }
 
   public <T> T get(String path, Class<T> type) {
@@ -168,7 +179,7 @@ public final class ApiClient {
     } catch (NoSuchFileException | ConnectException e) {
       throw absent();
     } catch (SocketException e) {
-      if (String.valueOf(e.getMessage()).contains("Permission denied")) {
+      if (host.startsWith(UNIX) && String.valueOf(e.getMessage()).contains("Permission denied")) {
         throw new Failure(DENIED + host);
       }
       throw e.getMessage() != null && e.getMessage().contains("No such file")
@@ -185,8 +196,13 @@ public final class ApiClient {
   }
 
   private Failure broken(IOException e) {
+    String reason = String.valueOf(e.getMessage());
+    // With TLS 1.3 a client hears only after its handshake that the server refuses it.
+    if (reason.matches(".*Received fatal alert: .*(certificate|unknown_ca).*")) {
+      reason = "it refused the client certificate: " + reason.replaceFirst(".*: ", "");
+    }
     return new Failure(
-        "error during connect to the meshd daemon at %s: %s".formatted(host, e.getMessage()));
+        "error during connect to the meshd daemon at %s: %s".formatted(host, reason));
   }
 
   private static Failure refusal(int status, byte[] body) {

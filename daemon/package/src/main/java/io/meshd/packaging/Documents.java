@@ -121,6 +121,10 @@ public final class Documents {
     if (above.isEmpty()) {
       page.section("ENVIRONMENT")
           .term("MESHD_HOST", "Daemon socket, as for --host. Default: unix:///run/meshd/meshd.sock")
+          .term(
+              "DOCKER_CERT_PATH",
+              "Directory with ca.pem, cert.pem and key.pem for a tcp:// host. Default:"
+                  + " $DOCKER_CONFIG, or else ~/.docker")
           .seeAlso("meshd(8)");
     } else {
       page.seeAlso(String.join("-", above) + "(1)");

@@ -3,7 +3,6 @@ package io.meshd.api.http;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
@@ -13,17 +12,39 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * HTTP/1.1 client (RFC 9112) over a unix socket, one connection per request. The JDK's client has
- * no unix sockets, and cannot give up its connection as the raw stream that {@code exec} needs.
+ * HTTP/1.1 client (RFC 9112) over a unix socket or another {@link HttpWire}, one connection per
+ * request. The JDK's client has no unix sockets, and cannot give up its connection as the raw
+ * stream that {@code exec} needs.
  */
 public final class UnixHttp {
-  private final Path socket;
+  private final HttpWire.Dialer dialer;
   private final String agent;
 
   /** {@code agent}: the User-Agent header, for the server's logs. */
   public UnixHttp(Path socket, String agent) {
-    this.socket = socket;
+    this(new UnixDialer(socket), agent);
+  }
+
+  public UnixHttp(HttpWire.Dialer dialer, String agent) {
+    this.dialer = dialer;
     this.agent = agent;
+  }
+
+  private record UnixDialer(Path socket) implements HttpWire.Dialer {
+    @Override
+    public HttpWire connect() throws IOException {
+      SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(socket));
+      return new HttpWire(
+          Channels.newInputStream(channel),
+          Channels.newOutputStream(channel),
+          channel::shutdownOutput,
+          channel);
+    }
+
+    @Override
+    public String authority() {
+      return "localhost";
+    }
   }
 
   /**
@@ -31,18 +52,17 @@ public final class UnixHttp {
    *
    * @param wire after an upgrade, one thread may write to it while another reads the body
    */
-  public record Answer(
-      int status, Map<String, String> headers, InputStream body, SocketChannel wire)
+  public record Answer(int status, Map<String, String> headers, InputStream body, HttpWire wire)
       implements AutoCloseable {
     /** Sends the stream after an upgrade, and then the end of output; reading still works. */
     public void send(InputStream input) throws IOException {
-      input.transferTo(Channels.newOutputStream(wire));
-      wire.shutdownOutput();
+      input.transferTo(wire.out());
+      wire.outputEnd().close();
     }
 
     @Override
     public void close() throws IOException {
-      wire.close();
+      wire.socket().close();
     }
   }
 
@@ -62,11 +82,12 @@ public final class UnixHttp {
       byte @Nullable [] body,
       boolean upgrade)
       throws IOException {
-    SocketChannel wire = SocketChannel.open(StandardProtocolFamily.UNIX);
+    HttpWire wire = dialer.connect();
     try {
-      wire.connect(UnixDomainSocketAddress.of(socket));
       RequestHead head =
-          new RequestHead(method, path).header("Host", "localhost").header("User-Agent", agent);
+          new RequestHead(method, path)
+              .header("Host", dialer.authority())
+              .header("User-Agent", agent);
       headers.forEach(head::header);
       head.header("Connection", upgrade ? "Upgrade" : "close");
       if (upgrade) {
@@ -78,12 +99,12 @@ public final class UnixHttp {
       if (body != null || method.equals("POST")) {
         head.header("Content-Length", body == null ? 0 : body.length);
       }
-      head.send(Channels.newOutputStream(wire), StandardCharsets.UTF_8, body);
-      InputStream in = new BufferedInputStream(Channels.newInputStream(wire));
+      head.send(wire.out(), StandardCharsets.UTF_8, body);
+      InputStream in = new BufferedInputStream(wire.in());
       HttpAnswer answer = HttpAnswer.read(in, upgrade);
       return new Answer(answer.status(), answer.headers(), answer.body(), wire);
     } catch (IOException | RuntimeException e) {
-      wire.close();
+      wire.socket().close();
       throw e;
     }
   }

@@ -1,4 +1,4 @@
-/** HTTP/1.1 client over unix sockets, for the APIs of meshd and Docker. Knows no paths or JSON. */
+/** HTTP/1.1 client for the APIs of meshd and Docker. Knows no paths or JSON. */
 @NullMarked
 package io.meshd.api.http;
 
