@@ -52,6 +52,22 @@
 # `meshctl page` prints. There is no encryption; see /usr/share/doc/meshd/docs/SECURITY.md.
 #page-addr: 127.0.0.1:7980
 
+# IP address and port for the API over TCP, as with dockerd's --tlsverify. Default: disabled.
+# Only clients with a certificate of a CA in tlscacert can connect. They are root on this node, and through a
+# manager on every node; see /usr/share/doc/meshd/docs/DOCKER.md.
+#api-addr: 0.0.0.0:2376
+
+# PEM file with the CAs whose clients may use api-addr. meshd reads this and the next two files every two
+# seconds, so a renewal needs no reload.
+#tlscacert: /etc/meshd/tls/ca.pem
+
+# PEM file with the certificate of api-addr, followed by those of intermediate CAs. It must have the names or
+# addresses that clients use.
+#tlscert: /etc/meshd/tls/server-cert.pem
+
+# PEM file with that certificate's private key, without a passphrase.
+#tlskey: /etc/meshd/tls/server-key.pem
+
 # Unix socket of this node's Docker Engine. meshd also runs without Docker.
 #docker-socket: /var/run/docker.sock
 

@@ -30,6 +30,8 @@ public enum FindingCode {
   CLOCK_SKEW("A node's clock differs from the others"),
   CERTIFICATE_INVALID("The node's certificate has expired or is not valid yet"),
   CERTIFICATE_NOT_RENEWED("The renewal of the node's certificate is overdue"),
+  TCP_API_FAILING("The API over TCP cannot use its port, or one of its files"),
+  TCP_API_CERTIFICATE_EXPIRING("A certificate or CA of the API over TCP expires soon"),
 
   // Managers
   NO_LEADER("The node knows no leader, and no manager that does"),

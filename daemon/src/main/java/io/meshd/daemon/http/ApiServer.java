@@ -54,9 +54,10 @@ import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An HTTP/1.1 server. {@link #openUnix} listens for the node's own users, {@link #openTls} for the
- * cluster's nodes, {@link #openPlain} for anyone. All listeners share {@link #routes}; {@link
- * Routes.Access} says which of them serves a route.
+ * An HTTP/1.1 server. {@link #openUnix} listens for the node's own users, {@link #openForClients}
+ * for users with a certificate, {@link #openTls} for the cluster's nodes, {@link #openPlain} for
+ * anyone. All listeners share {@link #routes}; {@link Routes.Access} says which of them serves a
+ * route.
  */
 public final class ApiServer implements AutoCloseable {
 
@@ -101,6 +102,11 @@ public final class ApiServer implements AutoCloseable {
   private final ExecutorService tlsTasks =
       Executors.newFixedThreadPool(2, new DefaultThreadFactory("meshd-tls", true));
 
+  /** The same for the API over TCP, where a flood must not delay the nodes' handshakes. */
+  private final ExecutorService clientTlsTasks =
+      Executors.newSingleThreadExecutor(new DefaultThreadFactory("meshd-api-tls", true));
+
+  private final RefusalLog clientRefusals = new RefusalLog("api");
   private final RefusalLog controlRefusals = new RefusalLog("control");
   private final RefusalLog healthRefusals = new RefusalLog("health");
   private final MemberAddresses members = new MemberAddresses();
@@ -109,10 +115,12 @@ public final class ApiServer implements AutoCloseable {
   private final Map<Path, Listener> lasting = new HashMap<>();
   private volatile @Nullable Listener tls;
   private @Nullable Listener plain;
+  private @Nullable Listener clients;
 
   /**
    * How a listener treats its connections.
    *
+   * @param forUsers whether the peers are {@link Caller.Local}
    * @param engines make the TLS side of a connection; null without TLS
    * @param protocols other protocols than HTTP by ALPN name, with the code that takes over
    * @param limiter null on the unix socket
@@ -120,6 +128,7 @@ public final class ApiServer implements AutoCloseable {
    * @param refusal the error for every request of a connection, or null to serve them
    */
   private record ListenerOptions(
+      boolean forUsers,
       @Nullable Supplier<SSLEngine> engines,
       Map<String, Consumer<Channel>> protocols,
       @Nullable ConnectionLimiter limiter,
@@ -216,6 +225,7 @@ public final class ApiServer implements AutoCloseable {
   private static ListenerOptions local(
       AtomicReference<@Nullable SocketUsers> users, boolean forTasks) {
     return new ListenerOptions(
+        true,
         null,
         Map.of(),
         null,
@@ -240,13 +250,14 @@ public final class ApiServer implements AutoCloseable {
   }
 
   /**
-   * The refused connections {@code api.socket.refused}, {@code control.refused.REASON} (:2377) and
-   * {@code health.refused.REASON} (without TLS), and {@code control.strangers}, the connections on
-   * :2377 that are not authenticated yet.
+   * The refused connections {@code api.socket.refused}, {@code api.refused.REASON} (TCP), {@code
+   * control.refused.REASON} (:2377) and {@code health.refused.REASON} (without TLS), and {@code
+   * control.strangers}, the connections on :2377 that are not authenticated yet.
    */
   public synchronized Map<String, Long> counters() {
     Map<String, Long> counters = new TreeMap<>(controlRefusals.counters());
     counters.putAll(healthRefusals.counters());
+    counters.putAll(clientRefusals.counters());
     counters.put("api.socket.refused", refusedUsers.sum());
     ConnectionLimiter limiter = tls == null ? null : tls.limiter();
     if (limiter != null) {
@@ -292,9 +303,56 @@ public final class ApiServer implements AutoCloseable {
         open(
             server -> bindTcp(server.option(SmallSegments.OPTION, SmallSegments.MSS), address),
             name,
-            new ListenerOptions(engines, protocols, limiter, limiter::peer, _ -> null));
+            new ListenerOptions(false, engines, protocols, limiter, limiter::peer, _ -> null));
     tls = listener;
     return (InetSocketAddress) listener.channel().localAddress();
+  }
+
+  /**
+   * Listens with TLS for users, who get the routes of the socket that tasks mount.
+   *
+   * @param engines must require a client certificate, and verify it
+   * @throws IOException with a sentence when the address is in use or not this host's
+   */
+  public synchronized void openForClients(InetSocketAddress address, Supplier<SSLEngine> engines)
+      throws IOException {
+    if (clients != null) {
+      throw new IllegalStateException("the listener for clients is already open");
+    }
+    ConnectionLimiter limiter =
+        new ConnectionLimiter(
+            clientRefusals,
+            ConnectionLimits.CLIENTS,
+            PeerAuthorizer::anyUser,
+            new MemberAddresses());
+    Function<Channel, Caller> peers =
+        channel -> {
+          if (limiter.peer(channel) instanceof Caller.Certified client) {
+            return client;
+          }
+          throw new ApiException(403, "this port requires a client certificate");
+        };
+    clients =
+        open(
+            server -> bindTcp(server, address),
+            address.getHostString() + ":" + address.getPort(),
+            new ListenerOptions(true, engines, Map.of(), limiter, peers, _ -> null));
+  }
+
+  /** Closes the connections of {@link #openForClients}, with their streams. */
+  public synchronized void disconnectClients() {
+    if (clients != null) {
+      // After close() the group would close all later connections too.
+      clients.connections().disconnect().awaitUninterruptibly();
+    }
+  }
+
+  /** Closes the listener of {@link #openForClients} and its connections; it can be opened again. */
+  public synchronized void closeForClients() {
+    if (clients != null) {
+      clients.close();
+      clients = null;
+    }
   }
 
   /**
@@ -313,6 +371,7 @@ public final class ApiServer implements AutoCloseable {
             server -> bindTcp(server, address),
             name,
             new ListenerOptions(
+                false,
                 null,
                 Map.of(),
                 new ConnectionLimiter(
@@ -402,9 +461,14 @@ public final class ApiServer implements AutoCloseable {
     ConnectionLimiter limiter = options.limiter();
     ChannelPipeline pipeline = channel.pipeline();
     if (engines != null && limiter != null) {
-      SslHandler handler = new SslHandler(engines.get(), tlsTasks);
+      Executor tasks = options.forUsers() ? clientTlsTasks : tlsTasks;
+      SslHandler handler = new SslHandler(engines.get(), whileOpen(channel, tasks));
       handler.setHandshakeTimeoutMillis(limiter.limits().handshake().toMillis());
       pipeline.addLast(handler, new HandshakeWatch(limiter));
+      if (options.forUsers()) {
+        pipeline.addFirst(new LingeringClose(handler.handshakeFuture()));
+        pipeline.addLast(new TlsHalfClose());
+      }
     }
     RequestDeadline deadline = limiter == null ? null : new RequestDeadline(limiter);
     boolean oneRequest = engines != null;
@@ -418,7 +482,7 @@ public final class ApiServer implements AutoCloseable {
             options.refusal().apply(channel),
             deadline,
             () -> oneRequest && limiter != null && limiter.isUnauthenticated(channel),
-            limiter == null ? this::isForFallback : (_, _) -> false,
+            options.forUsers() ? this::isForFallback : (_, _) -> false,
             limiter == null ? this::isRestore : _ -> false));
     http.add(new IdleStateHandler(0, 0, settings.idle().toMillis(), TimeUnit.MILLISECONDS));
     http.add(new HttpConnection(channel, settings, routes, bodies, options.peers(), limiter));
@@ -426,6 +490,17 @@ public final class ApiServer implements AutoCloseable {
       pipeline.addLast(new ProtocolSwitch(options.protocols(), http));
     }
     pipeline.addLast(http.toArray(ChannelHandler[]::new));
+  }
+
+  /** Skips the tasks of a closed connection, so that a flood of handshakes leaves no backlog. */
+  private static Executor whileOpen(Channel channel, Executor executor) {
+    return task ->
+        executor.execute(
+            () -> {
+              if (channel.isOpen()) {
+                task.run();
+              }
+            });
   }
 
   /**
@@ -473,6 +548,7 @@ public final class ApiServer implements AutoCloseable {
   @Override
   public synchronized void close() throws IOException {
     closeTls();
+    closeForClients();
     if (plain != null) {
       plain.close();
       plain = null;
@@ -488,6 +564,7 @@ public final class ApiServer implements AutoCloseable {
       socketFile = null;
     }
     tlsTasks.shutdownNow();
+    clientTlsTasks.shutdownNow();
     loops.shutdownGracefully(0, 2, TimeUnit.SECONDS).awaitUninterruptibly(3, TimeUnit.SECONDS);
   }
 }

@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Stages of a connection: {@link #admit} (limits per source) -> {@link HandshakeWatch} (TLS in
  * time, certificate checked) -> {@link RequestDeadline} (request in time) -> {@link #peer}
- * (certificate checked again, at every request). Until its certificate is a member's, a peer has
- * one request and little time. {@link #recheck} closes the connections, with their streams, of
- * nodes that were removed from the cluster.
+ * (certificate checked again, at every request). Until its certificate is accepted, a peer has one
+ * request and little time. {@link #recheck} closes the connections, with their streams, of nodes
+ * that were removed from the cluster.
  */
 final class ConnectionLimiter {
   private static final AttributeKey<PeerStatus> STATUS = AttributeKey.valueOf("meshd.status");
@@ -151,7 +151,7 @@ final class ConnectionLimiter {
     refusals.count(reason, source == null ? "an unknown address" : Ipv6.textOf(source));
   }
 
-  /** Marks the connection as authenticated when the handshake has shown a member's certificate. */
+  /** Marks the connection as authenticated when the handshake has shown an accepted certificate. */
   void handshakeDone(Channel channel) {
     PeerStatus status = channel.attr(STATUS).get();
     X509Certificate certificate = certificate(channel);
@@ -159,14 +159,17 @@ final class ConnectionLimiter {
       return;
     }
     status.certificate = certificate;
-    if (authorize(certificate) instanceof PeerAuthorizer.Verdict.Member member) {
-      status.authenticated = true;
+    PeerAuthorizer.Verdict verdict = authorize(certificate);
+    if (verdict instanceof PeerAuthorizer.Verdict.Member member) {
       members.authenticated(member.nodeId(), status.source);
+    }
+    if (!(verdict instanceof PeerAuthorizer.Verdict.Refused)) {
+      status.authenticated = true;
       unauthenticated.remove(channel, true);
     }
   }
 
-  /** Whether the peer has not shown a member's certificate. */
+  /** Whether the peer has not shown an accepted certificate. */
   boolean isUnauthenticated(Channel channel) {
     PeerStatus status = channel.attr(STATUS).get();
     return status == null || !status.authenticated;
@@ -188,6 +191,7 @@ final class ConnectionLimiter {
     return switch (authorize(certificate)) {
       case PeerAuthorizer.Verdict.Member member ->
           new Caller.Remote(member.nodeId(), member.role(), address);
+      case PeerAuthorizer.Verdict.User _ -> CallerIdentity.certified(certificate, address);
       case PeerAuthorizer.Verdict.Refused refused -> {
         count(channel, refused.reason());
         throw new ApiException(refused.status(), refused.message());

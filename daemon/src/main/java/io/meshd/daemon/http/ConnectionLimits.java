@@ -40,6 +40,18 @@ public record ConnectionLimits(
           Duration.ofSeconds(20),
           Duration.ofSeconds(45));
 
+  /** The limits of the API over TCP. Its clients may be far away, and connect in bursts. */
+  static final ConnectionLimits CLIENTS =
+      new ConnectionLimits(
+          256,
+          128,
+          20,
+          200,
+          Duration.ofSeconds(20),
+          Duration.ofSeconds(20),
+          Duration.ofSeconds(60),
+          Duration.ofSeconds(45));
+
   /** The limits for health checks without TLS: many requests on a connection, no authentication. */
   static final ConnectionLimits PLAIN =
       new ConnectionLimits(

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class HandshakeWatch extends ChannelInboundHandlerAdapter {
   private final ConnectionLimiter limiter;
   private boolean reported;
+  private boolean failed;
 
   HandshakeWatch(ConnectionLimiter limiter) {
     this.limiter = limiter;
@@ -39,6 +40,7 @@ final class HandshakeWatch extends ChannelInboundHandlerAdapter {
           context.pipeline().replace(HttpServerCodec.class, "codec", ApiServer.codec(true));
         }
       } else {
+        failed = true;
         limiter.count(context.channel(), reason(done.cause()));
         var _ = context.close();
       }
@@ -48,8 +50,12 @@ final class HandshakeWatch extends ChannelInboundHandlerAdapter {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+    if (failed) {
+      return; // the handshake's error again, which is counted already
+    }
     if (!reported) {
       reported = true;
+      failed = true;
       limiter.refuse(context.channel(), reason(cause));
     } else if (unwrapped(cause) instanceof SSLException) {
       limiter.refuse(context.channel(), RefusalReason.TLS_MALFORMED);
@@ -63,6 +69,7 @@ final class HandshakeWatch extends ChannelInboundHandlerAdapter {
   }
 
   static RefusalReason reason(@Nullable Throwable cause) {
+    RefusalReason found = null;
     Throwable each = cause;
     for (int depth = 0; each != null && depth < 10; depth++, each = each.getCause()) {
       RefusalReason reason =
@@ -75,15 +82,22 @@ final class HandshakeWatch extends ChannelInboundHandlerAdapter {
             case ClosedChannelException _ -> RefusalReason.HANDSHAKE_BROKEN;
             default -> null;
           };
-      if (reason != null) {
-        return reason;
+      // The JDK wraps an expiry in a general CertificateException.
+      if (found == null || reason == RefusalReason.CERTIFICATE_EXPIRED) {
+        found = reason;
       }
+    }
+    if (found != null) {
+      return found;
     }
     // The JDK tells these apart only in its messages.
     String message = String.valueOf(cause == null ? "" : unwrapped(cause).getMessage());
     String lower = message.toLowerCase(Locale.ROOT);
     if (lower.contains("protocol_version") || lower.contains("protocol version")) {
       return RefusalReason.TLS_VERSION;
+    }
+    if (lower.contains("empty client certificate chain")) {
+      return RefusalReason.CERTIFICATE_MISSING;
     }
     if (lower.contains("closed") || lower.contains("reset by peer")) {
       return RefusalReason.HANDSHAKE_BROKEN;

@@ -1,7 +1,5 @@
 package io.meshd.daemon.http;
 
-import static io.netty.channel.ChannelFutureListener.CLOSE_ON_FAILURE;
-
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -51,9 +49,7 @@ final class RawStreams extends ChannelInboundHandlerAdapter {
   /** Half-closes the connection; the peer may go on sending. */
   void endOutput() {
     if (channel instanceof DuplexChannel duplex) {
-      channel
-          .writeAndFlush(Unpooled.EMPTY_BUFFER)
-          .addListener(_ -> duplex.shutdownOutput().addListener(CLOSE_ON_FAILURE));
+      TlsHalfClose.endOutput(duplex);
     } else {
       gate.end();
     }

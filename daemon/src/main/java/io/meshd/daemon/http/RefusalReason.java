@@ -12,8 +12,12 @@ public enum RefusalReason {
   HANDSHAKE_BROKEN("handshake-broken", "the TLS handshake was aborted"),
   NOT_TLS("not-tls", "the peer does not use TLS"),
   TLS_MALFORMED("tls-malformed", "the peer sent malformed TLS"),
-  TLS_VERSION("tls-version", "the peer does not support TLS 1.3"),
-  CERTIFICATE_FOREIGN("certificate-foreign", "the certificate was not issued by this cluster"),
+  TLS_VERSION("tls-version", "the peer supports only older versions of TLS"),
+  CERTIFICATE_MISSING(
+      "certificate-missing", "the client has no certificate of a CA that this port trusts"),
+  CERTIFICATE_FOREIGN(
+      "certificate-foreign",
+      "the certificate was not issued for a client by a CA that this port trusts"),
   CERTIFICATE_EXPIRED("certificate-expired", "the certificate has expired or is not valid yet"),
   NOT_A_MEMBER("not-a-member", "the node is not, or no longer, part of this cluster"),
   ROLE("role", "the request needs a client certificate or a different node role"),

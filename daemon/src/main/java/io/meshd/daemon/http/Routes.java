@@ -11,16 +11,16 @@ public interface Routes {
   void add(Access access, String method, String pattern, Handler handler);
 
   /**
-   * Serves requests on the unix socket that match no other route. The body is still unread: the
-   * handler takes the connection over ({@link Exchange#takeOver}) or refuses.
+   * Serves requests of a {@link Caller.Local} that match no other route. The body is still unread:
+   * the handler takes the connection over ({@link Exchange#takeOver}) or refuses.
    */
   void addFallback(Handler handler);
 
   /** The listeners that serve a route and, on :2377, the role that the peer must have. */
   enum Access {
-    /** Only the unix socket. */
+    /** Only the unix sockets and the API over TCP: a {@link Caller.Local}. */
     LOCAL,
-    /** The unix socket, and :2377 for managers and workers (forwarded calls). */
+    /** Those, and :2377 for managers and workers (forwarded calls). */
     LOCAL_AND_NODES,
     /** :2377 for any node of the cluster. */
     NODES,

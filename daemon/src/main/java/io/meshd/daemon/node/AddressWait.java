@@ -74,12 +74,13 @@ record AddressWait(NodeIdentity identity, String reason, String advice) {
             .formatted(remedy, AdvertiseAddress.describeOwn()));
   }
 
-  /** The awaited addresses of the servers that the node works without ({@link PlainServers}). */
+  /** The awaited addresses of the servers that the node works without. */
   static List<String> ofOptionalServers(MeshdConfig config) {
     List<String> reasons = new ArrayList<>();
     addIfMissing(config.healthAddr(), "health-addr", reasons);
     addIfMissing(config.metricsAddr(), "metrics-addr", reasons);
     addIfMissing(config.pageAddr(), "page-addr", reasons);
+    addIfMissing(config.apiAddr(), "api-addr", reasons);
     return reasons;
   }
 

@@ -14,6 +14,7 @@ import io.meshd.daemon.node.role.ControlRoutes;
 import io.meshd.daemon.observe.dashboard.DashboardRoutes;
 import io.meshd.daemon.observe.doctor.DoctorRoutes;
 import io.meshd.daemon.observe.doctor.SelfExamination;
+import io.meshd.daemon.observe.doctor.TcpApiStatus;
 import io.meshd.daemon.observe.metrics.MetricsRoutes;
 import io.meshd.daemon.observe.metrics.MetricsSnapshot;
 import io.meshd.daemon.observe.overview.HealthRoutes;
@@ -32,6 +33,7 @@ import io.meshd.daemon.tasks.container.MountedSockets;
 import io.meshd.daemon.tasks.engine.Engine;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Clock;
 import java.time.Duration;
@@ -45,7 +47,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A node's routes, and the listeners that are open whether or not it is in a cluster: the unix
- * socket, the sockets that containers mount, health checks, metrics and the dashboard.
+ * socket, the sockets that containers mount, the API over TCP, health checks, metrics and the
+ * dashboard.
  */
 final class NodeApi implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(NodeApi.class);
@@ -65,6 +68,7 @@ final class NodeApi implements AutoCloseable {
   private final OverviewRoutes overview;
   private final MetricsRoutes metrics;
   private final PlainServers plainServers;
+  private final @Nullable TcpApi tcpApi;
 
   NodeApi(
       MeshdConfig config,
@@ -79,6 +83,8 @@ final class NodeApi implements AutoCloseable {
     this.server = server;
     this.node = node;
     this.swarm = swarm;
+    InetSocketAddress apiAddr = config.apiAddr();
+    tcpApi = apiAddr == null ? null : new TcpApi(server, apiAddr, config.tlsFiles());
     inspection =
         node.active()
             .map(now -> new NodeInspection(config, now.forwarding(), now.tasks(), now.role()));
@@ -117,7 +123,7 @@ final class NodeApi implements AutoCloseable {
             inspection.map(NodeInspection::hostNetworks),
             inspection.map(NodeInspection::gossip),
             this::counters,
-            NodeApi::portHolder,
+            this::portHolder,
             containerSocket::mountSource);
     new RestApi(cluster, local, this::readFrom, host, engine, events, clock).addTo(routes);
     NodeQuestions questions =
@@ -147,6 +153,9 @@ final class NodeApi implements AutoCloseable {
     server.openUnix(config.socket());
     mountedSockets.start();
     containerSocket.start();
+    if (tcpApi != null) {
+      tcpApi.start();
+    }
     plainServers.open(config.metricsAddr(), metrics::addToPlain);
     openDashboard(config.pageAddr());
   }
@@ -178,8 +187,9 @@ final class NodeApi implements AutoCloseable {
 
   private Optional<SelfExamination> examination() {
     AddressWait wait = node.waiting();
+    TcpApiStatus tcp = tcpApi == null ? null : tcpApi.status();
     return wait == null
-        ? inspection.find().map(parts -> parts::examine)
+        ? inspection.find().map(parts -> (clocks, alone) -> parts.examine(clocks, alone, tcp))
         : Optional.of((_, _) -> List.of(wait.finding(host.hostname())));
   }
 
@@ -200,10 +210,23 @@ final class NodeApi implements AutoCloseable {
     return all;
   }
 
-  private static Optional<String> portHolder(String protocol, @Nullable String address, int port) {
+  private Optional<String> portHolder(String protocol, @Nullable String address, int port) {
+    if (protocol.equals("tcp") && isApiAddr(address, port)) {
+      return Optional.of("meshd (api-addr)");
+    }
     return PortHolder.serving(protocol, address, port)
         .filter(holder -> holder.pid() != ProcessHandle.current().pid())
         .map(PortHolder::toString);
+  }
+
+  /** A published port there would take the API's place at the next start, as it opens earlier. */
+  private boolean isApiAddr(@Nullable String address, int port) {
+    InetSocketAddress api = config.apiAddr();
+    return api != null
+        && api.getPort() == port
+        && (address == null
+            || api.getAddress().isAnyLocalAddress()
+            || api.getAddress().equals(InetAddress.ofLiteral(address)));
   }
 
   private InputStream readFrom(NodeRecord other, String pathAndQuery, Duration limit)
@@ -218,6 +241,9 @@ final class NodeApi implements AutoCloseable {
   @Override
   public void close() {
     containerSocket.close();
+    if (tcpApi != null) {
+      tcpApi.close();
+    }
     try {
       plainServers.close();
       server.close();

@@ -244,6 +244,7 @@ final class NodeForwarding implements AutoCloseable {
     addIfOnAllAddresses(config.healthAddr(), ports);
     addIfOnAllAddresses(config.metricsAddr(), ports);
     addIfOnAllAddresses(config.pageAddr(), ports);
+    addIfOnAllAddresses(config.apiAddr(), ports);
     return ports;
   }
 

@@ -11,6 +11,7 @@ import io.meshd.daemon.node.role.ClusterRole;
 import io.meshd.daemon.observe.doctor.CheckContext;
 import io.meshd.daemon.observe.doctor.NodeDoctor;
 import io.meshd.daemon.observe.doctor.TaskHost;
+import io.meshd.daemon.observe.doctor.TcpApiStatus;
 import io.meshd.daemon.observe.metrics.MetricsSnapshot;
 import io.meshd.daemon.observe.overview.NodeReading;
 import io.meshd.daemon.observe.trace.NodeTrace;
@@ -105,8 +106,10 @@ record NodeInspection(
    *
    * @param clocks asks another node for the time
    * @param alone whether no other node is examined now; then this one asks all others
+   * @param tcpApi null without {@code api-addr}
    */
-  List<Finding> examine(CheckContext.Clocks clocks, boolean alone) throws InterruptedException {
+  List<Finding> examine(CheckContext.Clocks clocks, boolean alone, @Nullable TcpApiStatus tcpApi)
+      throws InterruptedException {
     return NodeDoctor.examine(
         new CheckContext(
             role.identity().nodeId(),
@@ -120,6 +123,7 @@ record NodeInspection(
             role.credentials().certificate(),
             role.identity().dataPathPort(),
             config.gossipPort(),
+            tcpApi,
             (id, timeout) ->
                 forwarding
                     .peers()

@@ -49,6 +49,13 @@ public final class AuditLog {
     }
   }
 
+  /** For a request that is passed to the leader, whose line has the result. */
+  public static void forwarded(Requester requester, Change change, long version) {
+    if (LOG.isInfoEnabled()) {
+      LOG.info(line("forwarded", requester, change, version, SettingChanges.NONE, ""));
+    }
+  }
+
   private static String line(
       String result,
       Requester requester,

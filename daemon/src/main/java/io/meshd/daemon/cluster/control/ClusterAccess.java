@@ -1,5 +1,6 @@
 package io.meshd.daemon.cluster.control;
 
+import io.meshd.daemon.cluster.command.AuditLog;
 import io.meshd.daemon.cluster.command.AuditedProposer;
 import io.meshd.daemon.cluster.command.Change;
 import io.meshd.daemon.cluster.command.Proposer;
@@ -125,7 +126,15 @@ public final class ClusterAccess {
     if (exchange.peer() instanceof Caller.Remote) {
       throw new ApiException(LeaderForwarder.NOT_LEADER, RaftProposer.NO_LEADER);
     }
+    // A leader of 0.4 does not log the certificate.
+    if (exchange.peer() instanceof Caller.Certified && !onlyReads(exchange)) {
+      AuditLog.forwarded(requester(exchange), Change.of(exchange), control.state().version());
+    }
     toLeader.handle(exchange);
+  }
+
+  private static boolean onlyReads(Exchange exchange) {
+    return exchange.method().equals("GET") || exchange.method().equals("HEAD");
   }
 
   /**
@@ -138,7 +147,7 @@ public final class ClusterAccess {
     if (!proposer.confirm()) {
       throw new ApiException(503, RaftProposer.NO_LEADER);
     }
-    if (exchange.method().equals("GET") || exchange.method().equals("HEAD")) {
+    if (onlyReads(exchange)) {
       handler.handle(exchange, proposer);
       return;
     }

@@ -113,7 +113,9 @@ public final class LeaderForwarder {
       }
     }
     switch (exchange.peer()) {
-      case Caller.Local local -> headers.put(Requester.USER_HEADER, Integer.toString(local.uid()));
+      case Caller.Unix local -> headers.put(Requester.USER_HEADER, Integer.toString(local.uid()));
+      case Caller.Certified client ->
+          headers.put(Requester.CLIENT_HEADER, Requester.header(client));
       case Caller.Remote remote -> headers.put(SEEN, remote.address());
     }
     long end = System.nanoTime() + ELECTION_TIMEOUT.toNanos();

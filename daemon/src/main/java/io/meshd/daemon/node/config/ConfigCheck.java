@@ -1,17 +1,21 @@
 package io.meshd.daemon.node.config;
 
+import io.meshd.api.tls.TlsFiles;
 import io.meshd.daemon.host.socket.PortHolder;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
 
 /**
  * Tests for {@code --check} what no single value shows: directories and addresses exist here, no
- * two keys use the same port, and no other program serves there. A meshd may run beside the check.
+ * two keys use the same port, no other program serves there, and the TLS files are usable. A meshd
+ * may run beside the check.
  */
 final class ConfigCheck {
   private static final int NAME_MAX = 255;
@@ -38,6 +42,10 @@ final class ConfigCheck {
     if (config.pageAddr() != null) {
       listeners.put(ConfigKey.PAGE_ADDR, config.pageAddr());
     }
+    if (config.apiAddr() != null) {
+      listeners.put(ConfigKey.API_ADDR, config.apiAddr());
+      checkTls(config.tlsFiles());
+    }
     for (var one : listeners.entrySet()) {
       checkLocal(one.getKey(), one.getValue().getAddress());
       for (var other : listeners.entrySet()) {
@@ -52,6 +60,14 @@ final class ConfigCheck {
       if (one.getKey() != ConfigKey.GOSSIP_PORT && one.getKey() != ConfigKey.LISTEN_ADDR) {
         checkFree(one.getKey(), one.getValue());
       }
+    }
+  }
+
+  private static void checkTls(TlsFiles files) throws StartupException {
+    try {
+      var _ = files.load(Instant.now());
+    } catch (IOException e) {
+      throw new StartupException("api-addr needs tlscacert, tlscert and tlskey: " + e.getMessage());
     }
   }
 

@@ -31,6 +31,14 @@ public enum ConfigKey {
       "Listen address for Prometheus metrics, without authentication (default: disabled)"),
   PAGE_ADDR(
       "page-addr", "IP:PORT", "Listen address for the read-only dashboard (default: disabled)"),
+  API_ADDR(
+      "api-addr",
+      "IP:PORT",
+      "Listen address for the API over TCP, with mutual TLS (default: disabled)"),
+  TLSCACERT(
+      "tlscacert", "PATH", "CAs whose clients may use api-addr (default: /etc/meshd/tls/ca.pem)"),
+  TLSCERT("tlscert", "PATH", "Certificate of api-addr (default: /etc/meshd/tls/server-cert.pem)"),
+  TLSKEY("tlskey", "PATH", "Private key of api-addr (default: /etc/meshd/tls/server-key.pem)"),
   DOCKER_SOCKET(
       "docker-socket", "PATH", "Unix socket of the Docker Engine (default: /var/run/docker.sock)"),
   PLUGIN_SOCKET(

@@ -4,6 +4,7 @@ import io.meshd.api.HostAndPort;
 import io.meshd.api.HostPermissions;
 import io.meshd.api.PlainText;
 import io.meshd.api.Version;
+import io.meshd.api.tls.TlsFiles;
 import io.meshd.daemon.host.linux.DescriptorLimit;
 import io.meshd.daemon.host.linux.Sysctls;
 import io.meshd.daemon.network.peers.Peers;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -33,6 +35,7 @@ import picocli.CommandLine.ParseResult;
 /** Reads the {@link MeshdConfig}: defaults, overridden by the file, overridden by the flags. */
 public final class ConfigReader {
   private static final Path DEFAULT_FILE = Path.of("/etc/meshd/meshd.yaml");
+  private static final Path TLS_DIR = Path.of("/etc/meshd/tls");
   private static final String CONFIG = "--config";
   private static final String CHECK = "--check";
   private static final String STOP_TASKS = "--stop-tasks";
@@ -129,6 +132,11 @@ public final class ConfigReader {
       warnings.accept(
           "the machine's hostname has control characters, so this node's name is %s: set hostname"
               .formatted(config.hostname()));
+    }
+    if (config.apiAddr() == null
+        && Stream.of(ConfigKey.TLSCACERT, ConfigKey.TLSCERT, ConfigKey.TLSKEY)
+            .anyMatch(values::containsKey)) {
+      warnings.accept("tlscacert, tlscert and tlskey have no effect without api-addr");
     }
     checkSockets(config);
     limits.checkPaths(config);
@@ -243,6 +251,11 @@ public final class ConfigReader {
         optionalAddress(values.get(ConfigKey.HEALTH_ADDR)),
         optionalAddress(values.get(ConfigKey.METRICS_ADDR)),
         optionalAddress(values.get(ConfigKey.PAGE_ADDR)),
+        optionalAddress(values.get(ConfigKey.API_ADDR)),
+        new TlsFiles(
+            path(values.get(ConfigKey.TLSCACERT), TLS_DIR.resolve("ca.pem")),
+            path(values.get(ConfigKey.TLSCERT), TLS_DIR.resolve("server-cert.pem")),
+            path(values.get(ConfigKey.TLSKEY), TLS_DIR.resolve("server-key.pem"))),
         path(values.get(ConfigKey.DOCKER_SOCKET), Path.of("/var/run/docker.sock")),
         RealPaths.ofSocket(
             path(values.get(ConfigKey.PLUGIN_SOCKET), Path.of("/run/docker/plugins/meshd.sock"))),

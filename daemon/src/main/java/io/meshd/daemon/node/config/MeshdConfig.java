@@ -1,6 +1,7 @@
 package io.meshd.daemon.node.config;
 
 import io.meshd.api.HostPermissions;
+import io.meshd.api.tls.TlsFiles;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +30,9 @@ import org.jspecify.annotations.Nullable;
  *     (docs/OBSERVING.md); default null, not served
  * @param pageAddr {@code page-addr}: literal IP:port of the page that shows the cluster in a
  *     browser (docs/OBSERVING.md); default null, not served
+ * @param apiAddr {@code api-addr}: literal IP:port of the API over TCP; default null, not served
+ * @param tlsFiles {@code tlscacert}, {@code tlscert} and {@code tlskey}: the files of that API,
+ *     named as for dockerd; default in /etc/meshd/tls
  * @param dockerSocket {@code docker-socket}: unix socket of this node's Docker Engine, which need
  *     not exist; default /var/run/docker.sock
  * @param pluginSocket {@code plugin-socket}: unix socket of the network plugin, in the folder where
@@ -54,6 +58,8 @@ public record MeshdConfig(
     @Nullable InetSocketAddress healthAddr,
     @Nullable InetSocketAddress metricsAddr,
     @Nullable InetSocketAddress pageAddr,
+    @Nullable InetSocketAddress apiAddr,
+    TlsFiles tlsFiles,
     Path dockerSocket,
     Path pluginSocket,
     TaskSocket taskSocket,

@@ -104,12 +104,12 @@ public final class DashboardRoutes {
         "GET",
         Paths.PAGE,
         exchange -> {
-          if (token != null && exchange.peer().isTask()) {
+          if (token != null && exchange.peer().isRestricted()) {
             // Docker's socket has no such secret, and read-only proxies pass every GET.
             throw new ApiException(
                 403,
                 "permission denied: the dashboard's token is not served on the socket that tasks"
-                    + " mount: run meshctl on the node");
+                    + " mount, or over TCP: run meshctl on the node");
           }
           boolean everywhere = address.getAddress().isAnyLocalAddress() && !own.get().isEmpty();
           String host = everywhere ? own.get() : address.getAddress().getHostAddress();

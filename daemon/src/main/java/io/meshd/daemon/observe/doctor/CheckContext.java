@@ -36,6 +36,7 @@ import org.jspecify.annotations.Nullable;
  * @param certificate this node's own
  * @param dataPort UDP port of VXLAN
  * @param gossipPort UDP and TCP
+ * @param tcpApi null without {@code api-addr}
  * @param dataDir where the state is kept
  * @param servers of the tasks on this node
  * @param limitedClients clients with too many pending external DNS queries
@@ -57,6 +58,7 @@ public record CheckContext(
     X509Certificate certificate,
     int dataPort,
     int gossipPort,
+    @Nullable TcpApiStatus tcpApi,
     Members members,
     Clocks clocks,
     Path dataDir,

@@ -23,6 +23,7 @@ public final class NodeDoctor {
           new Named("bulk", new BulkCheck()),
           new Named("address", new AddressCheck()),
           new Named("certificate", new CertificateCheck()),
+          new Named("api", new TcpApiCheck()),
           new Named("subnets", new SubnetCheck()),
           new Named("ports", new PortCheck()),
           new Named("traffic", new PortHealthCheck()),

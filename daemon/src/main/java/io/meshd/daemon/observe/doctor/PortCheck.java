@@ -27,6 +27,10 @@ final class PortCheck implements Check {
     if (self != null) {
       own.add(ControlCheck.portOf(self) + "/tcp");
     }
+    TcpApiStatus api = context.tcpApi();
+    if (api != null) {
+      own.add(api.port() + "/tcp");
+    }
     judge(context.bindErrors(), own, notes);
     if (notes.isEmpty()) {
       notes.ok("all published ports are bound (%d)".formatted(context.ports().size()));
@@ -45,7 +49,7 @@ final class PortCheck implements Check {
   }
 
   /**
-   * @param own the ports that meshd uses between nodes, such as 4789/udp
+   * @param own the ports that meshd uses itself, such as 4789/udp
    */
   static void judge(List<BindError> errors, Set<String> own, Notes notes) {
     for (BindError error : errors) {

@@ -41,7 +41,7 @@ public final class PortSurvey {
   private static final String LOCAL_PORTS = Paths.MESH + "/local/ports";
   public static final Duration LIMIT = Duration.ofSeconds(1);
 
-  /** Finds the process other than meshd that serves a port on this node. */
+  /** Finds what serves a port on this node, apart from published ports and those of the cluster. */
   @FunctionalInterface
   public interface Holders {
     Optional<String> of(String protocol, @Nullable String address, int port);

@@ -110,7 +110,7 @@ public final class SwarmRoutes {
   }
 
   private byte[] backupFor(Exchange exchange) {
-    refuseTasks(exchange);
+    refuseRestricted(exchange);
     boolean unlocked = !exchange.flag("locked");
     boolean root = exchange.peer().isRoot();
     ClusterRecord record = control().state().cluster();
@@ -130,12 +130,12 @@ public final class SwarmRoutes {
   }
 
   /** Docker's socket gives out neither secrets nor the CA's key, and proxies rely on that. */
-  private static void refuseTasks(Exchange exchange) {
-    if (exchange.peer().isTask()) {
+  private static void refuseRestricted(Exchange exchange) {
+    if (exchange.peer().isRestricted()) {
       throw new ApiException(
           403,
-          "permission denied: backups are not served on the socket that tasks mount: run meshctl"
-              + " on the node");
+          "permission denied: backups are not served on the socket that tasks mount, or over TCP:"
+              + " run meshctl on the node");
     }
   }
 
@@ -146,7 +146,7 @@ public final class SwarmRoutes {
             exchange,
             "restore",
             () -> {
-              refuseTasks(exchange);
+              refuseRestricted(exchange);
               String created =
                   control()
                       .restore(

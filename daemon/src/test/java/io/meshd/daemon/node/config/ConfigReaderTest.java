@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.HostPermissions;
+import io.meshd.api.tls.TlsFiles;
 import io.meshd.daemon.node.config.MeshdConfig.FlowCache;
 import io.meshd.daemon.node.config.MeshdConfig.LogLevel;
 import io.meshd.daemon.node.config.MeshdConfig.TaskSocket;
@@ -39,6 +40,11 @@ class ConfigReaderTest {
             null,
             null,
             null,
+            null,
+            new TlsFiles(
+                Path.of("/etc/meshd/tls/ca.pem"),
+                Path.of("/etc/meshd/tls/server-cert.pem"),
+                Path.of("/etc/meshd/tls/server-key.pem")),
             Path.of("/var/run/docker.sock"),
             Path.of("/run/docker/plugins/meshd.sock"),
             TaskSocket.SWARM,
@@ -66,6 +72,10 @@ class ConfigReaderTest {
         health-addr: 10.0.0.5:30001
         metrics-addr: 127.0.0.1:9323
         page-addr: 127.0.0.1:7980
+        api-addr: 10.0.0.5:2376
+        tlscacert: /ca
+        tlscert: /cert
+        tlskey: /key
         docker-socket: /e
         plugin-socket: /p
         task-socket: engine
@@ -88,6 +98,8 @@ class ConfigReaderTest {
             new InetSocketAddress(InetAddress.ofLiteral("10.0.0.5"), 30001),
             new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 9323),
             new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 7980),
+            new InetSocketAddress(InetAddress.ofLiteral("10.0.0.5"), 2376),
+            new TlsFiles(Path.of("/ca"), Path.of("/cert"), Path.of("/key")),
             Path.of("/e"),
             Path.of("/p"),
             TaskSocket.ENGINE,
@@ -175,7 +187,8 @@ class ConfigReaderTest {
         file()
             + " line 3: unknown key data-dirr (allowed are data-dir, run-dir, socket, listen-addr,"
             + " gossip-port, data-loops, ingress-loops, log-level, hostname, health-addr,"
-            + " metrics-addr, page-addr, docker-socket, plugin-socket, task-socket, flow-cache,"
+            + " metrics-addr, page-addr, api-addr, tlscacert, tlscert, tlskey, docker-socket,"
+            + " plugin-socket, task-socket, flow-cache,"
             + " ip-forward-no-drop, allow-devices, allow-privileged)",
         failure());
   }
@@ -281,6 +294,24 @@ class ConfigReaderTest {
     }
     assertTrue(reader.answer("--version").orElseThrow().matches("meshd version \\d+\\..*\n"));
     assertTrue(reader.answer("--hostname", "n1").isEmpty());
+  }
+
+  @Test
+  void onlyCheckReadsTlsFiles() throws Exception {
+    write("tlscacert: " + folder + "/none\n");
+    List<String> warnings = new ArrayList<>();
+    ConfigReader reader = new ConfigReader(file(), "m", 2, 1 << 20);
+    reader.read(warnings::add);
+    reader.read(warnings::add, "--api-addr", "127.0.0.1:2376");
+    assertEquals(
+        List.of("tlscacert, tlscert and tlskey have no effect without api-addr"), warnings);
+    assertEquals(
+        "api-addr needs tlscacert, tlscert and tlskey: %s/none cannot be read: no such file"
+            .formatted(folder),
+        assertThrows(
+                StartupException.class,
+                () -> reader.answer("--check", "--api-addr", "127.0.0.1:2376"))
+            .getMessage());
   }
 
   @Test

@@ -37,7 +37,7 @@ class MountedSocketsTest {
     server.routes().add(Routes.Access.LOCAL, "GET", "/name", e -> e.respond(200, name));
     server
         .routes()
-        .add(Routes.Access.LOCAL, "GET", "/task", e -> e.respond(200, e.peer().isTask()));
+        .add(Routes.Access.LOCAL, "GET", "/task", e -> e.respond(200, e.peer().isRestricted()));
     return server;
   }
 
