@@ -14,6 +14,7 @@ import io.meshd.testcluster.callers.RouteClient.Response;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
 import io.meshd.testcluster.harness.NodeApi;
+import io.meshd.testcluster.harness.UserCertificates;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -71,7 +72,8 @@ class CallersTest {
           "2",
           "--bare",
           "--flags",
-          "--health-addr 0.0.0.0:7979 --log-level debug");
+          "--health-addr 0.0.0.0:7979 --log-level debug " + UserCertificates.FLAGS);
+  private final UserCertificates certificates = UserCertificates.make(cluster);
   private final List<String> differences = new ArrayList<>();
   private final Set<String> tried = new TreeSet<>();
 
@@ -84,6 +86,8 @@ class CallersTest {
   void start() throws IOException {
     rows = RouteRow.all();
     cluster.sh("n1", PREPARE);
+    certificates.install(cluster, "n1");
+    certificates.install(cluster, "n2");
     var worker = CompletableFuture.runAsync(() -> cluster.start("n2"), Thread::startVirtualThread);
     cluster.start("n1");
     meshctl("swarm init --advertise-addr " + Cluster.address("n1"));
@@ -158,6 +162,21 @@ class CallersTest {
   }
 
   @Test
+  void auditLineHasCertificateOfForwardedRequest() {
+    RouteRow detach = new RouteRow("api", "", List.of(), "DELETE /mesh/v1/endpoints/audited");
+    var _ = overTcp("n2").send(cluster, List.of(detach));
+    String line = "refused .* name=audited .*" + Pattern.quote(UserCertificates.AUDITED);
+    await().until(() -> Pattern.compile(line + ".* role=worker").matcher(log()).find());
+  }
+
+  private RouteClient overTcp(String node) {
+    return RouteClient.ofPort(
+        "https://" + Cluster.address(node) + ":2376",
+        "cacert = \"%1$s/ca.pem\"\ncert = \"%1$s/cert.pem\"\nkey = \"%1$s/key.pem\""
+            .formatted(certificates.directory()));
+  }
+
+  @Test
   @Order(Integer.MAX_VALUE) // n2 leaves
   void everyCallerGetsExactlyItsRoutes() throws IOException {
     for (String node : List.of("n1", "n2")) {
@@ -167,6 +186,7 @@ class CallersTest {
     }
 
     tryUnixSockets();
+    check("cert", "api", overTcp("n1"));
     tryListenersWithoutTls();
     tryControlPort();
     check("worker-root", "api", RouteClient.ofSocket("n2", SOCKET, ROOT));

@@ -40,6 +40,8 @@ class ConfigExtremesTest {
       case HEALTH_ADDR -> new Range("0.0.0.0:3", "[::]:65533");
       case METRICS_ADDR -> new Range("0.0.0.0:4", "[::]:65532");
       case PAGE_ADDR -> new Range("0.0.0.0:5", "[::]:65531");
+      case API_ADDR -> new Range("0.0.0.0:6", "[::]:65530");
+      case TLSCACERT, TLSCERT, TLSKEY -> new Range("/run/t", path("/run/missing/", 3800));
       case DATA_LOOPS, INGRESS_LOOPS -> new Range("1", "64");
       case LOG_LEVEL -> new Range("error", "trace");
       case HOSTNAME -> new Range(node.substring(1), "h".repeat(61) + node);
