@@ -18,6 +18,7 @@ import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.tasks.runtime.TaskLogs;
 import io.meshd.daemon.tasks.runtime.TaskStatus;
 import io.meshd.dataplane.sys.Netns;
+import java.io.RandomAccessFile;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -139,7 +140,10 @@ class ReconcilerTest {
                       != 0);
       assertNull(n1.tasks().status(waiting));
     } finally {
-      var _ = ScratchNamespaces.in(n1.host, "/bin/cat", fifo.toString());
+      // The writer opens the file twice, so the reader must stay until the file is renamed.
+      try (var _ = new RandomAccessFile(fifo.toFile(), "rw")) {
+        await().atMost(Duration.ofSeconds(60)).until(() -> Files.notExists(fifo));
+      }
     }
     running(waiting);
   }
