@@ -37,7 +37,7 @@
 # Log level: error, warn, info, debug or trace.
 #log-level: info
 
-# This node's name in the cluster. Default: the machine's hostname.
+# This node's name in the cluster. Default: the machine's hostname, also after that changes.
 #hostname: node1
 
 # IP address and port for HTTP health checks by external load balancers. Default: disabled.

@@ -64,7 +64,7 @@ final class LocalDescription implements SelfDescription.Source {
 
   @Override
   public long changes() {
-    return engine.changes();
+    return engine.changes() + host.renames();
   }
 
   private Map<String, String> labels() {

@@ -129,7 +129,7 @@ final class NodeApi implements AutoCloseable {
     NodeQuestions questions =
         new NodeQuestions(cluster, this::readFrom, inspection.map(parts -> parts.trace()::answer));
     new TraceRoutes(cluster, questions).addTo(routes);
-    new DoctorRoutes(cluster, this::readFrom, this::examination, host.hostname(), clock)
+    new DoctorRoutes(cluster, this::readFrom, this::examination, host::hostname, clock)
         .addTo(routes);
     new TrafficRoutes(cluster, this::readFrom, inspection.map(NodeInspection::traffic))
         .addTo(routes);

@@ -6,6 +6,7 @@ import io.meshd.daemon.host.linux.LinuxException;
 import io.meshd.daemon.host.systemd.Watchdog;
 import io.meshd.daemon.node.config.MeshdConfig;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.view.StateHolder;
 import io.meshd.daemon.tasks.container.ContainerSupervisor;
@@ -75,7 +76,7 @@ final class NodeTasks implements AutoCloseable {
                   plumbing.bridges().tables(),
                   plumbing.subnets(),
                   payloads,
-                  config.hostname(),
+                  () -> nodeName(nodeId),
                   reports));
       engine = new Engine(config.dockerSocket(), config.socket());
       containers =
@@ -132,6 +133,12 @@ final class NodeTasks implements AutoCloseable {
         reports -> role.get().report(reports),
         id -> registryAuth(role.get().state().tasks().get(id)),
         new TaskPayloads(() -> role.get().state()));
+  }
+
+  private String nodeName(String nodeId) {
+    ClusterState state = states.get();
+    NodeRecord node = state == null ? null : state.nodes().get(nodeId);
+    return node == null ? nodeId : node.hostname();
   }
 
   private static @Nullable String registryAuth(@Nullable TaskRecord task) {

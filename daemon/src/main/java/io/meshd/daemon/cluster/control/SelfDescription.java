@@ -13,10 +13,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps this node's description in the state up to date: its machine and daemon, which may change
- * with a restart, its Docker Engine, which may come and go, its certificate's issuer and the CAs
- * that it trusts. The leader replaces a CA only when every node has reported to be ready, and uses
- * a newer command format in the managers' log only when every manager has reported to know it.
+ * Keeps this node's description in the state up to date: its machine's name and resources, its
+ * daemon, its Docker Engine, which may come and go, its certificate's issuer and the CAs that it
+ * trusts. The leader replaces a CA only when every node has reported to be ready, and uses a newer
+ * command format in the managers' log only when every manager has reported to know it.
  */
 public final class SelfDescription implements AutoCloseable {
 
@@ -54,7 +54,7 @@ public final class SelfDescription implements AutoCloseable {
     /** Reads them as they are now; may wait for the Engine. */
     Nodes.NodeDescription read();
 
-    /** Another number than before if the Engine may have come or gone since. Does not wait. */
+    /** Another number than before after a rename, or if the Engine came or went. Does not wait. */
     long changes();
   }
 

@@ -128,10 +128,10 @@ public final class ConfigReader {
     }
     ConfigLimits limits = new ConfigLimits(descriptors, warnings);
     MeshdConfig config = typed(values, limits);
-    if (!values.containsKey(ConfigKey.HOSTNAME) && !config.hostname().equals(machineName)) {
+    if (config.hostname() == null && !PlainText.line(machineName).equals(machineName)) {
       warnings.accept(
           "the machine's hostname has control characters, so this node's name is %s: set hostname"
-              .formatted(config.hostname()));
+              .formatted(PlainText.line(machineName)));
     }
     if (config.apiAddr() == null
         && Stream.of(ConfigKey.TLSCACERT, ConfigKey.TLSCERT, ConfigKey.TLSKEY)
@@ -362,9 +362,9 @@ public final class ConfigReader {
     throw error(value, allowed);
   }
 
-  private String name(@Nullable Value value) throws StartupException {
+  private static @Nullable String name(@Nullable Value value) throws StartupException {
     if (value == null) {
-      return PlainText.line(machineName);
+      return null;
     }
     if (!value.text().matches("[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?")) {
       throw error(value, "a host name of at most 63 letters, digits, '.', '_' and '-'");

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param ingressLoops {@code ingress-loops}: threads that carry connections to published ports,
  *     likewise; default as data-loops
  * @param logLevel {@code log-level}: the least severe message that is logged; default info
- * @param hostname {@code hostname}: this node's name in the cluster; default the machine's
+ * @param hostname {@code hostname}: this node's name in the cluster; default null, the machine's
  * @param healthAddr {@code health-addr}: literal IP:port where load balancers ask whether this node
  *     can serve (docs/NETWORKING.md); default null, not served
  * @param metricsAddr {@code metrics-addr}: literal IP:port where Prometheus finds the metrics
@@ -54,7 +54,7 @@ public record MeshdConfig(
     int dataLoops,
     int ingressLoops,
     LogLevel logLevel,
-    String hostname,
+    @Nullable String hostname,
     @Nullable InetSocketAddress healthAddr,
     @Nullable InetSocketAddress metricsAddr,
     @Nullable InetSocketAddress pageAddr,

@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Supplier;
 
 /**
  * Routes of the doctor:
@@ -52,14 +53,14 @@ public final class DoctorRoutes {
   private final ClusterAccess cluster;
   private final NodeReader nodes;
   private final WhileActive<SelfExamination> here;
-  private final String hostname;
+  private final Supplier<String> hostname;
   private final Clock clock;
 
   public DoctorRoutes(
       ClusterAccess cluster,
       NodeReader nodes,
       WhileActive<SelfExamination> here,
-      String hostname,
+      Supplier<String> hostname,
       Clock clock) {
     this.cluster = cluster;
     this.nodes = nodes;
@@ -79,7 +80,7 @@ public final class DoctorRoutes {
   private void local(Exchange exchange, boolean alone) throws InterruptedException {
     String ports = exchange.query("ingress-ports");
     exchange.respond(
-        200, ports == null ? own(alone) : FirewallRulesCheck.ofPlannedPorts(hostname, ports));
+        200, ports == null ? own(alone) : FirewallRulesCheck.ofPlannedPorts(hostname.get(), ports));
   }
 
   private void time(Exchange exchange) {
@@ -110,7 +111,7 @@ public final class DoctorRoutes {
     SelfExamination node = here.find().orElseThrow(this::inactive);
     List<Checkups.Finding> findings = node.examine(new SharedClocks(this::timeOf), alone);
     // The leader merges them later, after it has compared those of different nodes.
-    return new Checkup(List.of(hostname), alone ? FindingGroups.merge(findings) : findings);
+    return new Checkup(List.of(hostname.get()), alone ? FindingGroups.merge(findings) : findings);
   }
 
   private ApiException inactive() {
@@ -155,11 +156,12 @@ public final class DoctorRoutes {
             .run();
     List<Checkups.Finding> findings = new ArrayList<>(nodes.findings());
     findings.addAll(
-        SchedulerFindings.of(hostname, cluster.control().schedulingProblems(), proposer.state()));
-    findings.addAll(ServiceCheck.of(hostname, proposer.state(), clock.instant()));
-    findings.addAll(SubnetFindings.of(hostname, proposer.state()));
-    findings.addAll(RuleFindings.of(hostname, proposer.state()));
-    findings.addAll(AccessFindings.of(hostname, proposer.state()));
+        SchedulerFindings.of(
+            hostname.get(), cluster.control().schedulingProblems(), proposer.state()));
+    findings.addAll(ServiceCheck.of(hostname.get(), proposer.state(), clock.instant()));
+    findings.addAll(SubnetFindings.of(hostname.get(), proposer.state()));
+    findings.addAll(RuleFindings.of(hostname.get(), proposer.state()));
+    findings.addAll(AccessFindings.of(hostname.get(), proposer.state()));
     findings.sort(Comparator.comparing(Checkups.Finding::node));
     exchange.respond(200, new Checkup(nodes.nodes(), FindingGroups.merge(findings)));
   }
@@ -176,6 +178,6 @@ public final class DoctorRoutes {
             node,
             Paths.LOCAL_DOCTOR + "?ingress-ports=" + ports,
             new TypeReference<>() {},
-            _ -> FirewallRulesCheck.ofPlannedPorts(hostname, ports));
+            _ -> FirewallRulesCheck.ofPlannedPorts(hostname.get(), ports));
   }
 }

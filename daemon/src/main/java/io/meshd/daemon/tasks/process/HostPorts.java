@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,7 +34,7 @@ final class HostPorts implements AutoCloseable {
   private static final int LAST = 60_999;
 
   private final @Nullable Path hostNetns;
-  private final String nodeName;
+  private final Supplier<String> nodeName;
   private final HostPortRules rules;
   private final Map<String, Held> byTask = new TreeMap<>();
   private int next = FIRST;
@@ -46,7 +47,10 @@ final class HostPorts implements AutoCloseable {
    * @param nodeName for error messages
    */
   HostPorts(
-      @Nullable Path hostNetns, HostTables tables, NodeBridges.Subnets subnets, String nodeName) {
+      @Nullable Path hostNetns,
+      HostTables tables,
+      NodeBridges.Subnets subnets,
+      Supplier<String> nodeName) {
     this.hostNetns = hostNetns;
     this.nodeName = nodeName;
     this.rules = new HostPortRules(hostNetns, tables, subnets);
@@ -104,7 +108,7 @@ final class HostPorts implements AutoCloseable {
   }
 
   private String onNode() {
-    return " on node " + nodeName + " is already in use";
+    return " on node " + nodeName.get() + " is already in use";
   }
 
   private HostPort choose(HostPort port, Map<HostPort, PortReservation> reservations)
@@ -122,7 +126,7 @@ final class HostPorts implements AutoCloseable {
       }
     }
     throw new IOException(
-        "no free port is left on node " + nodeName + " between " + FIRST + " and " + LAST);
+        "no free port is left on node " + nodeName.get() + " between " + FIRST + " and " + LAST);
   }
 
   /** Reserves the ports of a task of an earlier daemon; call {@link #apply} afterwards. */

@@ -21,6 +21,7 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -69,7 +70,7 @@ public final class TaskSupervisor extends AbstractTaskRuntime<ProcessTask> imple
       HostTables tables,
       NodeBridges.Subnets subnets,
       PayloadFolders payloads,
-      String nodeName,
+      Supplier<String> nodeName,
       TaskStatus.Listener listener)
       throws IOException {
     this.folder = folder;

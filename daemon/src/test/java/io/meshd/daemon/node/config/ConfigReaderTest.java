@@ -2,6 +2,7 @@ package io.meshd.daemon.node.config;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -36,7 +37,7 @@ class ConfigReaderTest {
             2,
             2,
             LogLevel.INFO,
-            "machine",
+            null,
             null,
             null,
             null,
@@ -176,7 +177,7 @@ class ConfigReaderTest {
   void emptyFileLeavesDefaults() throws Exception {
     for (String text : new String[] {"", "# nothing\n", "---\n", "{}"}) {
       write(text);
-      assertEquals("machine", read().hostname());
+      assertNull(read().hostname());
     }
   }
 
@@ -270,7 +271,7 @@ class ConfigReaderTest {
   void machineHostnameWithControlCharactersIsEscapedWithWarning() throws Exception {
     List<String> warnings = new ArrayList<>();
     MeshdConfig config = new ConfigReader(file(), "a\u001b b", 2, 1 << 20).read(warnings::add);
-    assertEquals("a\\u001b b", config.hostname());
+    assertNull(config.hostname());
     assertEquals(
         List.of(
             "the machine's hostname has control characters, so this node's name is a\\u001b b: set"

@@ -50,7 +50,7 @@ public final class TaskNode implements AutoCloseable {
         subnets,
         new PayloadFolders(
             scratch.folder().resolve("payloads"), id -> payloads.getOrDefault(id, List.of())),
-        "n1",
+        () -> "n1",
         (id, status) -> told.add(status.phase() + " " + status.message()));
   }
 
@@ -103,15 +103,23 @@ public final class TaskNode implements AutoCloseable {
   }
 
   static DesiredTask withPorts(DesiredTask task, List<HostPort> ports, List<Integer> awaited) {
-    return copy(task, task.stopGraceNanos(), ports, awaited);
+    return copy(task, task.stopSignal(), task.stopGraceNanos(), ports, awaited);
   }
 
   static DesiredTask withGrace(DesiredTask task, Duration grace) {
-    return copy(task, grace.toNanos(), task.hostPorts(), task.awaitedPorts());
+    return copy(task, task.stopSignal(), grace.toNanos(), task.hostPorts(), task.awaitedPorts());
+  }
+
+  static DesiredTask withSignal(DesiredTask task, String signal) {
+    return copy(task, signal, task.stopGraceNanos(), task.hostPorts(), task.awaitedPorts());
   }
 
   private static DesiredTask copy(
-      DesiredTask task, long graceNanos, List<HostPort> ports, List<Integer> awaited) {
+      DesiredTask task,
+      @Nullable String signal,
+      long graceNanos,
+      List<HostPort> ports,
+      List<Integer> awaited) {
     return new DesiredTask(
         task.id(),
         task.name(),
@@ -122,7 +130,7 @@ public final class TaskNode implements AutoCloseable {
         task.directory(),
         task.user(),
         task.hostname(),
-        task.stopSignal(),
+        signal,
         graceNanos,
         task.generation(),
         task.networks(),

@@ -77,7 +77,7 @@ final class ReconcileNode implements StateListener, AutoCloseable {
             made.bridges().tables(),
             made.subnets(),
             new PayloadFolders(dataDir.resolve("payloads"), _ -> List.of()),
-            id,
+            () -> id,
             telling);
     tasks = supervisor;
     ForwardingLoop loop = new ForwardingLoop(id, made, plane, mesh, _ -> {}, (_, _, _) -> {});
