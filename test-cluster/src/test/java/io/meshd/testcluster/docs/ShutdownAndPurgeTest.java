@@ -147,6 +147,9 @@ class ShutdownAndPurgeTest {
     String said = run("dpkg -P meshd 2>&1");
 
     assertTrue(said.contains("meshd: disconnected container mine from network net"), said);
+    for (String task : new String[] {"process", "container"}) {
+      assertEquals("stopped", run("tail -n 1 /out/" + task));
+    }
     assertEquals("mine stopped", run("docker ps -a --format '{{.Names}}' | sort | xargs"));
     assertEquals("mine", run("docker ps --format '{{.Names}}'"));
     assertEquals("", run("docker network ls -q --filter driver=meshd"));
