@@ -110,6 +110,9 @@ public final class CommandFormat {
   /** Floating addresses that are closed for other ports than their own. */
   static final int EXCLUSIVE_ADDRESSES = 13;
 
+  /** Nodes whose drains have a timeout of their own, in place of the grace period. */
+  public static final int DRAIN_TIMEOUT = 13;
+
   /** The highest format that this meshd knows. */
   public static final int CURRENT = TERMS;
 
@@ -124,7 +127,8 @@ public final class CommandFormat {
     return Map.of(LABEL, Integer.toString(CURRENT));
   }
 
-  static int of(Nodes.NodeDescription description) {
+  /** The highest format that a node knows. */
+  public static int of(Nodes.NodeDescription description) {
     Nodes.Engine engine = description.engine();
     Map<String, String> labels = engine == null ? null : engine.labels();
     String announced = labels == null ? null : labels.get(LABEL);

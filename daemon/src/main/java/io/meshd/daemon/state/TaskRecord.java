@@ -190,7 +190,7 @@ public record TaskRecord(
     return status.answers() && desiredState == TaskState.RUNNING;
   }
 
-  /** Whether the task only keeps its current connections, until its grace period ends. */
+  /** Whether the task only keeps its current connections, until it exits. */
   public boolean draining() {
     return status.answers()
         && (desiredState == TaskState.SHUTDOWN || desiredState == TaskState.COMPLETE);

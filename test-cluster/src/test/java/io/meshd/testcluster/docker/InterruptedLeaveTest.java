@@ -11,8 +11,8 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 /** Kills meshd while {@code swarm leave} waits for a task. */
 @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
 class InterruptedLeaveTest {
-  private static final String EXITS_AT_SECOND_SIGNAL =
-      " sh -c 'trap \"trap exit TERM; echo stopping\" TERM; echo ready; while :; do sleep 0.1; done'";
+  private static final String IGNORES_SIGNAL =
+      " sh -c 'trap \"echo stopping\" TERM; echo ready; while :; do sleep 0.1; done'";
 
   private final Cluster cluster =
       Cluster.up(InterruptedLeaveTest.class, "--nodes", "1", "--docker");
@@ -28,9 +28,9 @@ class InterruptedLeaveTest {
     docker("run --name own --network front busybox true");
     String image = docker("image inspect -f {{.Id}} busybox");
     docker(
-        "service create -d --no-resolve-image --network front --stop-grace-period 1h "
+        "service create -d --no-resolve-image --network front --stop-grace-period 20s "
             + image
-            + EXITS_AT_SECOND_SIGNAL);
+            + IGNORES_SIGNAL);
     String task = CommandWait.await().until(this::tasks, ids -> !ids.isEmpty());
     CommandWait.await().until(() -> docker("logs " + task).contains("ready"));
 

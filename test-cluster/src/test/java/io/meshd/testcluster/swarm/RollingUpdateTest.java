@@ -114,7 +114,7 @@ class RollingUpdateTest {
   void openConnectionThroughMeshSurvivesTaskReplacement() throws Exception {
     services.create(
         "slow",
-        List.of("--network", "net", "-p", "8081:80", "--stop-grace-period", "90s"),
+        List.of("--network", "net", "-p", "8081:80", "--label", "io.meshd.drain-timeout=90s"),
         Cluster.nginx());
     Task old = services.awaitTask("slow");
     cluster.awaitPage("n1", 8081); // the client connects once

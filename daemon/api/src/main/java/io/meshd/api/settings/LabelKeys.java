@@ -70,6 +70,7 @@ public final class LabelKeys {
     return SIMILAR_PREFIX.matcher(lower).lookingAt()
         && !isMeshds(key)
         && (lower.endsWith(FloatingConstraints.KEY.substring(PREFIX.length()))
+            || lower.endsWith(DrainTimeout.KEY.substring(PREFIX.length()))
             || lower.endsWith(DEFAULT_POLICY.substring(PREFIX.length()))
             || Arrays.stream(ServiceSetting.values())
                 .anyMatch(one -> lower.endsWith("." + one.word())));
@@ -85,6 +86,9 @@ public final class LabelKeys {
     }
     if (key.contains("constr")) {
       return "the nearest valid key is " + FloatingConstraints.KEY;
+    }
+    if (key.contains("drain")) {
+      return "the nearest valid key is " + DrainTimeout.KEY;
     }
     String wrong = key.substring(0, Math.min(key.length(), 100));
     Matcher port = PORT.matcher(wrong);

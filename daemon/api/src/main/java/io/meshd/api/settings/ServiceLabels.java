@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -80,6 +81,10 @@ public final class ServiceLabels {
   }
 
   private void add(String key, String text) {
+    if (DrainTimeout.isKey(key)) {
+      var _ = value(key, text, SettingValues::duration);
+      return;
+    }
     String canonical = LabelKeys.canonical(key);
     Matcher parts = KEY.matcher(canonical);
     boolean wellFormed = parts.matches();
@@ -89,13 +94,7 @@ public final class ServiceLabels {
             .filter(one -> one.ofPort() == (parts.group("ports") != null))
             .findFirst()
             .orElseThrow(() -> invalid("unknown label %s: %s", key, LabelKeys.advice(canonical)));
-    JsonNode value;
-    try {
-      value = setting.parse(text);
-    } catch (IllegalArgumentException e) {
-      throw invalid(
-          "invalid value \"%s\" of label %s: %s", text, key, String.valueOf(e.getMessage()));
-    }
+    JsonNode value = value(key, text, setting::parse);
     for (ObjectNode owner : setting.ofPort() ? ports(key, parts) : List.of(spec)) {
       add(new Assignment(key, setting, owner, value));
     }
@@ -112,6 +111,15 @@ public final class ServiceLabels {
       }
     }
     assignments.add(next);
+  }
+
+  private static <T> T value(String key, String text, Function<String, T> parser) {
+    try {
+      return parser.apply(text);
+    } catch (IllegalArgumentException e) {
+      throw invalid(
+          "invalid value \"%s\" of label %s: %s", text, key, String.valueOf(e.getMessage()));
+    }
   }
 
   private List<ObjectNode> ports(String key, Matcher parts) {

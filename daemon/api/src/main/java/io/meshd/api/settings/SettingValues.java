@@ -37,7 +37,7 @@ public final class SettingValues {
         require(TRUE.contains(word) || FALSE.contains(word), "use true or false");
         yield NODES.booleanNode(TRUE.contains(word));
       }
-      case SLOW_START -> NODES.numberNode(duration(word));
+      case SLOW_START -> NODES.numberNode(duration(text));
       case SHM_SIZE -> NODES.numberNode(size(word));
       case WEIGHTS -> weights(items(text, "[=:]"));
       case HOST_IP, PUBLISH_NETWORK -> NODES.textNode(text);
@@ -104,7 +104,9 @@ public final class SettingValues {
     return weights;
   }
 
-  private static long duration(String word) {
+  /** In nanoseconds; an {@link IllegalArgumentException} says what is allowed. */
+  static long duration(String text) {
+    String word = trim(text).toLowerCase(Locale.ROOT).replace(" ", "");
     long nanos;
     try {
       nanos = number(word) == 0 ? 0 : GoDurations.nanos(word);

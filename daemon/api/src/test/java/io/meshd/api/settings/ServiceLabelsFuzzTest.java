@@ -36,6 +36,7 @@ class ServiceLabelsFuzzTest {
     spec.putObject("EndpointSpec").putArray("Ports").addObject().put("PublishedPort", 443);
 
     var _ = FloatingConstraints.of(labels);
+    var _ = DrainTimeout.labelled(labels);
     var _ = LabelKeys.wrongPrefixes(labels);
     ServiceLabels parsed = ServiceLabels.of(spec);
     for (ServiceLabels.Assignment label : parsed.assignments()) {

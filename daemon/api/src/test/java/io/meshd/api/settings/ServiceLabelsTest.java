@@ -72,6 +72,17 @@ class ServiceLabelsTest {
   }
 
   @Test
+  void drainTimeoutMustBeDuration() throws IOException {
+    assertEquals("", error(DrainTimeout.KEY, "5m"));
+    assertEquals(
+        "invalid value \"30\" of label io.meshd.drain-timeout: use a duration with a unit, such as 30s",
+        error(DrainTimeout.KEY, "30"));
+    assertEquals(
+        "unknown label io.meshd.drain: the nearest valid key is io.meshd.drain-timeout",
+        error("io.meshd.drain", "5m"));
+  }
+
+  @Test
   void spellingMakesNoDifference() throws IOException {
     assertMeans("true", "privileged", "true", " TRUE\r\n", "Yes", "on", "1", "\"true\"", "'y'");
     assertMeans("false", "endpoint-eject", "False", "no", "OFF", "0");

@@ -3,12 +3,14 @@ package io.meshd.daemon.cluster.command;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Json;
 import io.meshd.api.Services;
+import io.meshd.api.settings.DrainTimeout;
 import io.meshd.api.settings.FloatingConstraints;
 import io.meshd.api.settings.ServiceSetting;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.ServiceRecord;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -75,6 +77,10 @@ public record SettingChanges(String changed, String removed) {
     List<String> constraints = FloatingConstraints.of(spec.labels());
     if (!constraints.isEmpty()) {
       values.put("floating-constraints", constraints.toString());
+    }
+    Duration drainTimeout = DrainTimeout.labelled(spec.labels());
+    if (drainTimeout != null) {
+      values.put("drain-timeout", drainTimeout.toString());
     }
     return values;
   }

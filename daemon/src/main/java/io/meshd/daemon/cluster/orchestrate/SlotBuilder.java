@@ -2,7 +2,9 @@ package io.meshd.daemon.cluster.orchestrate;
 
 import io.meshd.api.Containers;
 import io.meshd.api.Services;
+import io.meshd.api.settings.DrainTimeout;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.Constraint;
 import io.meshd.daemon.state.HostAccessCheck;
 import io.meshd.daemon.state.NodeRecord;
@@ -21,6 +23,7 @@ final class SlotBuilder {
   /** Minimum wait for a task that does not end (swarmkit's defaultOldTaskTimeout). */
   static final Duration MIN_STOP_TIMEOUT = Duration.ofMinutes(1);
 
+  private static final Duration DEFAULT_GRACE = Duration.ofSeconds(10);
   private static final Duration MARGIN = Duration.ofSeconds(10);
 
   /** Time after which a node that is down counts as lost (swarmkit's defaultNodeDownPeriod). */
@@ -195,11 +198,16 @@ final class SlotBuilder {
     }
   }
 
-  /** Time for a task to end: its grace period twice, for its connections and after the signal. */
-  private static Duration stopTimeout(TaskRecord task) {
-    Long grace = task.spec().containerSpec().stopGracePeriod();
-    Duration twice = Duration.ofNanos(grace == null ? 0 : grace).multipliedBy(2).plus(MARGIN);
-    return twice.compareTo(MIN_STOP_TIMEOUT) > 0 ? twice : MIN_STOP_TIMEOUT;
+  /** Time for a task to end: its drain, and its grace period after the signal. */
+  private Duration stopTimeout(TaskRecord task) {
+    Long nanos = task.spec().containerSpec().stopGracePeriod();
+    Duration grace = nanos == null ? DEFAULT_GRACE : Duration.ofNanos(nanos);
+    NodeRecord node = state.nodes().get(task.nodeId());
+    boolean older =
+        node != null && CommandFormat.of(node.description()) < CommandFormat.DRAIN_TIMEOUT;
+    Duration all =
+        (older ? grace : DrainTimeout.of(service.spec(), grace)).plus(grace).plus(MARGIN);
+    return all.compareTo(MIN_STOP_TIMEOUT) > 0 ? all : MIN_STOP_TIMEOUT;
   }
 
   private void stop(Slot slot, TaskRecord task) {

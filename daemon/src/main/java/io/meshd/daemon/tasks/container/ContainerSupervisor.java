@@ -26,7 +26,7 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
       Map.of(
           "type", List.of("container"),
           "label", List.of(CreateRequest.LABEL),
-          "event", List.of("start", "die", "destroy", "health_status"));
+          "event", List.of("start", "kill", "die", "destroy", "health_status"));
 
   private final Path folder;
   private final Engine engine;
@@ -93,8 +93,7 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
     this.listener = listener;
     this.orphans = new OrphanContainers(containers, this::knows, this::networksInUse);
     this.events =
-        new EngineEvents(
-            engine, "container-events", EVENTS, this::lookAtAll, event -> look(taskOf(event)));
+        new EngineEvents(engine, "container-events", EVENTS, this::lookAtAll, this::onEvent);
     for (ContainerFile file : ContainerFile.all(folder)) {
       try {
         manage(payloads.specs().restore(file.read(), file::write), file);
@@ -132,8 +131,9 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
     }
   }
 
-  private void look(String taskId) {
-    with(taskId, ContainerTask::look);
+  private void onEvent(JsonNode event) {
+    boolean signal = event.path("Action").asText().equals("kill");
+    with(taskOf(event), signal ? ContainerTask::onSignal : ContainerTask::look);
   }
 
   private static String taskOf(JsonNode event) {

@@ -12,6 +12,7 @@ import io.meshd.dataplane.sys.thread.Failures;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
@@ -77,6 +78,9 @@ final class ContainerTask extends ManagedTask {
 
   /** When the process was found gone without an exit code; used by the task's thread only. */
   private @Nullable Long lostNanos;
+
+  /** Whether this daemon has asked the Engine to stop the container. */
+  private volatile boolean stopSent;
 
   // Guarded by this.
   private boolean launched;
@@ -420,12 +424,16 @@ final class ContainerTask extends ManagedTask {
 
   private void shutDown(Duration delay) {
     String id = Objects.requireNonNull(stored().containerId());
-    Duration grace = Duration.ofNanos(task().stopGraceNanos());
     try {
       Thread.sleep(delay);
       while (isActive()) {
         try {
-          engine.stop(id, grace);
+          if (stored().signalledAt() == null) {
+            stopSent = true;
+            engine.stop(id, Duration.ofNanos(task().stopGraceNanos()));
+          } else if (outlastsGrace()) {
+            engine.stop(id, Duration.ZERO);
+          }
           look();
           return;
         } catch (IOException e) {
@@ -435,6 +443,28 @@ final class ContainerTask extends ManagedTask {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Waits for the rest of the grace period; false if the task ends, or is closed, before. */
+  private synchronized boolean outlastsGrace() throws InterruptedException {
+    long until = System.nanoTime() + stored().graceLeft(Instant.now()).toNanos();
+    while (isActive() && until - System.nanoTime() > 0) {
+      TimeUnit.NANOSECONDS.timedWait(this, until - System.nanoTime());
+    }
+    return isActive();
+  }
+
+  /** Takes the Engine's event for a signal: a request to stop responds only after the exit. */
+  void onSignal() {
+    if (stopSent) {
+      Thread.ofVirtual().name("container-signalled").start(this::noteSignal);
+    }
+  }
+
+  private synchronized void noteSignal() {
+    if (!closed) {
+      signalled();
     }
   }
 

@@ -13,6 +13,7 @@ import io.meshd.dataplane.sys.Libc;
 import io.meshd.dataplane.sys.thread.Failures;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -282,8 +283,11 @@ final class ProcessTask extends ManagedTask {
     try {
       boolean ended = await(START_NANOS, () -> folder.process() != null);
       if (!ended && folder.process() != null) {
-        signal(signal == null || signal.isEmpty() ? "TERM" : signal);
-        ended = await(task().stopGraceNanos(), () -> false);
+        if (stored().signalledAt() == null) {
+          signal(signal == null || signal.isEmpty() ? "TERM" : signal);
+          signalled();
+        }
+        ended = await(stored().graceLeft(Instant.now()).toNanos(), () -> false);
       }
       while (!ended) {
         signal("KILL");

@@ -1,5 +1,6 @@
 package io.meshd.daemon.tasks.reconcile;
 
+import io.meshd.api.settings.DrainTimeout;
 import io.meshd.daemon.host.link.NodeBridges;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.network.forwarding.PortNames;
@@ -107,22 +108,28 @@ final class TaskPass {
         if (!stale && !isNewerThan(id, state)) {
           tasks.stop(id);
         }
-      } else if (drains(record, state) && forwardedFor(id)) {
-        tasks.drain(id);
+      } else if (!record.reachable() && !record.status().state().terminal() && forwardedFor(id)) {
+        tasks.drain(id, drainTimeout(record, state));
       } else if (!record.reachable()) {
         tasks.stop(id);
       }
     }
   }
 
-  /** Whether the task may have connections, while others of its service take new ones. */
-  private boolean drains(TaskRecord record, ClusterState state) {
+  /** Zero unless the task may have connections, while others of its service take new ones. */
+  private Duration drainTimeout(TaskRecord record, ClusterState state) {
     ServiceRecord service = state.services().get(record.serviceId());
+    DesiredTask task = tasks.task(record.id());
+    if (service == null || task == null || !drains(record, service, state)) {
+      return Duration.ZERO;
+    }
+    return DrainTimeout.of(service.spec(), Duration.ofNanos(task.stopGraceNanos()));
+  }
+
+  private boolean drains(TaskRecord record, ServiceRecord service, ClusterState state) {
     boolean replaced =
         record.desiredState() == TaskState.SHUTDOWN || record.desiredState() == TaskState.COMPLETE;
     return replaced
-        && !record.status().state().terminal()
-        && service != null
         // Its connections cannot be told from those of the node's other processes.
         && !ServiceSpecs.onHostNetwork(record.spec())
         && (!record.attachments().isEmpty() || !service.ports().isEmpty())
@@ -155,7 +162,7 @@ final class TaskPass {
     vanished.removeIf(id -> !hasVanished(id));
     ErrorList problems = new ErrorList();
     for (TaskRecord record : own(state)) {
-      if (record.reachable() || (record.draining() && tasks.isDraining(record.id()))) {
+      if (record.reachable() || (record.status().answers() && tasks.isDraining(record.id()))) {
         isolate(record, () -> problems.attempt(() -> connect(record, state, stale, checkDevices)));
       }
     }
@@ -207,7 +214,10 @@ final class TaskPass {
     if (opened && !first) {
       replyPaths.forget(task.id()); // somebody has deleted a device, and its routes with it
     }
-    if (netns != null && !record.attachments().isEmpty()) {
+    // A removed service has no ports, but its task's connections still need their routes.
+    if (netns != null
+        && !record.attachments().isEmpty()
+        && record.desiredState() != TaskState.REMOVE) {
       replyPaths.bring(
           task.id(),
           netns,

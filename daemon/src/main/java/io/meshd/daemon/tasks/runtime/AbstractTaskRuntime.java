@@ -1,6 +1,7 @@
 package io.meshd.daemon.tasks.runtime;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -125,8 +126,8 @@ public abstract class AbstractTaskRuntime<T extends ManagedTask> implements Task
   }
 
   @Override
-  public final void drain(String taskId) {
-    with(taskId, ManagedTask::drain);
+  public final void drain(String taskId, Duration limit) {
+    with(taskId, task -> task.drain(limit));
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.meshd.daemon.tasks.runtime;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -85,8 +86,8 @@ public final class CombinedRuntime implements TaskRuntime {
   }
 
   @Override
-  public void drain(String taskId) {
-    runtimeOf(taskId).drain(taskId);
+  public void drain(String taskId, Duration limit) {
+    runtimeOf(taskId).drain(taskId, limit);
   }
 
   @Override

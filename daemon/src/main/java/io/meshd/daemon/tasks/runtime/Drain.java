@@ -18,8 +18,8 @@ import java.util.Objects;
  *
  * New connections show that some node has not learned of the end yet, or not acted on it; how long
  * that takes depends on its load. Clients that use the task's own address never stop, hence
- * LONGEST_QUIET. The limit is the task's stop grace period. After the stop signal the task gets
- * that period again.
+ * LONGEST_QUIET. The limit is the task's {@link io.meshd.api.settings.DrainTimeout}. Its grace
+ * period begins only with the stop signal.
  */
 public final class Drain {
   static final Duration QUIET = Duration.ofSeconds(1);
@@ -30,7 +30,7 @@ public final class Drain {
   /** Time between two counts of the connections, which are slow. */
   private static final Duration COUNT_INTERVAL = Duration.ofMillis(500);
 
-  private final long limitNanos;
+  private volatile long limitNanos;
   private final long startNanos;
   private long accepted = -1;
   private long newestNanos;
@@ -47,10 +47,15 @@ public final class Drain {
   }
 
   /** Continues the drain of a task that is {@linkplain StoredTask#draining draining}. */
-  public static Drain of(StoredTask stored) {
+  static Drain of(StoredTask stored, Duration limit) {
     Instant since = Instant.parse(Objects.requireNonNull(stored.drainingSince()));
     long gone = Math.max(0, Duration.between(since, Instant.now()).toNanos());
-    return new Drain(gone, stored.task().stopGraceNanos());
+    return new Drain(gone, limit.toNanos());
+  }
+
+  /** Sets another limit, which counts from the same beginning. Any thread may call this. */
+  void setLimit(Duration limit) {
+    limitNanos = limit.toNanos();
   }
 
   /** Whether the limit has passed, which ends the drain whatever the sockets show. */

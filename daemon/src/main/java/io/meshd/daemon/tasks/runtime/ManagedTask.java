@@ -8,6 +8,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,7 +38,7 @@ public abstract class ManagedTask {
   /** That of {@link #stored} once its step is complete, so an ended task holds no ports. */
   private volatile TaskStatus status;
 
-  private boolean draining;
+  private @Nullable Drain drain;
   private boolean stopping;
 
   protected ManagedTask(StoredTask stored, TaskStatus.Listener listener) {
@@ -73,9 +74,9 @@ public abstract class ManagedTask {
     }
   }
 
-  /** Stops the task when its connections have ended; an unhealthy one is being stopped already. */
-  public final synchronized void drain() {
-    if (draining || isEnding() || stored.isUnhealthy()) {
+  /** See {@link TaskRuntime#drain}. An unhealthy task is being stopped already. */
+  public final synchronized void drain(Duration limit) {
+    if (isEnding() || stored.isUnhealthy()) {
       return;
     }
     Integer pid = stored.pid();
@@ -83,18 +84,24 @@ public abstract class ManagedTask {
       stop();
       return;
     }
-    draining = true;
     if (stored.drainingSince() == null) {
       keep(stored.draining(Instant.now()));
     }
-    Drain drain = Drain.of(stored);
-    Thread.ofVirtual()
-        .name("task-drain")
-        .start(
-            () -> {
-              awaitSockets(pid, Drain.POLL_INTERVAL, drain::over, drain::isOverdue);
-              stop();
-            });
+    if (limit.isZero() || stored.signalledAt() != null) {
+      stop();
+    } else if (drain != null) {
+      drain.setLimit(limit);
+    } else {
+      Drain begun = Drain.of(stored, limit);
+      drain = begun;
+      Thread.ofVirtual()
+          .name("task-drain")
+          .start(
+              () -> {
+                awaitSockets(pid, Drain.POLL_INTERVAL, begun::over, begun::isOverdue);
+                stop();
+              });
+    }
   }
 
   /** Whether the task has ended or is being stopped. */
@@ -112,7 +119,9 @@ public abstract class ManagedTask {
       return false;
     }
     stopping = true;
-    keep(stored.stopping());
+    if (!stored.stopRequested()) {
+      keep(stored.stopping());
+    }
     notifyAll();
     return true;
   }
@@ -120,6 +129,17 @@ public abstract class ManagedTask {
   /** Lets {@link #stop} be tried again. */
   protected final synchronized void stopFailed() {
     stopping = false;
+    drain = null;
+  }
+
+  /**
+   * Notes that the task has got its stop signal, so that a restarted daemon sends no second one:
+   * many servers take that for an order to exit immediately.
+   */
+  protected final synchronized void signalled() {
+    if (stored.signalledAt() == null && !stored.phase().terminal()) {
+      keep(stored.signalled(Instant.now()));
+    }
   }
 
   /** Checks the task's sockets until {@code over} holds; false if the task ends before. */

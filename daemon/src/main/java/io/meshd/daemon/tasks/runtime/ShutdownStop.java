@@ -1,5 +1,6 @@
 package io.meshd.daemon.tasks.runtime;
 
+import io.meshd.api.settings.DrainTimeout;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -12,9 +13,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class ShutdownStop {
   private static final Logger LOG = LoggerFactory.getLogger(ShutdownStop.class);
-
-  /** Clients with idle connections must not hold up the machine for a long grace period. */
-  private static final Duration LONGEST_DRAIN = Duration.ofSeconds(10);
 
   /** A process may be stuck in the kernel, for example on a network file system. */
   private static final Duration KILL_LIMIT = Duration.ofSeconds(5);
@@ -67,7 +65,9 @@ public final class ShutdownStop {
   }
 
   private static void drain(RunningTask task) throws InterruptedException {
-    Drain drain = new Drain(0, Math.min(task.task().stopGraceNanos(), LONGEST_DRAIN.toNanos()));
+    // The service's label does not count: a long drain would use up systemd's time for the stop.
+    Duration limit = DrainTimeout.byDefault(Duration.ofNanos(task.task().stopGraceNanos()));
+    Drain drain = new Drain(0, limit.toNanos());
     try {
       while (!drain.over(TaskSockets.of(task.process().pid()))) {
         Thread.sleep(Drain.POLL_INTERVAL);

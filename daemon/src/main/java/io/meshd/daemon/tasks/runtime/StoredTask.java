@@ -3,6 +3,7 @@ package io.meshd.daemon.tasks.runtime;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param imageId of the container's image, sha256:...
  * @param openPorts see {@link TaskStatus}
  * @param process the one with the pid, or null if an earlier daemon wrote the file
+ * @param signalledAt when it got its stop signal, or null
  */
 public record StoredTask(
     DesiredTask task,
@@ -43,7 +45,8 @@ public record StoredTask(
     @Nullable String containerId,
     @Nullable String imageId,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<String> openPorts,
-    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable ProcessIdentity process) {
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable ProcessIdentity process,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String signalledAt) {
   private static final int MOST_RUNS = 100;
   private static final String STARTED = "started";
   private static final String OPENING = "started, not listening on all published ports yet";
@@ -96,6 +99,7 @@ public record StoredTask(
         true,
         List.of(),
         earlierRuns,
+        null,
         null,
         null,
         null,
@@ -202,6 +206,20 @@ public record StoredTask(
     return copy.build();
   }
 
+  StoredTask signalled(Instant at) {
+    Copy copy = new Copy();
+    copy.signalledAt = at.toString();
+    return copy.build();
+  }
+
+  /** What is left of the grace period, which begins with the stop signal. */
+  public Duration graceLeft(Instant now) {
+    long grace = task.stopGraceNanos();
+    long gone =
+        signalledAt == null ? 0 : Duration.between(Instant.parse(signalledAt), now).toNanos();
+    return Duration.ofNanos(grace - Math.clamp(gone, 0, grace));
+  }
+
   /** The task gets no new connections, and is ended as failed. */
   public StoredTask unhealthy() {
     Copy copy = new Copy();
@@ -298,6 +316,7 @@ public record StoredTask(
     @Nullable String imageId = StoredTask.this.imageId;
     @Nullable List<String> openPorts = StoredTask.this.openPorts;
     @Nullable ProcessIdentity process = StoredTask.this.process;
+    @Nullable String signalledAt = StoredTask.this.signalledAt;
 
     StoredTask build() {
       return new StoredTask(
@@ -319,7 +338,8 @@ public record StoredTask(
           containerId,
           imageId,
           openPorts,
-          process);
+          process,
+          signalledAt);
     }
   }
 }

@@ -2,6 +2,7 @@ package io.meshd.daemon.tasks.runtime;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -51,8 +52,11 @@ public interface TaskRuntime extends TaskLogs, AutoCloseable {
 
   void launch(String taskId);
 
-  /** Stops the task when its connections have ended, or after its stop grace period. */
-  void drain(String taskId);
+  /**
+   * Keeps new connections away from the task, and stops it when its open ones have ended, at the
+   * latest {@code limit} after the first call. They are forwarded until the task exits.
+   */
+  void drain(String taskId, Duration limit);
 
   /**
    * Whether the task gets no new connections, even since an earlier daemon: {@link #drain} was

@@ -9,10 +9,10 @@
  * ends it while another task of its service runs or starts; the only task of a service gets its
  * stop signal at once. A draining task gets no new flows, and its open ones continue. The node
  * waits until no TCP connection has come for a second (five seconds at most), then until the
- * connections to its listening ports have ended or {@code --stop-grace-period} is over. Then it
- * sends the stop signal, and the grace period starts again. Tasks of a removed service and tasks
- * that listen nowhere are not drained, and a grace period of 0 s turns draining off. A restarted
- * daemon continues an unfinished drain.
+ * connections to its listening ports have ended or its {@link io.meshd.api.settings.DrainTimeout}
+ * is over. Then it sends the stop signal, the grace period begins, and open flows continue until
+ * the task exits. Tasks of a removed service and tasks that listen nowhere are not drained. A
+ * restarted daemon continues an unfinished drain or grace period.
  */
 @NullMarked
 package io.meshd.daemon.tasks.runtime;

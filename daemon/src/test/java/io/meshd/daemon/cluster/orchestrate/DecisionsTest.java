@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
+import io.meshd.api.settings.DrainTimeout;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.RestartTiming;
@@ -25,6 +26,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class DecisionsTest {
   private final Simulation sim = new Simulation(3);
@@ -522,6 +525,38 @@ class DecisionsTest {
         List.of(0, 1, 2, 3, 4, 5, 6, 60).stream()
             .map(n -> RestartTiming.delay(n).toSeconds())
             .toList());
+  }
+
+  /** A node of 0.4, with format 12, drains for the whole grace period. */
+  @ParameterizedTest
+  @CsvSource({"13, , 620", "13, 1h, 4210", "12, , 1210"})
+  void successorWaitsForDrainAndGracePeriod(String format, @Nullable String label, long seconds) {
+    var plain = spec("web", 1);
+    var task = plain.taskTemplate();
+    var container = task.containerSpec().withStopGracePeriod(Duration.ofMinutes(10).toNanos());
+    var spec =
+        new Services.ServiceSpec(
+            "web",
+            label == null ? null : Map.of(DrainTimeout.KEY, label),
+            task.with(container, task.runtime()),
+            plain.mode(),
+            null,
+            null,
+            null,
+            null);
+    cluster.status(1, NodeRecord.NodeState.DOWN); // a manager's format cannot fall
+    cluster.done(createService("s", spec));
+    sim.settle();
+    TaskRecord old = sim.running().getFirst();
+    cluster.describe(old.nodeId(), Map.of("meshd.log-format", format));
+    sim.stuck = each -> each.id().equals(old.id());
+
+    cluster.done(
+        cluster.update("web", spec.withTaskTemplate(spec.taskTemplate().withForceUpdate(1))));
+    sim.run(Duration.ofSeconds(seconds - 1));
+    assertEquals(0, sim.tasks(TaskRecord::serving).size());
+    sim.run(Duration.ofSeconds(2));
+    assertEquals(1, sim.tasks(TaskRecord::serving).size());
   }
 
   @Test

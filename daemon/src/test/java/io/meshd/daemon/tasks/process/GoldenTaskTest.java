@@ -92,6 +92,7 @@ class GoldenTaskTest {
           "container",
           "sha256:1",
           null,
+          null,
           null);
 
   @Test

@@ -251,6 +251,29 @@ class TaskSupervisorTest {
   }
 
   @Test
+  void restartedDaemonContinuesGracePeriodWithoutSecondSignal() throws Exception {
+    String exitsAtSecond =
+        "trap 'trap - TERM; echo stopping' TERM; echo up; while :; do sleep 0.1; done";
+    DesiredTask task = TaskNode.task("sh", "-c", exitsAtSecond);
+    String id = node.start(TaskNode.withGrace(task, Duration.ofHours(1)));
+    awaitOutput(id, "up");
+    node.tasks.stop(id);
+    awaitOutput(id, "stopping");
+    Path file = node.scratch.folder().resolve("tasks/" + id + "/task.json");
+    await()
+        .atMost(Duration.ofSeconds(60))
+        .until(() -> Files.readString(file).contains("signalledAt"));
+
+    String longAgo = "$1\"2020-01-01T00:00:00Z\"";
+    Files.writeString(
+        file, Files.readString(file).replaceFirst("(signalledAt\":)\".*?\"", longAgo));
+    node.restart();
+    node.tasks.stop(id);
+
+    assertEquals(137, node.awaitPhase(id, Phase.SHUTDOWN).exitCode());
+  }
+
+  @Test
   void restartedDaemonFindsRunningTasks() throws Exception {
     String id = node.start(TaskNode.task("sh", "-c", "echo up; sleep 1000"));
     Integer pid = node.awaitPhase(id, Phase.RUNNING).pid();

@@ -1,5 +1,7 @@
 package io.meshd.daemon.tasks.reconcile;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.api.Json;
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
 import io.meshd.daemon.network.forwarding.ForwardingCompiler;
@@ -268,6 +270,13 @@ public final class LeaderState {
                 PayloadStore.EMPTY));
   }
 
+  /** Replaces the labels of a service. */
+  void label(String serviceId, Map<String, String> labels) {
+    ObjectNode service = Json.MAPPER.valueToTree(state().services().get(serviceId));
+    service.withObject("/spec").set("Labels", Json.MAPPER.valueToTree(labels));
+    put(Json.MAPPER.convertValue(service, ServiceRecord.class));
+  }
+
   public void service(String id, Services.PortConfig... ports) {
     service(id, null, ports);
   }
@@ -299,6 +308,10 @@ public final class LeaderState {
             null,
             null,
             null);
+    put(service);
+  }
+
+  private void put(ServiceRecord service) {
     change(
         s ->
             new ClusterState(
@@ -306,7 +319,7 @@ public final class LeaderState {
                 s.cluster(),
                 s.nodes(),
                 s.networks(),
-                s.services().plus(id, service),
+                s.services().plus(service.id(), service),
                 s.tasks(),
                 s.endpoints(),
                 s.nodeAddresses(),

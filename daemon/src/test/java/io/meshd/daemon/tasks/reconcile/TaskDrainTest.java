@@ -2,9 +2,10 @@ package io.meshd.daemon.tasks.reconcile;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.meshd.api.Services;
+import io.meshd.api.settings.DrainTimeout;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.ScratchNamespaces;
 import io.meshd.daemon.state.TaskRecord;
@@ -14,6 +15,7 @@ import io.meshd.dataplane.sys.Netns;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -47,6 +49,7 @@ class TaskDrainTest {
     cluster.node("n2", "10.99.0.2");
     net = cluster.network(1, Map.of());
     cluster.service("web");
+    cluster.label("web", Map.of(DrainTimeout.KEY, "1h"));
     n1 = new ReconcileNode(cluster, scratch.folder(), h1, "n1", "10.99.0.1");
     n2 = new ReconcileNode(cluster, scratch.folder(), h2, "n2", "10.99.0.2");
     n1.start();
@@ -56,6 +59,7 @@ class TaskDrainTest {
   @AfterEach
   void tearDown() throws Exception {
     ErrorList problems = new ErrorList();
+    problems.attempt(() -> Files.createFile(scratch.folder().resolve("end")));
     problems.attempt(n1::close);
     problems.attempt(n2::close);
     problems.attempt(scratch::close);
@@ -63,15 +67,35 @@ class TaskDrainTest {
   }
 
   @Test
-  void onlyTaskOfServiceStopsWithoutDraining() throws Exception {
-    String only = task("n1", "web", "10.0.1.3");
+  void onlyTaskIsSignalledImmediatelyAndKeepsConnectionsAcrossRestart() throws Exception {
+    String only = slowTask();
     String client = task("n2", "client", "10.0.1.4");
     try (ServerSocket server = Netns.call(n1.tasks().netns(only), () -> new ServerSocket(80));
-        Socket idle = connect(client);
+        Socket open = connect(client);
         Socket accepted = server.accept()) {
       cluster.desire(only, TaskState.SHUTDOWN);
-      awaitState(only, TaskState.SHUTDOWN);
-      assertTrue(idle.isConnected() && !accepted.isClosed());
+      awaitFile("signalled");
+      n1.stop();
+      n1.start();
+
+      assertForwarded(open, accepted);
+    }
+  }
+
+  @Test
+  void shorterTimeoutSignalsDrainingTaskThoughItHasConnection() throws Exception {
+    String old = slowTask();
+    String next = task("n2", "web", "10.0.1.4");
+    try (ServerSocket server = Netns.call(n1.tasks().netns(old), () -> new ServerSocket(80));
+        Socket open = connect(next);
+        Socket accepted = server.accept()) {
+      cluster.desire(old, TaskState.SHUTDOWN);
+      await().atMost(Duration.ofMinutes(1)).until(() -> n1.tasks().isDraining(old));
+      assertFalse(Files.exists(scratch.folder().resolve("signalled")));
+      cluster.label("web", Map.of(DrainTimeout.KEY, "100ms"));
+      awaitFile("signalled");
+
+      assertForwarded(open, accepted);
     }
   }
 
@@ -88,8 +112,7 @@ class TaskDrainTest {
       cluster.desire(next, TaskState.SHUTDOWN);
       n1.stop();
       n1.start();
-      open.getOutputStream().write('?');
-      assertEquals('?', accepted.getInputStream().read());
+      assertForwarded(open, accepted);
       assertEquals(Phase.RUNNING, Objects.requireNonNull(n1.tasks().status(old)).phase());
     }
     awaitState(old, TaskState.SHUTDOWN);
@@ -105,9 +128,32 @@ class TaskDrainTest {
         });
   }
 
-  /** A running task with one hour to drain its connections. */
+  private static void assertForwarded(Socket client, Socket server) throws Exception {
+    server.setSoTimeout(60_000);
+    client.getOutputStream().write('?');
+    assertEquals('?', server.getInputStream().read());
+  }
+
+  /** A task of web on n1 that notes its stop signal, and exits only at the end of the test. */
+  private String slowTask() {
+    String script =
+        "cd %s; trap ': >signalled' TERM; : >up; until [ -e end ]; do sleep 0.1; done"
+            .formatted(scratch.folder());
+    String id = task("n1", "web", "10.0.1.3", LeaderState.spec("process", "sh", "-c", script));
+    awaitFile("up");
+    return id;
+  }
+
+  private void awaitFile(String name) {
+    await().atMost(Duration.ofMinutes(1)).until(() -> Files.exists(scratch.folder().resolve(name)));
+  }
+
   private String task(String node, String service, String address) {
-    Services.TaskSpec spec = LeaderState.spec("process", "sleep", "1000");
+    return task(node, service, address, LeaderState.spec("process", "sleep", "1000"));
+  }
+
+  /** A running task with a grace period of one hour. */
+  private String task(String node, String service, String address, Services.TaskSpec spec) {
     Services.ContainerSpec container = spec.containerSpec().withStopGracePeriod(GRACE.toNanos());
     String id =
         cluster.task(
