@@ -85,6 +85,11 @@
 # tasks; see /usr/share/doc/meshd/docs/NETWORKING.md.
 #flow-cache: off
 
+# Whether VXLAN is sent and received in batches (UDP GSO and GRO), which saves CPU time. With "auto", meshd
+# probes each path, and sends single datagrams where batches are lost. Set "off" if overlay transfers still
+# stall because of a faulty kernel or network driver.
+#udp-offload: auto
+
 # If meshd has to enable IP forwarding, it sets the policy of the iptables FORWARD chain to DROP, as Docker
 # does, so that the host does not become a router. Set this to true to leave the policy unchanged.
 #ip-forward-no-drop: false

@@ -64,10 +64,11 @@ public interface Dataplane extends AutoCloseable {
 
   /**
    * Counters by name: those of {@code DropReason}, of traffic and of the load balancer, and {@code
-   * path.mtu.ADDRESS} for each of {@link #paths}. All grow monotonically from the start, except
-   * {@code flows.active}, {@code flows.room} and the path MTUs. A protected group has {@code
-   * policy.denied.NETWORK.GROUP.PROTECTEDBY} and {@code policy.audited.NETWORK.GROUP.PROTECTEDBY}
-   * from the first such frame on, for as long as it is protected.
+   * path.mtu.ADDRESS} and {@code path.gso_broken.ADDRESS} for each of {@link #paths}. All grow
+   * monotonically from the start, except {@code flows.active}, {@code flows.room} and those of the
+   * paths. A protected group has {@code policy.denied.NETWORK.GROUP.PROTECTEDBY} and {@code
+   * policy.audited.NETWORK.GROUP.PROTECTEDBY} from the first such frame on, for as long as it is
+   * protected.
    */
   Map<String, Long> counters();
 

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param flowCache how long the kernel carries frames of endpoints by itself while this process
  *     does not run; zero if it is to carry none at all
  * @param hold how long a frame from another node waits for tables that know its sender
+ * @param udpOffload whether the kernel segments (UDP_SEGMENT) and coalesces (UDP_GRO) datagrams
  */
 public record DataplaneConfig(
     IpAddress vtep,
@@ -33,7 +34,8 @@ public record DataplaneConfig(
     PathTiming paths,
     DescriptorKeeper keeper,
     Duration flowCache,
-    Duration hold) {
+    Duration hold,
+    boolean udpOffload) {
 
   /** VXLAN is sent from the highest free UDP ports, down to this one. */
   public static final int LOWEST_SOURCE_PORT = 65_000;

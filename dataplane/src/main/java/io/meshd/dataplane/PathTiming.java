@@ -3,8 +3,9 @@ package io.meshd.dataplane;
 import java.time.Duration;
 
 /**
- * How often the MTU of paths to other VTEPs is probed. A known path costs one datagram each {@code
- * confirmEvery} and a search, usually of two to ten datagrams, each {@code raiseEvery}.
+ * How often the MTU of paths to other VTEPs is probed. A known path costs one datagram and one
+ * batch each {@code confirmEvery}, and a search, usually of two to ten datagrams, each {@code
+ * raiseEvery}.
  *
  * @param answerWithin time to wait for an answer; longer than any round trip of the underlay, and
  *     at least a second (RFC 8899 section 5.1.1, PROBE_TIMER)

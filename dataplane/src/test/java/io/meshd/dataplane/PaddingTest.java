@@ -99,14 +99,15 @@ class PaddingTest {
         DatagramSocket server = FlowCacheTest.socket(there, RECEIVER);
         UdpUnderlay underlay =
             Netns.call(
-                netns, () -> UdpUnderlay.open(local, TestNode.PORT, DescriptorKeeper.NONE, true))) {
+                netns,
+                () -> UdpUnderlay.open(local, TestNode.PORT, DescriptorKeeper.NONE, true, true))) {
       UnderlaySender sender = Netns.call(netns, () -> underlay.sender(1, counters));
       for (int size = 1; size <= BURST; size++) {
         byte[] bytes =
             TestFrames.udp(0x0242_0a00_0103L, 0x0242_0a00_0104L, 0x0a00_0103, 0x0a00_0104, size);
         MemorySegment frame = arena.allocateFrom(JAVA_BYTE, bytes);
         UdpHeader.initialize(frame, 34, 1000, server.getLocalPort(), UdpHeader.LENGTH + size);
-        sender.begin(IpAddress.parse(KernelVtep.VTEP).vtepKey(), 0, 0, 1, false, true);
+        sender.begin(IpAddress.parse(KernelVtep.VTEP).vtepKey(), 0, 0, 1, false, true, true);
         VxlanHeader.initialize(sender.headers(), sender.prepare(), TestNode.VNI);
         sender.add(VxlanHeader.LENGTH, frame, 0, bytes.length);
       }

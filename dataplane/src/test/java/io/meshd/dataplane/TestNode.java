@@ -48,6 +48,7 @@ final class TestNode implements AutoCloseable {
   private final PathTiming timing;
   private Duration lease;
   private int loops = 2;
+  private boolean udpOffload = true;
   private Duration hold = DataplaneConfig.HOLD;
   private DescriptorKeeper keeper = DescriptorKeeper.NONE;
   private Dataplane dataplane;
@@ -91,7 +92,17 @@ final class TestNode implements AutoCloseable {
         () ->
             LoopDataplane.open(
                 new DataplaneConfig(
-                    vtep, vtep, PORT, loops, flowTable, 1 << 14, timing, keeper, lease, hold)));
+                    vtep,
+                    vtep,
+                    PORT,
+                    loops,
+                    flowTable,
+                    1 << 14,
+                    timing,
+                    keeper,
+                    lease,
+                    hold,
+                    udpOffload)));
   }
 
   /** Joins two namespaces by a veth pair, u0 in each, over IPv4 or IPv6. */
@@ -351,6 +362,11 @@ final class TestNode implements AutoCloseable {
   /** Sets how long frames of unknown senders wait, from the next restart on. */
   void hold(Duration time) {
     hold = time;
+  }
+
+  /** Turns batches of datagrams off, from the next restart on. */
+  void withoutUdpOffload() {
+    udpOffload = false;
   }
 
   /** Keeps open descriptors over restarts, from the next one on. */

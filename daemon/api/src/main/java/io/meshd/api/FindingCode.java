@@ -21,6 +21,7 @@ public enum FindingCode {
   VXLAN_UNREACHABLE("Another node's data path port does not respond"),
   VXLAN_UNCHECKED("The data path to a node without a common network was not checked"),
   PATH_MTU_LOW("The path MTU to a node is less than a network needs"),
+  UDP_OFFLOAD_BROKEN("Batches of UDP datagrams (GSO) do not reach a node intact"),
   PACKET_LOSS("Some packets to another node are lost"),
   LARGE_PACKETS_LOST("Small responses from another node arrive, but large ones do not"),
   FRAMES_DROPPED("Frames are dropped because of a node or network fault"),

@@ -60,7 +60,8 @@ final class NodeDataplane {
               config.flowCache() == MeshdConfig.FlowCache.KERNEL
                   ? DataplaneConfig.FLOW_CACHE_LEASE
                   : Duration.ZERO,
-              DataplaneConfig.HOLD));
+              DataplaneConfig.HOLD,
+              config.udpOffload() == MeshdConfig.UdpOffload.AUTO));
     } catch (IOException e) {
       String lost = AdvertiseAddress.explainLost(local);
       throw lost == null

@@ -374,7 +374,7 @@ final class FramesOut {
         !frame.isArp()
             && frame.length() == EthernetHeader.LENGTH + frame.ipLength()
             && longest <= paths.largestPadded(vtep, seal);
-    underlay.begin(vtep, hash, frame.ecn(), pieces, seal, paddable);
+    underlay.begin(vtep, hash, frame.ecn(), pieces, seal, paddable, paths.carriesBatches(vtep));
     return true;
   }
 

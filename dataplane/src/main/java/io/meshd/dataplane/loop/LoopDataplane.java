@@ -141,7 +141,11 @@ public final class LoopDataplane implements Dataplane {
     // First of all binds the port, so that only one daemon at a time uses the flow table.
     UdpUnderlay underlay =
         UdpUnderlay.open(
-            config.local(), config.vxlanPort(), config.keeper(), config.flowCache().isZero());
+            config.local(),
+            config.vxlanPort(),
+            config.keeper(),
+            config.flowCache().isZero(),
+            config.udpOffload());
     ReplayWindowStore replayWindows;
     try {
       replayWindows = replayWindows(config.flowTable());
@@ -507,7 +511,10 @@ public final class LoopDataplane implements Dataplane {
     flowCache.addTo(totals);
     balancer.addTo(totals);
     policies.addTo(totals);
-    paths().forEach(path -> totals.put("path.mtu." + path.vtep(), (long) path.mtu()));
+    for (PathMtu path : paths()) {
+      totals.put("path.mtu." + path.vtep(), (long) path.mtu());
+      totals.put("path.gso_broken." + path.vtep(), path.losesBatches() ? 1L : 0L);
+    }
     return totals;
   }
 

@@ -12,6 +12,7 @@ import io.meshd.dataplane.sys.socket.ErrorQueue;
 import io.meshd.dataplane.sys.socket.Iovecs;
 import io.meshd.dataplane.sys.socket.MessageHeaders;
 import io.meshd.dataplane.sys.socket.UdpSocket;
+import io.meshd.dataplane.vxlan.BatchCheck;
 import io.meshd.dataplane.vxlan.OffloadCheck;
 import io.meshd.dataplane.vxlan.PathQualityMeter;
 import io.meshd.dataplane.vxlan.PathSearch;
@@ -48,8 +49,10 @@ import org.slf4j.LoggerFactory;
  * port, so that they pass wherever VXLAN does. An answer must have the nonce that only the probed
  * VTEP has seen. Only VTEPs of the tables are answered.
  *
- * <p>It also exchanges the messages of each path's {@link OffloadCheck}. Thread-safe: the first
- * loop sends probes, and any loop may receive one.
+ * <p>It also exchanges the messages of each path's {@link OffloadCheck} and {@link BatchCheck},
+ * which take turns. Batches are checked whenever the MTU is confirmed, so at a size that has just
+ * passed, and only while the peer responds. Thread-safe: the first loop sends probes, and any loop
+ * may receive one.
  */
 public final class PathProber {
   private static final Logger LOG = LoggerFactory.getLogger(PathProber.class);
@@ -93,6 +96,8 @@ public final class PathProber {
   /** Packet size of a {@link PathQualityMeter}'s probe, which has no padding. */
   private final int qualityProbeSize;
 
+  private final boolean sendsBatches;
+  private final BatchProbe batchProbe;
   private final PathTiming timing;
   private final Consumer<PathTable> changed;
   private final FastPath fastPath;
@@ -105,6 +110,10 @@ public final class PathProber {
   private final ErrorQueue errors;
   private volatile Path[] paths = new Path[0];
   private volatile Runnable offloadsChanged = () -> {};
+
+  /** Index of the path whose batches are checked first, so that all get their turn. */
+  private int batchTurn;
+
   private int answers;
   private long answersSince;
   private volatile long watchedUntil = System.nanoTime();
@@ -127,6 +136,11 @@ public final class PathProber {
     final PathQualityMeter meter;
     final long since = System.nanoTime();
     final OffloadCheck offloads = new OffloadCheck(since);
+    final BatchCheck batches;
+
+    // The last batch probe.
+    int batchNonce;
+    int batchBytesEach;
 
     /** Whether the peer checks offload probes; an older one would count them as drops. */
     boolean checksOffloads;
@@ -144,8 +158,10 @@ public final class PathProber {
     // Read by other threads.
     volatile int mtu;
     volatile long confirmedAt;
+    volatile boolean losesBatches;
 
-    Path(IpAddress address, PathSearch search, PathQualityMeter meter) {
+    Path(IpAddress address, PathSearch search, PathQualityMeter meter, BatchCheck batches) {
+      this.batches = batches;
       this.address = address;
       vtep = address.vtepKey();
       this.search = search;
@@ -157,6 +173,7 @@ public final class PathProber {
    * @param socket bound to this node's VTEP and {@link UdpSocket#probing}; the caller closes it
    * @param port VXLAN's UDP port
    * @param acceptsPadding what this node announces to the others
+   * @param sendsBatches false if they are turned off, and need no probes
    * @param changed called on a loop with a new table whenever a path's MTU or flags have changed
    */
   PathProber(
@@ -165,6 +182,7 @@ public final class PathProber {
       Underlay link,
       OuterAddresses addresses,
       boolean acceptsPadding,
+      boolean sendsBatches,
       PathTiming timing,
       Consumer<PathTable> changed,
       FastPath fastPath,
@@ -177,6 +195,8 @@ public final class PathProber {
     headers = VxlanOverhead.outer(link.ipv6()) - VxlanHeader.LENGTH;
     qualityProbeSize = PathProbe.LENGTH + headers;
     message = new MessageHeaders(1, link.ipv6());
+    this.sendsBatches = sendsBatches;
+    batchProbe = new BatchProbe(fd, port, addresses);
     this.timing = timing;
     this.changed = changed;
     this.counters = counters;
@@ -195,7 +215,10 @@ public final class PathProber {
                   return path != null && path.address.equals(vtep)
                       ? path
                       : new Path(
-                          vtep, new PathSearch(timing, random, now), new PathQualityMeter(now));
+                          vtep,
+                          new PathSearch(timing, random, now),
+                          new PathQualityMeter(now),
+                          new BatchCheck(timing));
                 })
             .sorted(Comparator.comparingInt(path -> path.vtep))
             .toArray(Path[]::new);
@@ -237,18 +260,81 @@ public final class PathProber {
     if (waits) {
       readErrors(now);
     }
+    startBatchCheck(all, now);
     for (Path path : all) {
       advance(path, now);
       if (path.meter.isDue(now)) {
         sendQualityProbe(path, all.length);
       }
+      checkBatches(path, now);
       checkOffloads(path, now);
+    }
+  }
+
+  /** Starts one at most, which limits the probes' bandwidth in a large cluster. */
+  private void startBatchCheck(Path[] all, long now) {
+    for (int i = 0; i < all.length; i++) {
+      int index = (batchTurn + i) % all.length;
+      if (mayStartBatchCheck(all[index])) {
+        all[index].batches.start(now);
+        batchTurn = index + 1;
+        return;
+      }
+    }
+  }
+
+  private static boolean mayStartBatchCheck(Path path) {
+    return path.batches.isRequested() && !path.offloads.isInRound();
+  }
+
+  private void checkBatches(Path path, long now) {
+    switch (path.batches.next(now)) {
+      case NOTHING -> {}
+      case PROBE -> {
+        readErrors(now);
+        path.batchNonce = random.nextInt();
+        path.batchBytesEach = BatchProbe.bytesEach(path.mtu, link.ipv6());
+        boolean singles = path.batches.withSingles();
+        if (!batchProbe.send(path.vtep, path.batchNonce, path.batchBytesEach, singles)) {
+          path.batches.refused();
+          publishBatches(path);
+        }
+      }
+      case QUESTION -> {
+        readErrors(now);
+        send(path.vtep, PathProbe.OFFLOAD_QUESTION, 0, path.batchNonce, PathProbe.LENGTH);
+      }
+    }
+  }
+
+  private void batchAnswered(Path path, int intact, long now) {
+    int each = path.batchBytesEach;
+    int lostSingles = path.batches.withSingles() ? BatchProbe.lostSingles(intact, each) : 0;
+    path.batches.answered(BatchProbe.lostInBatch(intact, each), lostSingles, now);
+    publishBatches(path);
+    checkBatches(path, now);
+  }
+
+  private void publishBatches(Path path) {
+    boolean broken = path.batches.isBroken();
+    if (broken == path.losesBatches) {
+      return;
+    }
+    path.losesBatches = broken;
+    publish();
+    if (broken) {
+      LOG.warn(
+          "batches of UDP datagrams (GSO) do not arrive intact at {}: sending single datagrams",
+          path.address);
+    } else {
+      LOG.info("batches of UDP datagrams (GSO) to {} are no longer lost", path.address);
     }
   }
 
   private void checkOffloads(Path path, long now) {
     OffloadCheck check = path.offloads;
-    switch (path.checksOffloads ? check.next(now) : OffloadCheck.Step.NOTHING) {
+    boolean mayProbe = path.checksOffloads && !path.batches.isRunning();
+    switch (mayProbe ? check.next(now) : OffloadCheck.Step.NOTHING) {
       case NOTHING -> {}
       case PROBE -> {
         int nonce = random.nextInt();
@@ -296,7 +382,11 @@ public final class PathProber {
   public synchronized long next(long now) {
     long soonest = now + MIN_QUALITY_PAUSE;
     for (Path path : paths) {
-      boolean waits = path.search.waits() || (path.checksOffloads && path.offloads.asksEarly());
+      boolean waits =
+          path.search.waits()
+              || (path.checksOffloads && path.offloads.asksEarly())
+              || path.batches.isRunning()
+              || mayStartBatchCheck(path);
       long due = waits ? now + WAITING_TICK : path.search.next();
       soonest = earlier(soonest, earlier(due, path.meter.next()));
     }
@@ -356,6 +446,12 @@ public final class PathProber {
       probe(path, size, now);
     }
     int mtu = path.search.known();
+    if (sendsBatches
+        && path.checksOffloads
+        && mtu > 0
+        && path.confirmedAt != path.search.confirmedAt()) {
+      path.batches.request();
+    }
     path.confirmedAt = path.search.confirmedAt();
     if (mtu != path.mtu) {
       path.mtu = mtu;
@@ -442,6 +538,9 @@ public final class PathProber {
       return true;
     }
     if (kind == PathProbe.OFFLOAD_ANSWER) {
+      if (path.batches.isRunning() && nonce == path.batchNonce) {
+        batchAnswered(path, size, now);
+      }
       OffloadCheck.Result before = path.offloads.result();
       path.offloads.answered((int) nonce, size, now);
       if (path.offloads.result() != before) {
@@ -504,7 +603,9 @@ public final class PathProber {
       mtus[i] = all[i].mtu;
       acceptsPadding[i] = all[i].acceptsPadding;
     }
-    changed.accept(new PathTable(vteps, mtus, acceptsPadding, link));
+    int[] losingBatches =
+        Arrays.stream(all).filter(path -> path.losesBatches).mapToInt(path -> path.vtep).toArray();
+    changed.accept(new PathTable(vteps, mtus, acceptsPadding, losingBatches, link));
   }
 
   /** MTU and quality of all paths; on any thread. */
@@ -517,7 +618,8 @@ public final class PathProber {
               path.address,
               mtu,
               mtu == 0 ? null : Duration.ofNanos(Math.max(0, now - path.confirmedAt)),
-              path.meter.quality()));
+              path.meter.quality(),
+              path.losesBatches));
     }
     return known;
   }

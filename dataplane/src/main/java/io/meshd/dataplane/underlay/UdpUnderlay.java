@@ -74,6 +74,7 @@ public final class UdpUnderlay implements AutoCloseable {
   private final Underlay link;
   private final OuterAddresses addresses;
   private final boolean acceptsPadding;
+  private final boolean offload;
   private int nextSourcePort = HIGHEST_SOURCE_PORT;
   private boolean joining;
 
@@ -89,10 +90,12 @@ public final class UdpUnderlay implements AutoCloseable {
       int port,
       DescriptorKeeper keeper,
       int mtu,
-      boolean joining) {
+      boolean join,
+      boolean offload) {
     this.keeper = keeper;
-    this.joining = joining;
-    acceptsPadding = joining;
+    this.offload = offload;
+    joining = join && offload;
+    acceptsPadding = join;
     this.receiving = receiving;
     this.local = local;
     this.port = port;
@@ -107,9 +110,11 @@ public final class UdpUnderlay implements AutoCloseable {
    * @param keeper holds the receiving socket over a restart, so that datagrams wait in it
    * @param join whether the node has no eBPF fast path: it then accepts padded frames, and begins
    *     with {@link #joinDatagrams}
+   * @param offload whether to use UDP_SEGMENT and UDP_GRO at all
    * @throws IOException with a message for users: address not in this namespace, port taken
    */
-  public static UdpUnderlay open(IpAddress local, int port, DescriptorKeeper keeper, boolean join)
+  public static UdpUnderlay open(
+      IpAddress local, int port, DescriptorKeeper keeper, boolean join, boolean offload)
       throws IOException {
     InetAddress address = local.toInetAddress();
     String name = name(local, port);
@@ -121,11 +126,12 @@ public final class UdpUnderlay implements AutoCloseable {
             : UdpSocket.of(kept, address);
     UdpSocket receiving = keptBeside == null ? bound : UdpSocket.of(keptBeside, address);
     try {
-      prepare(bound, join);
+      prepare(bound, join && offload);
       if (kept == null && keptBeside == null) {
         keeper.keep(name, bound.fd());
       }
-      UdpUnderlay underlay = new UdpUnderlay(receiving, local, port, keeper, mtu(address), join);
+      UdpUnderlay underlay =
+          new UdpUnderlay(receiving, local, port, keeper, mtu(address), join, offload);
       if (keptBeside != null) {
         underlay.beside = true;
         underlay.next = bound;
@@ -182,7 +188,8 @@ public final class UdpUnderlay implements AutoCloseable {
    * Sets whether the kernel joins datagrams of one flow before it hands them out. The flow cache
    * needs them one by one, as its program sees them after they were joined.
    */
-  public void joinDatagrams(boolean join) {
+  public void joinDatagrams(boolean wanted) {
+    boolean join = wanted && offload;
     if (joining != join) {
       joining = join;
       receiving.joinDatagrams(join);
@@ -268,7 +275,7 @@ public final class UdpUnderlay implements AutoCloseable {
       socket.receiveBuffer(UNREAD_BUFFER);
       descriptors[i] = socket.fd();
     }
-    return new UnderlaySender(descriptors, port, addresses, counters);
+    return new UnderlaySender(descriptors, port, offload, addresses, counters);
   }
 
   /** Opens a socket to send from. */
@@ -385,9 +392,19 @@ public final class UdpUnderlay implements AutoCloseable {
       throws IOException {
     UdpSocket socket = socket();
     socket.probing();
+    socket.sendBuffer(SEND_BUFFER);
     socket.receiveBuffer(UNREAD_BUFFER);
     return new PathProber(
-        socket, port, link, addresses, acceptsPadding, timing, changed, fastPath, counters);
+        socket,
+        port,
+        link,
+        addresses,
+        acceptsPadding,
+        offload,
+        timing,
+        changed,
+        fastPath,
+        counters);
   }
 
   /** The underlay's interface as it was at the start. */

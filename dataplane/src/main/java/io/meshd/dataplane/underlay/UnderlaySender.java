@@ -35,6 +35,7 @@ public final class UnderlaySender {
       Arena.ofAuto().allocate((long) VxlanOverhead.MAX_SEGMENTS * MessagePlan.PADDING_PER_DATAGRAM);
 
   private final int[] sockets;
+  private final boolean offload;
   private final MessagePlan plan = new MessagePlan();
   private final MessageWriter writer;
   private final MemorySegment headers = Arena.ofAuto().allocate((long) CAPACITY * HEADER_ROOM, 64);
@@ -49,6 +50,7 @@ public final class UnderlaySender {
   private final Envelope envelope = new Envelope();
   private int flow;
   private int piecesLeft;
+  private boolean batched;
   private boolean planned;
 
   private @Nullable Sealing sealing;
@@ -68,7 +70,10 @@ public final class UnderlaySender {
     boolean seal(int lane, int vni, int vtep, MemorySegment memory, long at, int length);
   }
 
-  UnderlaySender(int[] sockets, int port, OuterAddresses addresses, LoopCounters counters) {
+  /** {@code offload}: false if every datagram is to be a message of its own. */
+  UnderlaySender(
+      int[] sockets, int port, boolean offload, OuterAddresses addresses, LoopCounters counters) {
+    this.offload = offload;
     this.sockets = sockets;
     writer = new MessageWriter(port, addresses, counters);
   }
@@ -97,13 +102,22 @@ public final class UnderlaySender {
    * @param ecn the field of the outer IP header
    * @param pieces the number of its datagrams; all have one length, but the last may be shorter
    * @param paddable whether its datagrams may be padded, and others to their length
+   * @param batchable whether the path carries messages of several datagrams
    */
-  public void begin(int vtep, int flowHash, int ecn, int pieces, boolean seal, boolean paddable) {
+  public void begin(
+      int vtep,
+      int flowHash,
+      int ecn,
+      int pieces,
+      boolean seal,
+      boolean paddable,
+      boolean batchable) {
+    batched = offload && batchable;
     envelope.vtep = vtep;
     envelope.lane = lane(flowHash);
     envelope.ecn = ecn;
     envelope.sealed = seal;
-    envelope.paddable = paddable;
+    envelope.paddable = paddable && batched;
     flow = flowHash;
     piecesLeft = pieces;
     planned = false;
@@ -138,7 +152,7 @@ public final class UnderlaySender {
       plan.addPiece(length);
     } else {
       plan.add(envelope, flow, length, piecesLeft);
-      planned = true;
+      planned = batched; // otherwise each piece opens a message, as a frame without padding does
     }
     piecesLeft--;
   }

@@ -85,6 +85,11 @@ public final class OffloadCheck {
     return result == Result.PENDING && bytes > 0 && !asked;
   }
 
+  /** Whether the peer is to report on a probe. It counts the bytes of only one at a time. */
+  public boolean isInRound() {
+    return bytes > 0;
+  }
+
   public int nonce() {
     return nonce;
   }

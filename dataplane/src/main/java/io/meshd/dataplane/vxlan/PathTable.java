@@ -17,6 +17,7 @@ public final class PathTable {
   private final int[] vteps;
   private final int[] frames;
   private final boolean[] acceptsPadding;
+  private final int[] losingBatches;
   private final int unknownFrame;
   private final int deviceFrame;
   private final int smallestFrame;
@@ -25,8 +26,11 @@ public final class PathTable {
    * @param vteps sorted
    * @param mtus path MTUs, in the order of {@code vteps}; 0 if unknown
    * @param acceptsPadding whether each VTEP has announced that, in the same order
+   * @param losingBatches the VTEPs that must get single datagrams, sorted
    */
-  public PathTable(int[] vteps, int[] mtus, boolean[] acceptsPadding, Underlay underlay) {
+  public PathTable(
+      int[] vteps, int[] mtus, boolean[] acceptsPadding, int[] losingBatches, Underlay underlay) {
+    this.losingBatches = losingBatches.clone();
     this.acceptsPadding = acceptsPadding.clone();
     this.vteps = vteps.clone();
     boolean ipv6 = underlay.ipv6();
@@ -43,7 +47,7 @@ public final class PathTable {
 
   /** A table in which every path is unknown. */
   public static PathTable unknown(Underlay underlay) {
-    return new PathTable(new int[0], new int[0], new boolean[0], underlay);
+    return new PathTable(new int[0], new int[0], new boolean[0], new int[0], underlay);
   }
 
   /** Size up to which frames to this VTEP are cut, in bytes with the Ethernet header. */
@@ -76,6 +80,11 @@ public final class PathTable {
       return frames[i] - SealedHeader.OVERHEAD;
     }
     return acceptsPadding[i] ? frames[i] : 0;
+  }
+
+  /** Whether datagrams to this VTEP may leave in batches: unless probes show that they are lost. */
+  public boolean carriesBatches(int vtep) {
+    return losingBatches.length == 0 || Arrays.binarySearch(losingBatches, vtep) < 0;
   }
 
   private int known(int vtep) {

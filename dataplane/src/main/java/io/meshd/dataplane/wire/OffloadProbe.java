@@ -4,9 +4,9 @@ import java.lang.foreign.MemorySegment;
 
 /**
  * TCP frames with known content, which show whether the offloads between two nodes segment and
- * checksum the eBPF fast path's packets correctly. They have a VNI that no network gets, a nonce as
- * their ports, and data that follows from the sequence number, so that each segment can be checked
- * by itself. A {@link PathProbe} then asks how many bytes were intact.
+ * checksum packets correctly: the eBPF fast path's, and batches of datagrams. They have a VNI that
+ * no network gets, a nonce as their ports, and data that follows from the sequence number, so that
+ * each segment can be checked by itself. A {@link PathProbe} then asks how many bytes were intact.
  */
 public final class OffloadProbe {
   public static final int VNI = 1;
@@ -19,6 +19,9 @@ public final class OffloadProbe {
   public static final int HEADERS = TCP_OFFSET + TcpHeader.MIN_LENGTH;
 
   private static final int TTL = 64;
+
+  /** The byte of the VXLAN header that is 1 in {@link #writeDatagram}. */
+  private static final int RESERVED_OFFSET = 3;
 
   private OffloadProbe() {}
 
@@ -53,6 +56,21 @@ public final class OffloadProbe {
     for (int i = 0; i < bytes; i++) {
       NetworkOrder.put8(m, at + HEADERS + i, data(sequence + i));
     }
+  }
+
+  /**
+   * Writes a VXLAN datagram with a complete checksum, for a socket, and returns its length. It has
+   * a reserved bit, so that the receiver's fast path passes it on unchanged: that program changes
+   * other probes in a way that suits only partial checksums.
+   */
+  public static int writeDatagram(MemorySegment m, long at, int nonce, int sequence, int bytes) {
+    VxlanHeader.initialize(m, at, VNI);
+    NetworkOrder.put8(m, at + RESERVED_OFFSET, 1);
+    long frame = at + VxlanHeader.LENGTH;
+    write(m, frame, 0, nonce, sequence, bytes);
+    long tcp = frame + TCP_OFFSET;
+    TcpHeader.storeChecksum(m, tcp, InternetChecksum.add(0, m, tcp, TcpHeader.MIN_LENGTH + bytes));
+    return VxlanHeader.LENGTH + HEADERS + bytes;
   }
 
   private static int data(int sequence) {

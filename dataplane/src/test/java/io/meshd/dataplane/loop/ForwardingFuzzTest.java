@@ -87,6 +87,8 @@ class ForwardingFuzzTest {
     PathProbe.write(MemorySegment.ofArray(probe), 0, PathProbe.QUESTION, probe.length + 28, 1);
     byte[] offloadProbe = new byte[OffloadProbe.HEADERS + 8];
     OffloadProbe.write(MemorySegment.ofArray(offloadProbe), 0, 1, 1, 0, 8);
+    byte[] batchProbe = new byte[8 + offloadProbe.length];
+    var _ = OffloadProbe.writeDatagram(MemorySegment.ofArray(batchProbe), 0, 1, 0, 8);
     byte[] gso = new byte[VirtioNetHeader.LENGTH];
     VirtioNetHeader.segments(
         MemorySegment.ofArray(gso), 0, VirtioNetHeader.GSO_TCPV4, 58, 1400, 34, 16);
@@ -118,6 +120,7 @@ class ForwardingFuzzTest {
             step(FRAME_TO_SEAL | MORE, 0, 0, fromPeer) + step(FRAME_TO_SEAL, 0, 0, fromPeer),
             step(DATAGRAM, 0, 0, concat(new byte[] {0x48, 0, 0, 0, 0, 16, 1, 0}, fromPeer)),
             step(DATAGRAM, 0, 0, probe),
+            step(DATAGRAM, 0, 0, batchProbe),
             step(DATAGRAM, 0, 0, concat(new byte[] {8, 0, 0, 0, 0, 0, 1, 0}, offloadProbe)))
         .map(steps -> steps.getBytes(ISO_8859_1));
   }

@@ -113,7 +113,8 @@ final class OfflineLoop implements AutoCloseable {
     underlay.prober().use(List.of(PEER, NEW_PEER), System.nanoTime());
     receiver = underlay.receiver();
     PathTable paths =
-        new PathTable(new int[] {PEER.vtepKey()}, new int[] {1280}, new boolean[] {true}, link);
+        new PathTable(
+            new int[] {PEER.vtepKey()}, new int[] {1280}, new boolean[] {true}, new int[0], link);
     PortWriter ports = new PortWriter(counters);
     @Nullable TapDevice[] taps = new TapDevice[2 * SLOTS];
     Arrays.fill(taps, tap(-1));

@@ -16,8 +16,17 @@ public record SocketlessUnderlay(
     OuterAddresses addresses = new OuterAddresses(false);
     return new SocketlessUnderlay(
         new UnderlayReceiver(none, PORT, addresses),
-        new UnderlaySender(new int[] {-1, -1}, PORT, addresses, counters),
+        new UnderlaySender(new int[] {-1, -1}, PORT, true, addresses, counters),
         new PathProber(
-            none, PORT, link, addresses, true, PathTiming.DEFAULT, _ -> {}, (_, _) -> 0, counters));
+            none,
+            PORT,
+            link,
+            addresses,
+            true,
+            true,
+            PathTiming.DEFAULT,
+            _ -> {},
+            (_, _) -> 0,
+            counters));
   }
 }

@@ -28,8 +28,8 @@ class UdpUnderlayTest {
 
   @Test
   void sendingSocketsLeavePublishedPortsFree() throws IOException {
-    try (UdpUnderlay one = UdpUnderlay.open(LOCAL, 14_789, DescriptorKeeper.NONE, true);
-        UdpUnderlay other = UdpUnderlay.open(LOCAL, 14_790, DescriptorKeeper.NONE, true)) {
+    try (UdpUnderlay one = UdpUnderlay.open(LOCAL, 14_789, DescriptorKeeper.NONE, true, true);
+        UdpUnderlay other = UdpUnderlay.open(LOCAL, 14_790, DescriptorKeeper.NONE, true, true)) {
       var _ = one.sender(2, new LoopCounters());
       var _ = other.sender(2, new LoopCounters()); // the first ports are taken
 
@@ -44,7 +44,7 @@ class UdpUnderlayTest {
   @ValueSource(booleans = {false, true})
   @Tag("root")
   void socketBesideVxlanPortDropsDatagramsSentToItsOwnPort(boolean reportsCpu) throws IOException {
-    try (UdpUnderlay underlay = UdpUnderlay.open(LOCAL, 14_789, DescriptorKeeper.NONE, true);
+    try (UdpUnderlay underlay = UdpUnderlay.open(LOCAL, 14_789, DescriptorKeeper.NONE, true, true);
         ProducerCpu producer = ProducerCpu.open();
         DatagramSocket sender = new DatagramSocket()) {
       UnderlayReceiver receiver = underlay.receiver(0);

@@ -57,6 +57,7 @@ class UnderlaySenderTest {
   private final List<ArrayDeque<Sent>> expected =
       Stream.generate(() -> new ArrayDeque<Sent>()).limit(FLOWS).toList();
   private UnderlaySender sender;
+  private boolean batchable = true;
   private long used;
   private int longest;
   private long datagrams;
@@ -73,7 +74,7 @@ class UnderlaySenderTest {
   void open() throws IOException {
     for (String name : List.of("127.0.71.7", "127.0.71.8")) {
       IpAddress address = IpAddress.parse(name);
-      UdpUnderlay underlay = UdpUnderlay.open(address, PORT, DescriptorKeeper.NONE, true);
+      UdpUnderlay underlay = UdpUnderlay.open(address, PORT, DescriptorKeeper.NONE, true, true);
       Opener opener = new Opener(ReplayWindowStore.anonymous());
       opener.use(seals(address, List.of(LOCAL)));
       peers.add(new Peer(address, underlay, underlay.receiver(0), opener));
@@ -82,7 +83,7 @@ class UnderlaySenderTest {
     }
     sealer.use(seals(LOCAL, peers.stream().map(Peer::address).toList()));
     int[] lanes = sockets.stream().mapToInt(UdpSocket::fd).toArray();
-    sender = new UnderlaySender(lanes, PORT, new OuterAddresses(false), counters);
+    sender = new UnderlaySender(lanes, PORT, true, new OuterAddresses(false), counters);
     sender.sealWith((_, vni, vtep, m, at, length) -> sealer.seal(vni, vtep, m, at, length) > 0);
   }
 
@@ -109,6 +110,17 @@ class UnderlaySenderTest {
     }
     sendRandomBatches();
     assertEquals(datagrams, messages());
+  }
+
+  @Test
+  void datagramsLeaveSinglyAndUnpaddedIfThePathLosesBatches() {
+    batchable = false;
+    for (int flow = 0; flow < 16; flow++) {
+      send(flow, new Kind(0, flow % 3 == 0, true), 1 + flow, 1000 + flow, 1000);
+    }
+    flushAndCheck();
+    assertEquals(datagrams, messages());
+    assertEquals(0, padding);
   }
 
   @Test
@@ -168,7 +180,13 @@ class UnderlaySenderTest {
 
   private void send(int flow, Kind kind, int pieces, int size, int lastSize) {
     sender.begin(
-        peerOf(flow).address.vtepKey(), flow, kind.ecn, pieces, kind.sealed, kind.paddable);
+        peerOf(flow).address.vtepKey(),
+        flow,
+        kind.ecn,
+        pieces,
+        kind.sealed,
+        kind.paddable,
+        batchable);
     longest = Math.max(longest, kind.paddable ? size : 0);
     for (int i = 0; i < pieces; i++) {
       byte[] frame = new byte[i == pieces - 1 ? lastSize : size];

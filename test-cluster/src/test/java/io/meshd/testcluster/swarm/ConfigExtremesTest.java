@@ -47,6 +47,7 @@ class ConfigExtremesTest {
       case HOSTNAME -> new Range(node.substring(1), "h".repeat(61) + node);
       case TASK_SOCKET -> new Range("engine", "swarm");
       case FLOW_CACHE -> new Range("off", "kernel");
+      case UDP_OFFLOAD -> new Range("off", "auto");
       case IP_FORWARD_NO_DROP, ALLOW_PRIVILEGED -> new Range("false", "true");
       case ALLOW_DEVICES -> new Range("/d", "/dev/ttyUSB0,".repeat(30_000));
     };

@@ -51,6 +51,10 @@ public enum ConfigKey {
       "API for tasks that mount the Docker socket: swarm or engine (default: swarm)"),
   FLOW_CACHE(
       "flow-cache", "WHERE", "eBPF fast path for established flows: off or kernel (default: off)"),
+  UDP_OFFLOAD(
+      "udp-offload",
+      "MODE",
+      "Send and receive VXLAN in batches (UDP GSO and GRO): auto or off (default: auto)"),
   IP_FORWARD_NO_DROP(
       "ip-forward-no-drop",
       "BOOL",

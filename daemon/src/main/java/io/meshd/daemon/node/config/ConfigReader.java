@@ -12,6 +12,7 @@ import io.meshd.daemon.node.config.ConfigFile.Value;
 import io.meshd.daemon.node.config.MeshdConfig.FlowCache;
 import io.meshd.daemon.node.config.MeshdConfig.LogLevel;
 import io.meshd.daemon.node.config.MeshdConfig.TaskSocket;
+import io.meshd.daemon.node.config.MeshdConfig.UdpOffload;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -261,6 +262,7 @@ public final class ConfigReader {
             path(values.get(ConfigKey.PLUGIN_SOCKET), Path.of("/run/docker/plugins/meshd.sock"))),
         word(values.get(ConfigKey.TASK_SOCKET), TaskSocket.SWARM, "swarm or engine"),
         word(values.get(ConfigKey.FLOW_CACHE), FlowCache.OFF, "off or kernel"),
+        word(values.get(ConfigKey.UDP_OFFLOAD), UdpOffload.AUTO, "auto or off"),
         isTrue(values.get(ConfigKey.IP_FORWARD_NO_DROP)),
         new HostPermissions(
             devices(values.get(ConfigKey.ALLOW_DEVICES), limits),

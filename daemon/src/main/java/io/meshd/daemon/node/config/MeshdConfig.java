@@ -40,6 +40,8 @@ import org.jspecify.annotations.Nullable;
  * @param taskSocket {@code task-socket}: what a container task finds where it mounts the Engine's
  *     socket; default swarm
  * @param flowCache {@code flow-cache}: who carries the frames of open flows; default off
+ * @param udpOffload {@code udp-offload}: whether VXLAN is sent and received in batches; default
+ *     auto
  * @param ipForwardNoDrop {@code ip-forward-no-drop}: leaves FORWARD's policy alone when meshd turns
  *     IP forwarding on; default false
  * @param hostPermissions {@code allow-devices} and {@code allow-privileged}: what container tasks
@@ -64,6 +66,7 @@ public record MeshdConfig(
     Path pluginSocket,
     TaskSocket taskSocket,
     FlowCache flowCache,
+    UdpOffload udpOffload,
     boolean ipForwardNoDrop,
     HostPermissions hostPermissions) {
 
@@ -73,6 +76,14 @@ public record MeshdConfig(
     OFF,
     /** The kernel does, where it can. */
     KERNEL
+  }
+
+  /** The use of UDP GSO and GRO between nodes; lower case in the file. */
+  public enum UdpOffload {
+    /** Batches, except on paths where probes show that they are lost. */
+    AUTO,
+    /** Single datagrams only. */
+    OFF
   }
 
   /** The API behind the Engine's socket in a task; lower case in the file. */

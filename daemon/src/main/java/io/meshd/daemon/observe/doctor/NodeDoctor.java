@@ -16,6 +16,7 @@ public final class NodeDoctor {
   private static final List<Named> CHECKS =
       List.of(
           new Named("vxlan", new PathCheck()),
+          new Named("vxlan", new UdpOffloadCheck()),
           new Named("gossip", new GossipCheck()),
           new Named("control", new ControlCheck()),
           new Named("quorum", new QuorumCheck()),

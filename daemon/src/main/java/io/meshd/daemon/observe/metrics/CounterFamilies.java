@@ -73,6 +73,11 @@ final class CounterFamilies {
               "path.mtu.{vtep}",
               "path_mtu_bytes",
               "Measured path MTU to another node's VXLAN address, or 0 if unknown."),
+          gauge(
+              "path.gso_broken.{vtep}",
+              "path_gso_broken",
+              "1 if batches of datagrams (UDP GSO) do not reach another node's VXLAN address"
+                  + " intact, so that single datagrams are sent, else 0."),
           counter(
               "path.{event}",
               "path_events",

@@ -11,6 +11,7 @@ import io.meshd.api.tls.TlsFiles;
 import io.meshd.daemon.node.config.MeshdConfig.FlowCache;
 import io.meshd.daemon.node.config.MeshdConfig.LogLevel;
 import io.meshd.daemon.node.config.MeshdConfig.TaskSocket;
+import io.meshd.daemon.node.config.MeshdConfig.UdpOffload;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -50,6 +51,7 @@ class ConfigReaderTest {
             Path.of("/run/docker/plugins/meshd.sock"),
             TaskSocket.SWARM,
             FlowCache.OFF,
+            UdpOffload.AUTO,
             false,
             HostPermissions.NONE),
         read());
@@ -81,6 +83,7 @@ class ConfigReaderTest {
         plugin-socket: /p
         task-socket: engine
         flow-cache: kernel
+        udp-offload: off
         ip-forward-no-drop: true
         allow-devices: /dev/dri, nvidia.com/gpu=*
         allow-privileged: true
@@ -105,6 +108,7 @@ class ConfigReaderTest {
             Path.of("/p"),
             TaskSocket.ENGINE,
             FlowCache.KERNEL,
+            UdpOffload.OFF,
             true,
             new HostPermissions(List.of("/dev/dri", "nvidia.com/gpu=*"), true)),
         read());
@@ -190,7 +194,7 @@ class ConfigReaderTest {
             + " gossip-port, data-loops, ingress-loops, log-level, hostname, health-addr,"
             + " metrics-addr, page-addr, api-addr, tlscacert, tlscert, tlskey, docker-socket,"
             + " plugin-socket, task-socket, flow-cache,"
-            + " ip-forward-no-drop, allow-devices, allow-privileged)",
+            + " udp-offload, ip-forward-no-drop, allow-devices, allow-privileged)",
         failure());
   }
 
@@ -206,6 +210,7 @@ class ConfigReaderTest {
         "ingress-loops: 65", "ingress-loops must be a whole number from 1 to 64, not \"65\"");
     assertWrong("ip-forward-no-drop: 1", "ip-forward-no-drop must be true or false, not \"1\"");
     assertWrong("task-socket: no", "task-socket must be swarm or engine, not \"no\"");
+    assertWrong("udp-offload: on", "udp-offload must be auto or off, not \"on\"");
     assertWrong("flow-cache: on", "flow-cache must be off or kernel, not \"on\"");
     assertWrong(
         "log-level: loud", "log-level must be error, warn, info, debug or trace, not \"loud\"");

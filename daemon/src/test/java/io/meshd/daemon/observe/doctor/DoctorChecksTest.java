@@ -22,10 +22,14 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.Ipv6Subnet;
 import io.meshd.daemon.state.NetworkRecord;
+import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.dataplane.BackendFlows;
+import io.meshd.dataplane.IpAddress;
+import io.meshd.dataplane.PathMtu;
+import io.meshd.dataplane.PathQuality;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -107,6 +111,26 @@ class DoctorChecksTest {
   void warnsOfKernelsThatCorruptDatagramBatches(String release, Result result) {
     KernelCheck.judge(release, notes);
     assertEquals(result, only().result());
+  }
+
+  @Test
+  void namesOnlyThePathThatLosesBatches() {
+    List<NodeRecord> nodes = List.copyOf(TestCluster.of(2).state().nodes().values());
+    NodeRecord broken = nodes.getLast();
+    List<PathMtu> paths =
+        nodes.stream()
+            .map(
+                node ->
+                    new PathMtu(
+                        IpAddress.parse(node.vtep()),
+                        1500,
+                        Duration.ZERO,
+                        PathQuality.UNKNOWN,
+                        node.equals(broken)))
+            .toList();
+    UdpOffloadCheck.judge(nodes, paths, notes);
+    assertEquals(Result.WARNING, only().result());
+    assertTrue(only().text().contains(broken.hostname() + " (" + broken.vtep() + ")"));
   }
 
   @ParameterizedTest

@@ -24,6 +24,7 @@ public final class TestDataplane {
         PathTiming.DEFAULT,
         DescriptorKeeper.NONE,
         Duration.ZERO,
-        DataplaneConfig.HOLD);
+        DataplaneConfig.HOLD,
+        true);
   }
 }
