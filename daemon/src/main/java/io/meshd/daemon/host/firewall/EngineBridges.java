@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 record EngineBridges(Set<String> nftables, Set<String> otherIptables) {
   // moby: integration/network/bridge/nftablesdoc
-  private static final String TABLE = "docker-bridges";
+  static final String TABLE = "docker-bridges";
   private static final Pattern BRIDGE_CHAIN =
       Pattern.compile("chain filter-forward-in__([\\w.-]{1,15}) \\{");
 

@@ -1,5 +1,6 @@
 package io.meshd.daemon.host.firewall;
 
+import io.meshd.api.Json;
 import io.meshd.daemon.host.disk.DurableFiles;
 import io.meshd.daemon.host.firewall.OwnedRules.Table;
 import io.meshd.daemon.host.link.NodeBridges;
@@ -10,6 +11,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FilteredBridges {
   private static final Path DOCKER_CONFIG = Path.of("/etc/docker/daemon.json");
+
+  /** Names that are safe in the rules of nftables and iptables. */
+  private static final Pattern DEVICE = Pattern.compile("\\w[\\w.-]{0,14}");
 
   private final NodeBridges devices;
   private final HostTables tables;
@@ -30,6 +37,12 @@ public final class FilteredBridges {
 
   private volatile boolean isolated;
   private volatile boolean savedIsolation;
+
+  /** Has the name of docker_gwbridge's device for the next daemon, if it ever was unusual. */
+  private final Path egressFile;
+
+  private volatile String egressBridge = NodeBridges.DOCKER_GATEWAY;
+  private volatile String savedEgressBridge = NodeBridges.DOCKER_GATEWAY;
 
   /** With the default forwarding policy, whose record is kept beside {@code file}. */
   public FilteredBridges(@Nullable Path hostNetns, Path file) {
@@ -70,6 +83,7 @@ public final class FilteredBridges {
       String iptables) {
     this.devices = new NodeBridges(hostNetns, file);
     this.isolationFile = file.resolveSibling("isolate-containers");
+    this.egressFile = file.resolveSibling("egress-bridge");
     this.tables = new HostTables(hostNetns);
     this.firewall =
         new HostFirewall(
@@ -95,8 +109,11 @@ public final class FilteredBridges {
     ensured = subnets;
     isolated = Files.exists(isolationFile);
     savedIsolation = isolated;
-    tables.replace(Table.BRIDGES, rules(subnets, isolated));
-    firewall.expectBridgeFilter(isolated);
+    String stored = DurableFiles.readOrSetAside(egressFile, String.class);
+    if (stored != null && DEVICE.matcher(stored).matches()) {
+      savedEgressBridge = stored;
+    }
+    install(isolated, savedEgressBridge);
     firewall.install();
     devices.ensure(subnets);
     return subnets;
@@ -108,14 +125,38 @@ public final class FilteredBridges {
    * depend on the Engine's own rules, which an administrator can turn off and which may leave out
    * IPv6.
    */
-  public void isolateContainers(boolean wanted) throws IOException {
-    if (wanted == isolated) {
-      return;
+  public synchronized void isolateContainers(boolean wanted) throws IOException {
+    if (wanted != isolated) {
+      install(wanted, egressBridge);
     }
+  }
+
+  /** Moves the rules for docker_gwbridge to its device, whose name a user can choose. */
+  public void followEgressBridge(String device) throws IOException {
+    if (!DEVICE.matcher(device).matches()) {
+      throw new IOException(
+          "cannot isolate the containers on docker_gwbridge: recreate it with -o"
+              + " com.docker.network.bridge.name=docker_gwbridge");
+    }
+    if (!device.equals(egressBridge)) {
+      synchronized (this) {
+        install(isolated, device);
+      }
+      firewall.coverNewBridges();
+    }
+    if (!device.equals(savedEgressBridge)) {
+      DurableFiles.write(egressFile, Json.bytes(device));
+      savedEgressBridge = device;
+    }
+  }
+
+  private synchronized void install(boolean isolate, String device) throws IOException {
     Subnets subnets = Objects.requireNonNull(ensured, "the bridges were never made");
-    tables.replace(Table.BRIDGES, rules(subnets, wanted));
-    firewall.expectBridgeFilter(wanted);
-    isolated = wanted;
+    tables.replace(Table.BRIDGES, rules(subnets, isolate, device));
+    firewall.expectBridgeFilter(isolate);
+    firewall.setEgressBridge(device);
+    isolated = isolate;
+    egressBridge = device;
   }
 
   /** Stores the last {@link #isolateContainers} for the next daemon. */
@@ -147,10 +188,17 @@ public final class FilteredBridges {
     errors.attempt(() -> tables.remove(Table.BRIDGES));
     errors.attempt(firewall::remove);
     errors.attempt(() -> Files.deleteIfExists(isolationFile));
+    errors.attempt(() -> Files.deleteIfExists(egressFile));
     errors.throwIfAny();
   }
 
-  private static String rules(Subnets subnets, boolean isolated) {
+  private static String rules(Subnets subnets, boolean isolated, String egressBridge) {
+    // The Engine may replace a bridge of the user by its own at any time.
+    String egress =
+        Stream.of(NodeBridges.DOCKER_GATEWAY, egressBridge)
+            .distinct()
+            .map(name -> "; oifname \"" + name + "\" jump inbound")
+            .collect(Collectors.joining());
     return """
       chain postrouting {
         type nat hook postrouting priority srcnat; policy accept;
@@ -179,6 +227,6 @@ public final class FilteredBridges {
             subnets.gateway(),
             NodeBridges.LOCAL,
             NodeBridges.GATEWAY,
-            isolated ? "; oifname \"" + NodeBridges.DOCKER_GATEWAY + "\" jump inbound" : "");
+            isolated ? egress : "");
   }
 }

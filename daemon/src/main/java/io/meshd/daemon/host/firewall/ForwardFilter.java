@@ -17,8 +17,8 @@ import java.util.stream.Stream;
  * default. Forwarded packets pass DOCKER-USER first, as those of containers do.
  */
 final class ForwardFilter {
-  private static final String CHAIN = Chain.FORWARD.label();
-  private static final String JUMP = "-j " + CHAIN;
+  static final String CHAIN = Chain.FORWARD.label();
+  static final String JUMP = "-j " + CHAIN;
   static final String USER_JUMP = "-j " + DockerUserChain.NAME;
   static final String KNOWN = "--ctstate RELATED,ESTABLISHED,DNAT";
   private static final List<String> BRIDGES = List.of(NodeBridges.LOCAL, NodeBridges.GATEWAY);
@@ -97,7 +97,7 @@ final class ForwardFilter {
    * @param first directly below them, where Docker has its rules; otherwise below the
    *     administrator's rules in FORWARD, but above one that denies everything
    */
-  private static void placeJump(FilterTable table, boolean first) throws IOException {
+  static void placeJump(FilterTable table, boolean first) throws IOException {
     if (table.rules(FORWARD).indexOf(JUMP) < belowUserJumps(table)) {
       table.delete(FORWARD, JUMP);
       table.insert(FORWARD, Math.max(belowUserJumps(table), first ? 0 : table.end(FORWARD)), JUMP);

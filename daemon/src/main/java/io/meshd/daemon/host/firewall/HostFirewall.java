@@ -76,6 +76,9 @@ public final class HostFirewall implements AutoCloseable {
 
   private volatile boolean needsBridgeFilter;
 
+  /** The device of the Engine's network docker_gwbridge. */
+  private volatile String egressBridge = NodeBridges.DOCKER_GATEWAY;
+
   /** Read before the last update that succeeded; null after one that failed. */
   private volatile @Nullable Revision checked;
 
@@ -265,6 +268,7 @@ public final class HostFirewall implements AutoCloseable {
       }
     }
     policy.finish(byIptables, engine);
+    errors.attempt(() -> Ipv6EgressFilter.apply(netns, all, egressBridge, forwarding.noDrop()));
     errors.attempt(() -> filterIngress(all, errors));
     errors.attempt(() -> guardDockerBridges(all, engine, errors));
     errors.attempt(() -> Firewalld.admitBridges(netns, all));
@@ -327,9 +331,14 @@ public final class HostFirewall implements AutoCloseable {
     needsBridgeFilter = needed;
   }
 
+  /** Sets the device of docker_gwbridge, for the next update. */
+  void setEgressBridge(String device) {
+    egressBridge = device;
+  }
+
   private boolean lacksBridgeFilter() throws IOException {
     Path settings = Sysctls.NET.resolve("bridge");
-    return Link.list(netns).stream().anyMatch(one -> one.name().equals(NodeBridges.DOCKER_GATEWAY))
+    return Link.list(netns).stream().anyMatch(one -> one.name().equals(egressBridge))
         && NetworkNamespaces.call(
             netns,
             () ->

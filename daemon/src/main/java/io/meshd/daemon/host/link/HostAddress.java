@@ -7,9 +7,11 @@ import io.meshd.dataplane.sys.netlink.Link;
 import io.meshd.dataplane.sys.netlink.LinkMessages;
 import io.meshd.dataplane.sys.netlink.NetlinkSocket;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An address of a device in the daemon's network namespace, read and changed over rtnetlink(7).
@@ -35,8 +37,12 @@ public record HostAddress(int device, String address, int prefixLength, boolean 
 
   /** The addresses of all devices. */
   public static List<HostAddress> list() throws IOException {
+    return list(null);
+  }
+
+  static List<HostAddress> list(@Nullable Path netns) throws IOException {
     return NetlinkSocket.call(
-        null,
+        netns,
         "cannot list the node's addresses",
         socket -> new AddressMessages(socket).list().stream().map(HostAddress::of).toList());
   }

@@ -40,6 +40,12 @@ public record ReplyRoutes(String device, List<Route> routes, Set<Port> ports) {
   private static final int SPECIFIC_ROUTE = 5051;
   private static final int WITHOUT_ADDRESS = 5052;
 
+  /**
+   * Unlike ::/0, these match only packets that have a source address. They keep the replies from a
+   * task's egress address, as to the clients of a host-mode port, off the overlay.
+   */
+  private static final List<String> ALL_IPV6_SOURCES = List.of("::/1", "8000::/1");
+
   // Numbers of IP protocols.
   private static final int ICMP = 1;
   private static final int TCP = 6;
@@ -113,6 +119,11 @@ public record ReplyRoutes(String device, List<Route> routes, Set<Port> ports) {
             IpRule.forSpecificRoutes(SPECIFIC_ROUTE, route.withoutSource(), UDP, port.number()));
         rules.add(
             IpRule.forServer(WITHOUT_ADDRESS, route.withoutSource(), UDP, port.number(), TABLE));
+        for (String half : route.ipv6() ? ALL_IPV6_SOURCES : List.<String>of()) {
+          rules.add(
+              IpRule.forServer(
+                  SPECIFIC_ROUTE, IpPrefix.parse(half), UDP, port.number(), IpRule.MAIN));
+        }
       }
     }
     return rules;

@@ -2,9 +2,14 @@ package io.meshd.daemon.network.dns;
 
 import io.meshd.daemon.host.link.NodeNamespace;
 import io.meshd.dataplane.sys.Libc;
+import io.meshd.dataplane.sys.Netns;
 import io.netty.bootstrap.Bootstrap;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.DatagramSocket;
 import java.net.Inet4Address;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
@@ -12,8 +17,8 @@ import java.nio.file.Path;
 /**
  * Opens the sockets to a task's {@code --dns} resolvers in the task's network namespace, as Docker
  * does, so that policy and egress rules apply. Two kinds are asked from the host, because a task
- * may have no path to them: IPv6 addresses outside its overlays, and the node's own addresses. Call
- * it on a thread of the host's namespace.
+ * may have no path to them: IPv6 addresses to which it has no route, and the node's own addresses.
+ * Call it on a thread of the host's namespace.
  */
 record TaskUpstreams(DnsClient task, Path netns) implements UpstreamExchange.Sockets {
   private static final int IPPROTO_IP = 0;
@@ -22,8 +27,33 @@ record TaskUpstreams(DnsClient task, Path netns) implements UpstreamExchange.Soc
   @Override
   public Bootstrap bootstrap(InetAddress server, boolean tcp) {
     boolean fromTask =
-        task.hasOnNetwork(server) || (server instanceof Inet4Address && !isOfHost(server));
+        task.hasOnNetwork(server)
+            || (server instanceof Inet4Address ? !isOfHost(server) : isBehindEgress(server));
     return fromTask ? UpstreamExchange.Sockets.in(netns, tcp) : OF_LOOP.bootstrap(server, tcp);
+  }
+
+  /** Whether the task has a route to an IPv6 address that is not the host's. Sends nothing. */
+  private boolean isBehindEgress(InetAddress server) {
+    InetSocketAddress target = new InetSocketAddress(server, 1);
+    try (DatagramSocket inTask = Netns.socketIn(netns, TaskUpstreams::open)) {
+      inTask.connect(target);
+    } catch (IOException | UncheckedIOException _) {
+      return false;
+    }
+    try (DatagramSocket onHost = new DatagramSocket()) {
+      onHost.connect(target);
+      return !onHost.getLocalAddress().equals(server);
+    } catch (IOException _) {
+      return true;
+    }
+  }
+
+  private static DatagramSocket open() {
+    try {
+      return new DatagramSocket();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /**

@@ -5,7 +5,6 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.RecordMap;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
-import io.meshd.ipam.Cidr;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -17,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class CompiledPorts {
   private final String nodeId;
-  private List<Cidr> bridges = List.of();
+  private List<String> bridges = List.of();
   private ClusterState followed = ClusterState.empty();
   private List<IngressPort> ports = List.of();
 
@@ -26,7 +25,7 @@ final class CompiledPorts {
   }
 
   /** {@code subnets}: those of the node's bridges. */
-  List<IngressPort> compile(ClusterState state, List<Cidr> subnets) {
+  List<IngressPort> compile(ClusterState state, List<String> subnets) {
     if (!subnets.equals(bridges) || concernsPorts(followed, state)) {
       ports = IngressCompiler.compile(state, nodeId, subnets);
       bridges = subnets;

@@ -13,7 +13,6 @@ import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.ForwardingSpec;
 import io.meshd.dataplane.sys.thread.Backoff;
 import io.meshd.dataplane.sys.thread.ControlLoop;
-import io.meshd.ipam.Cidr;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -239,10 +238,10 @@ public final class ForwardingLoop implements AutoCloseable {
     }
   }
 
-  private List<Cidr> bridgeSubnets() {
-    List<Cidr> all = new ArrayList<>(dockerBridges.subnets());
-    all.add(Cidr.parse(plumbing.subnets().gateway()));
-    all.add(Cidr.parse(plumbing.subnets().local()));
+  private List<String> bridgeSubnets() {
+    List<String> all = new ArrayList<>(dockerBridges.subnets());
+    all.add(plumbing.subnets().gateway());
+    all.add(plumbing.subnets().local());
     return all;
   }
 

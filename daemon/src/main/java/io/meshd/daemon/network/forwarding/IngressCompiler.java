@@ -17,7 +17,6 @@ import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.dataplane.sys.thread.Failures;
-import io.meshd.ipam.Cidr;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
@@ -34,12 +33,12 @@ import org.jspecify.annotations.Nullable;
 final class IngressCompiler {
   private final ClusterState state;
   private final String nodeId;
-  private final List<Cidr> bridges;
+  private final List<String> bridges;
 
   /** Compiled for the first port that needs it; most clusters have none. */
   private @Nullable PreservationConfig preserving;
 
-  private IngressCompiler(ClusterState state, String nodeId, List<Cidr> bridges) {
+  private IngressCompiler(ClusterState state, String nodeId, List<String> bridges) {
     this.state = state;
     this.nodeId = nodeId;
     this.bridges = bridges;
@@ -50,7 +49,7 @@ final class IngressCompiler {
    *
    * @param bridges the subnets of the node's bridges
    */
-  static List<IngressPort> compile(ClusterState state, String nodeId, List<Cidr> bridges) {
+  static List<IngressPort> compile(ClusterState state, String nodeId, List<String> bridges) {
     return new IngressCompiler(state, nodeId, bridges).ports();
   }
 

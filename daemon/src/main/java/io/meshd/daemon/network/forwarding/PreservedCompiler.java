@@ -109,23 +109,30 @@ final class PreservedCompiler {
   }
 
   /** What a node's published ports may use. {@code bridges}: the subnets of its bridges. */
-  static PreservationConfig config(ClusterState state, String nodeId, List<Cidr> bridges) {
+  static PreservationConfig config(ClusterState state, String nodeId, List<String> bridges) {
     NodeRecord node = state.nodes().get(nodeId);
     PortSlice slice = node == null ? null : slice(node);
-    List<Cidr> ours = new ArrayList<>(bridges);
+    List<Cidr> ours = new ArrayList<>();
+    List<Cidr6> oursIpv6 = new ArrayList<>();
+    for (String subnet : bridges) {
+      if (subnet.contains(":")) {
+        oursIpv6.add(Cidr6.parse(subnet));
+      } else {
+        ours.add(Cidr.parse(subnet));
+      }
+    }
     state.networks().values().stream()
         .flatMap(network -> network.subnets().stream())
         .map(Ipv4Subnet::subnet)
         .sorted()
         .map(Cidr::parse)
         .forEach(ours::add);
-    List<Cidr6> oursIpv6 =
-        state.networks().values().stream()
-            .flatMap(network -> Stream.ofNullable(network.ipv6()))
-            .map(ipv6 -> ipv6.subnet())
-            .sorted()
-            .map(Cidr6::parse)
-            .toList();
+    state.networks().values().stream()
+        .flatMap(network -> Stream.ofNullable(network.ipv6()))
+        .map(ipv6 -> ipv6.subnet())
+        .sorted()
+        .map(Cidr6::parse)
+        .forEach(oursIpv6::add);
     Set<InetAddress> nodes = new HashSet<>();
     for (NodeRecord each : state.nodes().values()) {
       Failures.isolate(

@@ -36,6 +36,7 @@ class ReplyRoutesTest {
         "address add 10.0.1.3/24 dev eth0",
         "address add fd00:9::3/64 dev eth0 nodad",
         "address add 172.18.0.3/16 dev eth1",
+        "address add fd00:a::3/64 dev eth1 nodad",
         "link set dev eth0 up",
         "link set dev eth1 up",
         "route add default via 172.18.0.1 dev eth1",
@@ -79,6 +80,9 @@ class ReplyRoutesTest {
             .contains("via fd00:9::1 dev eth0"));
     assertTrue(routeTo("2001:db8::7 from fd00:9::3 ipproto tcp sport 81").contains("dev eth1"));
     assertTrue(routeTo("2001:db8::7 ipproto udp sport 53").contains("src fd00:9::3"));
+    assertTrue(routeTo("2001:db8::7 from fd00:9::3 ipproto udp sport 53").contains("dev eth0"));
+    // The reply to a client of a host-mode port has the task's egress address.
+    assertTrue(routeTo("2001:db8::7 from fd00:a::3 ipproto udp sport 53").contains("dev eth1"));
     assertTrue(ip("neighbour", "show", "fd00:9::1").contains("PERMANENT"));
   }
 

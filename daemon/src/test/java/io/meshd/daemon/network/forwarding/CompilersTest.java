@@ -22,6 +22,7 @@ import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.MacAddress;
 import io.meshd.dataplane.Underlay;
 import io.meshd.ipam.Cidr;
+import io.meshd.ipam.Cidr6;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -396,11 +397,14 @@ class CompilersTest {
     assertEquals(preserved, compile("n2").networks().getFirst().preserved());
 
     Cidr bridge = Cidr.parse("172.18.0.0/16");
-    IngressPort port = IngressCompiler.compile(cluster.state(), "n3", List.of(bridge)).getFirst();
+    IngressPort port =
+        IngressCompiler.compile(cluster.state(), "n3", List.of(bridge.toString(), "fd00:a::/64"))
+            .getFirst();
     assertEquals(IngressPort.ClientAddress.PRESERVE, port.clientAddress());
     PreservationConfig config = port.preserving();
     assertEquals(List.of(2032, 2535), List.of(config.firstPort(), config.lastPort()));
     assertEquals(List.of(bridge, Cidr.parse("10.0.1.0/24")), config.clusterSubnets());
+    assertEquals(List.of(Cidr6.parse("fd00:a::/64")), config.clusterSubnetsIpv6());
     assertEquals(
         "10.0.1.5", String.valueOf(preserved.standIns().get(Ipv4Address.parse("248.0.0.3"))));
   }

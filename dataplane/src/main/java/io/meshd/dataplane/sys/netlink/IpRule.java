@@ -17,7 +17,7 @@ public record IpRule(
     int port,
     int table,
     boolean skipsDefault) {
-  private static final int MAIN = 254;
+  public static final int MAIN = 254;
 
   /** Sends packets that come in from outside to the table. */
   public static IpRule forInbound(int priority, String source, int table) {

@@ -55,6 +55,7 @@ public final class NftTable {
   private static final byte[] BATCH = {0, 0, 0, 10};
 
   private static final byte[] IPV4 = {Libc.AF_INET, 0, 0, 0};
+  private static final byte[] IPV6 = {Libc.AF_INET6, 0, 0, 0};
 
   private static final byte[] INET = {1, 0, 0, 0};
 
@@ -121,13 +122,14 @@ public final class NftTable {
   /**
    * The handles of a table's rules, which differ after a rule was added or deleted.
    *
-   * @param family ip or inet
+   * @param family ip, ip6 or inet
    */
   public static List<Long> ruleHandles(@Nullable Path netns, String family, String table)
       throws IOException {
     byte[] head =
         switch (family) {
           case "ip" -> IPV4;
+          case "ip6" -> IPV6;
           case "inet" -> INET;
           default -> throw new IllegalArgumentException("unknown nftables family " + family);
         };
