@@ -132,7 +132,7 @@ class PackageArrowsTest {
                           rest.service state tasks.engine tasks.process tasks.runtime
       rest.logs:          cluster.command cluster.control http rest.request state tasks.runtime
       rest.network:       cluster.command cluster.control http rest.request state tasks.engine
-                          tasks.plugin tasks.reconcile observe.access
+                          tasks.plugin tasks.reconcile observe.access host.link
       rest.request:       cluster.command cluster.control http state
       rest.service:       cluster.command cluster.control http observe.access rest.network
                           rest.request state

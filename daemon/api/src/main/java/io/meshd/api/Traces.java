@@ -193,7 +193,7 @@ public final class Traces {
       @JsonProperty("Destination") @Nullable String destination)
       implements Question {}
 
-  /** Asks from which address a task sends to its own node. Nodes of 0.3 refuse the question. */
+  /** Asks from which address a task sends to a destination. Nodes of 0.3 refuse the question. */
   public record Egress(
       @JsonProperty("TaskID") String taskId, @JsonProperty("Destination") String destination)
       implements Question {}

@@ -4,16 +4,22 @@ import io.meshd.api.Nodes;
 import io.meshd.api.Version;
 import io.meshd.daemon.cluster.control.NodeInput;
 import io.meshd.daemon.cluster.control.SelfDescription;
+import io.meshd.daemon.host.firewall.Ipv6EgressFilter;
+import io.meshd.daemon.host.link.DockerBridges;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.node.config.MeshdConfig;
 import io.meshd.daemon.rest.system.HostFacts;
+import io.meshd.daemon.state.BridgeLabels;
+import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.StateLimit;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.EngineLabels;
+import io.meshd.daemon.tasks.plugin.EgressNetwork;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -43,7 +49,12 @@ final class LocalDescription implements SelfDescription.Source {
 
   @Override
   public Nodes.NodeDescription read() {
-    Nodes.NodeDescription own = description();
+    return read(ClusterState.empty());
+  }
+
+  @Override
+  public Nodes.NodeDescription read(ClusterState state) {
+    Nodes.NodeDescription own = description(state);
     Nodes.NodeDescription clean = NodeInput.description(own);
     boolean changed = !clean.equals(own);
     if (!warned.getAndSet(changed) && changed) {
@@ -54,12 +65,12 @@ final class LocalDescription implements SelfDescription.Source {
     return clean;
   }
 
-  private Nodes.NodeDescription description() {
+  private Nodes.NodeDescription description(ClusterState state) {
     return new Nodes.NodeDescription(
         host.hostname(),
         new Nodes.Platform(host.architecture(), "linux"),
         new Nodes.Resources(host.cpus() * 1_000_000_000L, host.memoryBytes()),
-        new Nodes.Engine(host.engineVersion(), labels()));
+        new Nodes.Engine(host.engineVersion(), labels(state)));
   }
 
   @Override
@@ -67,8 +78,27 @@ final class LocalDescription implements SelfDescription.Source {
     return engine.changes() + host.renames();
   }
 
-  private Map<String, String> labels() {
+  private Map<String, String> bridgeLabels(ClusterState state) {
+    Map<String, String> labels = new TreeMap<>();
+    try {
+      List<String> subnets = DockerBridges.withNodeBridges();
+      labels.putAll(BridgeLabels.ofSubnets(subnets, state));
+      boolean ipv6 = subnets.stream().anyMatch(subnet -> subnet.contains(":"));
+      String device = ipv6 ? new EgressNetwork(engine).ipv6Device() : null;
+      if (device != null) {
+        labels.put(
+            BridgeLabels.IPV6_EGRESS,
+            Ipv6EgressFilter.isLeftToEngine(device) ? BridgeLabels.IP6TABLES : BridgeLabels.ROUTED);
+      }
+    } catch (IOException | ApiException e) {
+      LOG.debug("cannot describe this node's bridges: {}", e.getMessage());
+    }
+    return labels;
+  }
+
+  private Map<String, String> labels(ClusterState state) {
     Map<String, String> labels = new TreeMap<>(CommandFormat.labels());
+    labels.putAll(bridgeLabels(state));
     labels.putAll(StateLimit.labels());
     labels.putAll(config.hostPermissions().labels());
     InetSocketAddress page = config.pageAddr();

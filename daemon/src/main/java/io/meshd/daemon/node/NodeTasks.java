@@ -9,9 +9,11 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.view.StateHolder;
+import io.meshd.daemon.tasks.container.BridgeSteps;
 import io.meshd.daemon.tasks.container.ContainerSupervisor;
 import io.meshd.daemon.tasks.container.MountedSockets;
 import io.meshd.daemon.tasks.engine.Engine;
+import io.meshd.daemon.tasks.plugin.EgressNetwork;
 import io.meshd.daemon.tasks.plugin.ManagedPlugin;
 import io.meshd.daemon.tasks.plugin.NetworkPlugin;
 import io.meshd.daemon.tasks.process.LocalTasks;
@@ -79,6 +81,7 @@ final class NodeTasks implements AutoCloseable {
                   () -> nodeName(nodeId),
                   reports));
       engine = new Engine(config.dockerSocket(), config.socket());
+      EgressNetwork egress = new EgressNetwork(engine);
       containers =
           opened.add(
               new ContainerSupervisor(
@@ -88,7 +91,9 @@ final class NodeTasks implements AutoCloseable {
                   payloads,
                   mountedSockets,
                   config.hostPermissions(),
-                  plumbing.bridges().firewall()::coverNewBridges,
+                  new BridgeSteps(
+                      () -> egress.prepare(states.get()),
+                      plumbing.bridges().firewall()::coverNewBridges),
                   reports));
       tasks = new CombinedRuntime(processes, containers);
 
@@ -114,7 +119,8 @@ final class NodeTasks implements AutoCloseable {
               states,
               forwarding.loop().served(),
               new ContainerTaps(forwarding.dataplane(), plumbing.hostNetns()),
-              forwarding.names());
+              forwarding.names(),
+              plumbing.bridges()::followEgressBridge);
     } catch (IOException | RuntimeException e) {
       opened.close();
       throw e;

@@ -130,7 +130,7 @@ final class NetworkRequestCheck {
         && ipam.config().stream().filter(one -> !isIpv6(one)).count() > 1;
   }
 
-  private static boolean isIpv6(Networks.IpamConfig config) {
+  static boolean isIpv6(Networks.IpamConfig config) {
     return orEmpty(config.subnet()).contains(":");
   }
 

@@ -154,7 +154,7 @@ public record NodeRecord(
     return engineLabels().getOrDefault(IMAGE_STORE, "");
   }
 
-  private Map<String, String> engineLabels() {
+  Map<String, String> engineLabels() {
     Nodes.Engine engine = description.engine();
     Map<String, String> labels = engine == null ? null : engine.labels();
     return labels == null ? Map.of() : labels;

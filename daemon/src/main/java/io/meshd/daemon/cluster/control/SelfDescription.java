@@ -54,6 +54,11 @@ public final class SelfDescription implements AutoCloseable {
     /** Reads them as they are now; may wait for the Engine. */
     Nodes.NodeDescription read();
 
+    /** The same for a member of a cluster, with what concerns only that cluster. */
+    default Nodes.NodeDescription read(ClusterState state) {
+      return read();
+    }
+
     /** Another number than before after a rename, or if the Engine came or went. Does not wait. */
     long changes();
   }
@@ -85,7 +90,7 @@ public final class SelfDescription implements AutoCloseable {
   private void report() throws IOException, InterruptedException {
     changes = own.changes(); // first: what changes during the reading is read again
     Nodes.TlsInfo shownRoots = shownRoots();
-    Nodes.NodeDescription now = own.read().withTls(shownRoots);
+    Nodes.NodeDescription now = own.read(state.get()).withTls(shownRoots);
     lastRoots = shownRoots;
     lastRead = System.nanoTime();
     NodeRecord node = state.get().nodes().get(self);

@@ -85,7 +85,7 @@ public final class HostSubnets {
    * Those of {@link #routes} that a bridge's subnet must not meet: the host's own networks and
    * addresses, and routes to routers that are as specific as the bridge's own, or more.
    */
-  static List<String> narrowRoutes(@Nullable Path netns) throws IOException {
+  public static List<String> narrowRoutes(@Nullable Path netns) throws IOException {
     return ofFamily(
             Libc.AF_INET, netns, route -> route.onLink() || route.destination().length() >= 16)
         .stream()

@@ -6,6 +6,7 @@ import io.meshd.api.Access.Flag;
 import io.meshd.api.Access.Kind;
 import io.meshd.api.Access.Way;
 import io.meshd.api.Services;
+import io.meshd.daemon.state.BridgeLabels;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.PlaintextPorts;
@@ -13,6 +14,7 @@ import io.meshd.daemon.state.ServiceAccess;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.ipam.AddressSet;
 import io.meshd.ipam.Cidr;
+import io.meshd.ipam.Cidr6;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
@@ -25,6 +27,8 @@ final class Bypasses {
   private static final Cidr BRIDGES = Cidr.parse("172.16.0.0/12");
 
   private static final int BRIDGE_PREFIX = 16;
+  private static final Cidr6 BRIDGES_IPV6 = Cidr6.parse("fc00::/7");
+  private static final int BRIDGE_PREFIX_IPV6 = 64;
   private static final String POLICY = "policy";
 
   private final ClusterState state;
@@ -138,8 +142,15 @@ final class Bypasses {
     if (own != null && listed.contains(InetAddress.ofLiteral(own))) {
       return Optional.of("the subnet of " + own + ", in which nodes have addresses");
     }
-    return listed.ipv4().stream()
-        .filter(block -> block.prefix() <= BRIDGE_PREFIX && block.overlaps(BRIDGES))
+    boolean ipv6 = state.nodes().values().stream().anyMatch(BridgeLabels::hasIpv6Egress);
+    return Stream.concat(
+            listed.ipv4().stream()
+                .filter(block -> block.prefix() <= BRIDGE_PREFIX && block.overlaps(BRIDGES))
+                .map(Cidr::toString),
+            listed.ipv6().stream()
+                .filter(block -> ipv6 && block.prefix() <= BRIDGE_PREFIX_IPV6)
+                .filter(BRIDGES_IPV6::overlaps)
+                .map(Cidr6::toString))
         .findFirst()
         .map(block -> block + ", in which tasks usually have their egress addresses");
   }

@@ -10,11 +10,13 @@ import io.meshd.api.Traces;
 import io.meshd.daemon.network.forwarding.ClusterTables;
 import io.meshd.daemon.network.ingress.IngressPort;
 import io.meshd.daemon.state.Attachment;
+import io.meshd.daemon.state.BridgeLabels;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.FloatingIps;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeLocalNetwork;
+import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.PublishNetwork;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
@@ -270,8 +272,9 @@ final class ServiceWays {
             ServiceSpecs.protocol(port),
             ServiceSpecs.publishedPort(port),
             port.targetPort());
-    // The Engine's proxy relays IPv6 clients; the NAT rules of a process are for IPv4.
-    String ipv6 = ServiceSpecs.container(service.spec()) ? "bridge" : REFUSED;
+    // Without NAT the Engine's proxy relays IPv6 clients; the rules of a process are for IPv4.
+    String ofContainer = translatesIpv6() ? null : "bridge";
+    String ipv6 = ServiceSpecs.container(service.spec()) ? ofContainer : REFUSED;
     return new Way(
         service.name(),
         Kind.HOST,
@@ -284,6 +287,26 @@ final class ServiceWays {
         port.hostIp() == null ? ipv6 : null,
         null,
         List.of());
+  }
+
+  /** Whether the service has tasks, and each gets IPv6 clients by NAT on docker_gwbridge. */
+  private boolean translatesIpv6() {
+    if (state.nodes().values().stream().noneMatch(BridgeLabels::translatesIpv6)) {
+      return false;
+    }
+    List<TaskRecord> tasks =
+        state.tasks().values().stream()
+            .filter(task -> task.serviceId().equals(service.id()) && task.reachable())
+            .toList();
+    return !tasks.isEmpty()
+        && tasks.stream()
+            .allMatch(
+                task -> {
+                  NodeRecord node = state.nodes().get(task.nodeId());
+                  return node != null
+                      && BridgeLabels.translatesIpv6(node)
+                      && !task.attachments().isEmpty();
+                });
   }
 
   private static List<Admission> admitted(Access.Port port, @Nullable List<String> allow) {

@@ -2,6 +2,7 @@ package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.FindingCode;
 import io.meshd.daemon.host.link.HostSubnets;
+import io.meshd.daemon.host.link.NodeBridges;
 import io.meshd.daemon.state.NetworkRecord;
 import java.io.IOException;
 import java.util.Collection;
@@ -32,6 +33,20 @@ final class SubnetCheck implements Check {
   private static void compare(
       NetworkRecord network, String subnet, List<HostSubnets.Route> routes, Notes notes) {
     for (HostSubnets.Route route : routes) {
+      if (route.overlaps(subnet) && route.device().equals(NodeBridges.DOCKER_GATEWAY)) {
+        notes
+            .about(network)
+            .warning(
+                FindingCode.SUBNET_OVERLAP,
+                ("subnet %s of network %s overlaps with the route %s dev docker_gwbridge on this"
+                        + " node, where its containers with egress cannot start")
+                    .formatted(subnet, network.name(), route.destination()),
+                "recreate the network with another --subnet; or drain the node, stop its other"
+                    + " containers on overlays, and run `docker network rm docker_gwbridge` there."
+                    + " The next container creates the bridge with a free subnet, unless you"
+                    + " create your own first");
+        return; // the bridge's other routes say the same
+      }
       if (route.overlaps(subnet)) {
         notes
             .about(network)

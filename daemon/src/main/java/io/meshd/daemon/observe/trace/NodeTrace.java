@@ -25,6 +25,7 @@ import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.SocketException;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
@@ -124,7 +125,9 @@ public final class NodeTrace {
     }
     try (DatagramSocket socket = Netns.callIo(netns, DatagramSocket::new)) {
       socket.connect(new InetSocketAddress(InetAddress.ofLiteral(asked.destination()), 1));
-      return socket.getLocalAddress().getHostAddress();
+      return IpAddress.parse(socket.getLocalAddress().getHostAddress()).toString();
+    } catch (SocketException | IllegalArgumentException _) {
+      return null; // no route, or only one of a single link
     }
   }
 

@@ -98,7 +98,7 @@ final class TraceRun {
     }
   }
 
-  /** A task's source address towards its own node; null if that node cannot tell. */
+  /** A task's source address towards a destination; null without a route, or if it is unknown. */
   @Nullable String egressAddress(NodeRecord node, String taskId, String destination)
       throws InterruptedException {
     try {

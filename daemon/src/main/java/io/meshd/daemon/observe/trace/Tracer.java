@@ -9,8 +9,10 @@ import io.meshd.api.Traces.Outcome;
 import io.meshd.api.Traces.Trace;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.Attachment;
+import io.meshd.daemon.state.BridgeLabels;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
+import io.meshd.daemon.state.Ipv6Subnet;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeAddress;
 import io.meshd.daemon.state.NodeRecord;
@@ -18,10 +20,13 @@ import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskNetworks;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.ipam.Cidr6;
+import io.meshd.ipam.Ipv6;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Traces the first packet of a connection from node to node, and the answer back. Each step is
@@ -87,7 +92,7 @@ final class Tracer {
       throw TraceRun.end(End.NOT_RUNNING);
     }
     String address = TraceLookup.isAddress(to) ? resolveAddress(place) : resolveName(place);
-    Attachment at = lookup.onLink(place.attachments(), address);
+    Attachment at = address.contains(":") ? null : lookup.onLink(place.attachments(), address);
     if (at == null) {
       traceOutside(place, address);
       return;
@@ -110,15 +115,12 @@ final class Tracer {
 
   /**
    * The IPv4 address for {@code to}: an IPv6 packet takes the same path as an IPv4 packet between
-   * the same two endpoints.
+   * the same two endpoints. An address outside the overlays stays as it is.
    */
-  private String resolveAddress(TraceLookup.Workload place) throws TraceRun.Stop {
+  private String resolveAddress(TraceLookup.Workload place) {
     String address = lookup.ipv4Of(to);
     if (address == null) {
-      throw new TraceRun.Stop(
-          Outcome.ENDS,
-          End.NOT_ATTACHED.word(),
-          to + " is not on any overlay network, and meshd has no IPv6 egress");
+      return to;
     }
     if (!address.equals(to)) {
       run.hop(place.nodeId(), "name", to + " is the same endpoint as " + address);
@@ -184,8 +186,16 @@ final class Tracer {
   /** Traces a packet to an address that is on none of the sender's networks. */
   private void traceOutside(TraceLookup.Workload place, String address)
       throws TraceRun.Stop, InterruptedException {
+    boolean ipv6 = address.contains(":");
     for (NetworkRecord network : state.networks().values()) {
-      if (TraceLookup.isIn(network, address)) {
+      Ipv6Subnet subnet = network.ipv6();
+      if (ipv6 && subnet != null && Cidr6.parse(subnet.subnet()).contains(Ipv6.parse(address))) {
+        throw new TraceRun.Stop(
+            Outcome.ENDS,
+            End.NOT_ATTACHED.word(),
+            "%s is on network %s, but no endpoint can have it".formatted(address, network.name()));
+      }
+      if (!ipv6 && TraceLookup.isIn(network, address)) {
         throw new TraceRun.Stop(
             Outcome.ENDS,
             End.NOT_ATTACHED.word(),
@@ -200,10 +210,10 @@ final class Tracer {
     }
     NodeRecord sender = run.node(place.nodeId());
     NodeRecord node = lookup.node(address);
-    run.hop(
-        place.nodeId(),
-        "way-out",
-        "egress through eth1, with source NAT to %s".formatted(sender.address()));
+    String source = ipv6 ? leaveByIpv6(place, task, sender) : sender.address();
+    if (!ipv6) {
+      run.hop(place.nodeId(), "way-out", "egress through eth1, with source NAT to " + source);
+    }
     if (node == null && port != 0) {
       node = FloatingTrace.enter(run, state, address);
     }
@@ -217,7 +227,30 @@ final class Tracer {
     if (own != null) {
       run.hop(node.id(), "way-out", "the packet stays on this node, so its source remains " + own);
     }
-    tracePublishedPort(node, own == null ? sender.address() : own, address);
+    tracePublishedPort(node, own == null ? source : own, address);
+  }
+
+  /** Ends the trace unless the source has IPv6 egress; returns the address that others see. */
+  private String leaveByIpv6(
+      TraceLookup.Workload place, @Nullable TaskRecord task, NodeRecord sender)
+      throws TraceRun.Stop, InterruptedException {
+    String own = task == null ? null : run.egressAddress(sender, task.id(), to);
+    if (task == null ? !BridgeLabels.hasIpv6Egress(sender) : own == null) {
+      throw new TraceRun.Stop(
+          Outcome.ENDS,
+          End.NOT_ATTACHED.word(),
+          to
+              + " is not on any overlay network, and the source has no IPv6 egress: only"
+              + " containers have it, if their node's docker_gwbridge has IPv6");
+    }
+    boolean translated = BridgeLabels.translatesIpv6(sender);
+    run.hop(
+        place.nodeId(),
+        "way-out",
+        translated
+            ? "egress through eth1, by the Docker Engine's ip6tables rules"
+            : "egress through eth1 without source NAT: replies need a route to docker_gwbridge");
+    return own == null || (translated && sender.address().contains(":")) ? sender.address() : own;
   }
 
   // 2. From a client outside, to a published port.
@@ -339,8 +372,16 @@ final class Tracer {
 
   /** The network with this address. Published ports lead to a task's first attachment. */
   private NetworkRecord networkOf(String address) throws TraceRun.Stop {
+    boolean ipv6 = address.contains(":");
     for (NetworkRecord network : state.networks().values()) {
-      if (TraceLookup.isIn(network, address)) {
+      Ipv6Subnet subnet = network.ipv6();
+      if (ipv6 && subnet != null && Cidr6.parse(subnet.subnet()).contains(Ipv6.parse(address))) {
+        throw new TraceRun.Stop(
+            Outcome.ENDS,
+            End.NOT_ATTACHED.word(),
+            "%s is on network %s, but no endpoint can have it".formatted(address, network.name()));
+      }
+      if (!ipv6 && TraceLookup.isIn(network, address)) {
         return network;
       }
     }
@@ -364,7 +405,7 @@ final class Tracer {
                 "the host-mode ports of a process task accept only IPv4");
           }
           String by =
-              ipv6
+              ipv6 && !(BridgeLabels.translatesIpv6(node) && !task.attachments().isEmpty())
                   ? "the Docker Engine, whose proxy hides an IPv6 client's address"
                   : "the kernel (DNAT)";
           run.hop(

@@ -54,7 +54,7 @@ final class ContainerNetworks {
     for (NetworkRecord network : state.networks().values()) {
       if (names(reference, network.id(), network.name())) {
         if (joins) {
-          mirror.ensure(network);
+          mirror.ensure(network, state);
         }
         return network.name();
       }

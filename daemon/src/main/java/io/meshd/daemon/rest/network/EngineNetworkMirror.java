@@ -11,6 +11,7 @@ import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeLocalNetwork;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.EngineAnswer;
+import io.meshd.daemon.tasks.plugin.EgressNetwork;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -118,14 +119,17 @@ public final class EngineNetworkMirror {
   }
 
   /**
-   * Creates the mirror of a network unless the Engine has it.
+   * Creates the mirror of a network unless the Engine has it, and prepares its containers' egress.
    *
    * @throws ApiException 403 in Swarm's words when containers may not use the network, 409 when the
    *     Engine has another network of that name
    */
-  public void ensure(NetworkRecord network) throws IOException {
+  public void ensure(NetworkRecord network, ClusterState state) throws IOException {
     if (!network.attachable()) {
       throw notAttachable(network.name());
+    }
+    if (!network.internal()) {
+      new EgressNetwork(engine).prepare(state);
     }
     Engine.MAKING_NETWORK.lock();
     try {

@@ -10,6 +10,7 @@ import io.meshd.api.settings.LabelKeys;
 import io.meshd.daemon.cluster.command.Ids;
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.control.ClusterAccess;
+import io.meshd.daemon.host.link.DockerBridges;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Caller;
 import io.meshd.daemon.http.Exchange;
@@ -395,22 +396,34 @@ final class NetworkRoutes {
     }
   }
 
-  /** Proposes a network; an overlay on a subnet that no task still uses. */
+  /** Proposes a network; an overlay on a subnet that no task still uses, and no bridge has. */
   private Outcome propose(Networks.CreateRequest request, Proposer proposer) {
     if (request.nodeLocal()) {
       return proposer.propose(
           new Command.CreateNodeLocalNetwork(cluster.now(), ids.next(), request));
     }
-    Networks.CreateRequest chosen = ending.withSubnet(request, proposer.state());
-    Outcome outcome =
-        proposer.propose(new Command.CreateNetwork(cluster.now(), ids.next(), chosen));
-    boolean invalid =
-        outcome instanceof Outcome.Refused refused
-            && refused.reason() == Outcome.Reason.INVALID_ARGUMENT;
-    // Another network may have got that subnet meanwhile.
-    return invalid && !chosen.equals(request)
-        ? proposer.propose(new Command.CreateNetwork(cluster.now(), ids.next(), request))
-        : outcome;
+    List<String> bridges = ownBridges();
+    Networks.CreateRequest chosen = ending.withSubnet(request, proposer.state(), bridges);
+    while (true) {
+      Outcome outcome =
+          proposer.propose(new Command.CreateNetwork(cluster.now(), ids.next(), chosen));
+      if (chosen.equals(request)
+          || !(outcome instanceof Outcome.Refused refused
+              && refused.reason() == Outcome.Reason.INVALID_ARGUMENT)) {
+        return outcome;
+      }
+      // Another network may have got that subnet meanwhile.
+      Networks.CreateRequest next = ending.withSubnet(request, proposer.state(), bridges);
+      chosen = next.equals(chosen) ? request : next;
+    }
+  }
+
+  private static List<String> ownBridges() {
+    try {
+      return DockerBridges.withNodeBridges();
+    } catch (IOException _) {
+      return List.of(); // the state has those that this node has reported
+    }
   }
 
   /** Removes a network, on the leader. */

@@ -46,7 +46,6 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
    *     value of {@code X-Registry-Auth}, or null; secret
    * @param payloads writes the tasks' secrets and configs
    * @param swarm for tasks that mount the Engine's socket
-   * @param coverBridges extends the firewall to new bridges, before a container is put on one
    * @param listener told only later changes; {@link #status} gives the present state
    */
   public ContainerSupervisor(
@@ -56,7 +55,7 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
       PayloadFolders payloads,
       MountedSockets swarm,
       HostPermissions permissions,
-      Runnable coverBridges,
+      BridgeSteps bridges,
       TaskStatus.Listener listener)
       throws IOException {
     this(
@@ -66,7 +65,7 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
         payloads,
         swarm,
         permissions,
-        coverBridges,
+        bridges,
         listener,
         ContainerTask.Limits.ORDINARY);
   }
@@ -79,7 +78,7 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
       PayloadFolders payloads,
       MountedSockets swarm,
       HostPermissions permissions,
-      Runnable coverBridges,
+      BridgeSteps bridges,
       TaskStatus.Listener listener,
       ContainerTask.Limits limits)
       throws IOException {
@@ -87,7 +86,7 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
     this.limits = limits;
     this.engine = engine;
     this.containers =
-        new EngineContainers(engine, registryAuth, payloads, swarm, permissions, coverBridges);
+        new EngineContainers(engine, registryAuth, payloads, swarm, permissions, bridges);
     this.swarm = swarm;
     this.payloads = payloads;
     this.listener = listener;

@@ -272,7 +272,7 @@ final class ContainerTask extends ManagedTask {
     try {
       engine.start(id);
     } catch (RefusedException e) {
-      end(Phase.FAILED, NOT_STARTED + messageOf(e), null);
+      end(Phase.FAILED, NOT_STARTED + EngineErrors.withFix(messageOf(e)), null);
     }
   }
 
@@ -371,7 +371,7 @@ final class ContainerTask extends ManagedTask {
     } else if (stored().isUnhealthy()) {
       end(Phase.FAILED, "task: non-zero exit (" + code + "): " + UNHEALTHY, code);
     } else if (!container.error().isEmpty()) {
-      end(Phase.FAILED, NOT_STARTED + container.error(), code);
+      end(Phase.FAILED, NOT_STARTED + EngineErrors.withFix(container.error()), code);
     } else if (code == 0) {
       end(Phase.COMPLETE, null, code);
     } else {

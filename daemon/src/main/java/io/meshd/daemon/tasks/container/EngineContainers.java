@@ -56,13 +56,12 @@ final class EngineContainers {
   private final PayloadFolders payloads;
   private final MountedSockets swarm;
   private final HostPermissions permissions;
-  private final Runnable coverBridges;
+  private final BridgeSteps bridges;
 
   /**
    * @param registryAuth finds the registry credentials for a task's image, by the task's ID
    * @param payloads writes the tasks' secrets and configs
    * @param swarm for containers that mount the Engine's socket
-   * @param coverBridges extends the firewall to new bridges, before a container is put on one
    */
   EngineContainers(
       Engine engine,
@@ -70,8 +69,8 @@ final class EngineContainers {
       PayloadFolders payloads,
       MountedSockets swarm,
       HostPermissions permissions,
-      Runnable coverBridges) {
-    this.coverBridges = coverBridges;
+      BridgeSteps bridges) {
+    this.bridges = bridges;
     this.permissions = permissions;
     this.swarm = swarm;
     this.payloads = payloads;
@@ -127,6 +126,9 @@ final class EngineContainers {
     }
     DesiredContainer container = asked.with(files);
     images.ensureAll(container, registryAuth.apply(task.id()), pulling);
+    if (container.networks().stream().anyMatch(network -> !network.internal())) {
+      bridges.prepareEgress().run();
+    }
     List<String> names = new ArrayList<>();
     for (DesiredContainer.Network network : container.networks()) {
       names.add(networks.ensure(network));
@@ -136,7 +138,7 @@ final class EngineContainers {
       names.add(network.getValue().name());
     }
     if (!container.nodeLocal().isEmpty()) {
-      coverBridges.run();
+      bridges.cover().run();
     }
     CreateRequest request = new CreateRequest(task, container);
     String id = make(task, request.body(names.isEmpty() ? null : names.getFirst(), hostAccess));

@@ -35,6 +35,15 @@ final class EngineErrors {
 
   private EngineErrors() {}
 
+  /** Says what to do about an error of a container's start whose cause the Engine does not name. */
+  static String withFix(String error) {
+    return error.contains("conflicts with existing route")
+        ? error
+            + ": two of the task's networks overlap, usually an overlay and docker_gwbridge."
+            + " Give one of them another subnet; `meshctl doctor` has the steps"
+        : error;
+  }
+
   static String withoutSecrets(String error) {
     String text =
         VARIABLE

@@ -28,7 +28,7 @@ final class EngineWatch implements AutoCloseable {
   private static final Map<String, List<String>> EVENTS =
       Map.of(
           "type", List.of("network", "container"),
-          "event", List.of("connect", "disconnect", "rename", "destroy"));
+          "event", List.of("connect", "disconnect", "rename", "create", "destroy"));
 
   private final Engine engine;
   private final Bindings bindings;
@@ -39,6 +39,7 @@ final class EngineWatch implements AutoCloseable {
   private final HostsFiles hostsFiles;
   private final MissedStarts missedStarts;
   private final WaitingContainers waiting;
+  private final EgressNetwork.DeviceListener egressDevice;
   private final EngineEvents events;
   private final ControlLoop comparing =
       new ControlLoop("engine-look", "reconcile the Docker Engine's networks", this::look)
@@ -58,7 +59,9 @@ final class EngineWatch implements AutoCloseable {
       LostEndpoints lost,
       ClusterCalls cluster,
       HostsFiles hostsFiles,
-      WaitingContainers waiting) {
+      WaitingContainers waiting,
+      EgressNetwork.DeviceListener egressDevice) {
+    this.egressDevice = egressDevice;
     this.engine = engine;
     this.bindings = bindings;
     this.overlays = overlays;
@@ -83,8 +86,13 @@ final class EngineWatch implements AutoCloseable {
 
   /** A task that connects needs no comparison: the cluster has its names, and nothing is gone. */
   private void onEvent(JsonNode event) {
-    if (!event.path("Action").asText().equals("connect")
-        || !hasOnlyTasks(event.path("Actor").path("ID").asText())) {
+    boolean matters =
+        switch (event.path("Action").asText()) {
+          case "connect" -> !hasOnlyTasks(event.path("Actor").path("ID").asText());
+          case "create" -> event.at("/Actor/Attributes/name").asText().equals(EgressNetwork.NAME);
+          default -> true;
+        };
+    if (matters) {
       comparing.wake();
     }
   }
@@ -118,7 +126,12 @@ final class EngineWatch implements AutoCloseable {
     }
     overlays.awaitState();
     try {
-      compare();
+      String device = new EgressNetwork(engine).review(overlays.state());
+      try {
+        egressDevice.onDevice(device);
+      } finally {
+        compare();
+      }
     } catch (ApiException e) {
       throw new IOException(e.getMessage(), e);
     }

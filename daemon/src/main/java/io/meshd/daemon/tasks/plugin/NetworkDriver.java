@@ -50,6 +50,7 @@ final class NetworkDriver {
   private final StateHolder served;
   private final NodeNames names;
   private final HostsFiles hostsFiles;
+  private final Runnable prepareEgress;
 
   /** When this daemon made each endpoint, in nanoseconds. Guarded by itself. */
   private final Map<String, Long> made = new HashMap<>();
@@ -62,7 +63,9 @@ final class NetworkDriver {
       ContainerTaps taps,
       StateHolder served,
       NodeNames names,
-      HostsFiles hostsFiles) {
+      HostsFiles hostsFiles,
+      Runnable prepareEgress) {
+    this.prepareEgress = prepareEgress;
     this.bindings = bindings;
     this.overlays = overlays;
     this.addresses = addresses;
@@ -96,6 +99,9 @@ final class NetworkDriver {
       checkPools(pools, overlays.of(network));
     }
     bindings.put(network);
+    if (!options.containsKey(PluginOptions.FOR)) {
+      prepareEgress.run(); // the containers of a network made by hand may not pass meshd's API
+    }
   }
 
   /** Refuses an Engine's network with subnets of several networks of the cluster. */

@@ -59,7 +59,8 @@ public final class NetworkPlugin implements AutoCloseable {
       StateHolder states,
       StateHolder served,
       ContainerTaps taps,
-      NodeNames names)
+      NodeNames names,
+      EgressNetwork.DeviceListener egressDevice)
       throws IOException {
     this.socket = locations.plugin();
     this.taps = taps;
@@ -70,7 +71,16 @@ public final class NetworkPlugin implements AutoCloseable {
     EndpointRemovals removals = new EndpointRemovals(cluster);
     addresses = new IpamDriver(nodeId, overlays, bindings, cluster, removals);
     HostsFiles hostsFiles = new HostsFiles();
-    driver = new NetworkDriver(bindings, overlays, addresses, taps, served, names, hostsFiles);
+    driver =
+        new NetworkDriver(
+            bindings,
+            overlays,
+            addresses,
+            taps,
+            served,
+            names,
+            hostsFiles,
+            () -> new EgressNetwork(engine).prepare(states.get()));
     names.confirmIsolationBy(new IsolatedContainers(engine, bindings::endpoints));
     driver.updateNames(); // before the first state, with which unknown containers lose their names
     OrphanEndpoints orphans =
@@ -78,7 +88,8 @@ public final class NetworkPlugin implements AutoCloseable {
     LostEndpoints lost = new LostEndpoints(engine, bindings, overlays, addresses, driver, taps);
     WaitingContainers waiting = new WaitingContainers(engine, states, cluster);
     watch =
-        new EngineWatch(engine, bindings, overlays, orphans, lost, cluster, hostsFiles, waiting);
+        new EngineWatch(
+            engine, bindings, overlays, orphans, lost, cluster, hostsFiles, waiting, egressDevice);
     server = new PluginServer(watch::refused);
     AdoptedNetworkDriver swarmDriver =
         new AdoptedNetworkDriver(driver, bindings, overlays, cluster, removals, engine);

@@ -13,11 +13,14 @@ import io.meshd.api.Json;
 import io.meshd.api.Networks;
 import io.meshd.api.Services;
 import io.meshd.api.Services.PortConfig;
+import io.meshd.daemon.state.BridgeLabels;
 import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -124,6 +127,17 @@ class AccessReportTest {
     start(spec("open", null, port(8080, "ingress", null).with(clientAddress, null, null)));
 
     assertEquals(expected, report().ways().getLast().ipv6Clients());
+  }
+
+  @Test
+  void uniqueLocalAddressesInAListAreFlaggedWhereContainersHaveThem() {
+    start(spec("open", "app", port(8080, "ingress", "fd00::/8")));
+    assertEquals("", flags());
+
+    Map<String, String> labels = new HashMap<>(CommandFormat.labels());
+    labels.put(BridgeLabels.IPV6_EGRESS, BridgeLabels.ROUTED);
+    cluster.describe("n1", labels);
+    assertEquals("policy", flags());
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.meshd.daemon.observe.trace;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
@@ -34,6 +35,7 @@ class TracerTest {
   private final List<Traces.Question> asked = new ArrayList<>();
   private @Nullable String missing;
   private Traces.@Nullable Frame sent;
+  private @Nullable String egress;
   private boolean connects;
 
   @BeforeEach
@@ -81,6 +83,9 @@ class TracerTest {
                       if (question instanceof Traces.Send && sent != null) {
                         return new Traces.Found(null, sent, null, null);
                       }
+                      if (question instanceof Traces.Egress) {
+                        return new Traces.Found(null, null, null, null, null, egress);
+                      }
                       if (question instanceof Traces.Listen) {
                         return new Traces.Found(null, null, null, new Traces.Server(missing));
                       }
@@ -108,9 +113,15 @@ class TracerTest {
   void unknownAddressIsNotResolvedAsName() throws Exception {
     Traces.Trace trace = trace("web.1", "2001:db8::1");
     assertEquals(Traces.Outcome.ENDS, trace.outcome());
-    assertEquals(
-        "2001:db8::1 is not on any overlay network, and meshd has no IPv6 egress", trace.meaning());
-    assertEquals(List.of(), asked);
+    assertTrue(String.valueOf(trace.meaning()).contains("has no IPv6 egress"), trace.meaning());
+    assertEquals(List.of(new Traces.Egress("t1", "2001:db8::1")), asked);
+  }
+
+  @Test
+  void taskWithIpv6RouteHasEgress() throws Exception {
+    egress = "fd00:a::2";
+    assertEquals(Traces.Outcome.LEAVES, trace("web.1", "2001:db8::1").outcome());
+    assertEquals(Traces.Outcome.ENDS, trace("web.1", "fd00:9::1:0:0").outcome());
   }
 
   @Test
