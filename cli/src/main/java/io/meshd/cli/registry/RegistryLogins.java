@@ -6,10 +6,8 @@ import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.FileErrors;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Base64;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads the logins of {@code docker login}: from {@code config.json} in {@code $DOCKER_CONFIG} or
  * {@code ~/.docker}, or from the program that this file names for a registry ({@code credHelpers})
- * or for all ({@code credsStore}).
+ * or for all ({@code credsStore}). Those of {@link EnvironmentLogins} take precedence.
  */
 public final class RegistryLogins {
   private static final String DEFAULT_REGISTRY = "docker.io";
@@ -27,15 +25,19 @@ public final class RegistryLogins {
 
   private final JsonNode config;
   private final Map<String, String> environment;
+  private final Map<String, Login> ofEnvironment;
 
-  private RegistryLogins(JsonNode config, Map<String, String> environment) {
+  private RegistryLogins(
+      JsonNode config, Map<String, String> environment, Map<String, Login> ofEnvironment) {
     this.config = config;
     this.environment = environment;
+    this.ofEnvironment = ofEnvironment;
   }
 
   /**
-   * @param environment the user's variables: HOME, DOCKER_CONFIG and PATH are read, helpers get all
-   * @param warn takes a line if the file cannot be read, which means no logins
+   * @param environment the user's variables: HOME, DOCKER_CONFIG, DOCKER_AUTH_CONFIG and PATH are
+   *     read, helpers get all
+   * @param warn takes a line if the file or the variable cannot be read, and so has no logins
    */
   public static RegistryLogins read(Map<String, String> environment, Consumer<String> warn) {
     Path file = folder(environment).resolve("config.json");
@@ -51,7 +53,7 @@ public final class RegistryLogins {
     } catch (IOException e) {
       warn.accept("WARNING: Error loading config file: " + FileErrors.text(file.toString(), e));
     }
-    return new RegistryLogins(config, environment);
+    return new RegistryLogins(config, environment, EnvironmentLogins.read(environment, warn));
   }
 
   private static Path folder(Map<String, String> environment) {
@@ -72,11 +74,14 @@ public final class RegistryLogins {
   public String header(String image) {
     String registry = registry(image);
     String key = registry.equals(DEFAULT_REGISTRY) ? DEFAULT_KEY : registry;
-    Login fromFile = fromFile(key);
-    String helper = config.path("credHelpers").path(key).asText("");
-    if (helper.isEmpty()) {
-      helper = config.path("credsStore").asText("");
+    Login preferred = ofEnvironment.get(key);
+    if (preferred != null) {
+      return preferred.header();
     }
+    Login fromFile = fromFile(key);
+    // An empty helper for a registry means the file.
+    String helper =
+        config.path("credHelpers").path(key).asText(config.path("credsStore").asText(""));
     Login login =
         helper.isEmpty() ? fromFile : new CredentialHelper(helper, environment).get(key, fromFile);
     return login.header();
@@ -125,14 +130,9 @@ public final class RegistryLogins {
     String password = entry.path("password").asText("");
     String userAndPassword = entry.path("auth").asText("");
     if (!userAndPassword.isEmpty()) {
-      String decoded = decode(userAndPassword);
-      int colon = decoded.indexOf(':');
-      if (colon <= 0) {
-        throw new Failure("invalid auth configuration file");
-      }
-      user = decoded.substring(0, colon);
-      // Some writers end it with a zero byte.
-      password = decoded.substring(colon + 1).replaceAll("^\0+|\0+$", "");
+      Login decoded = Login.ofAuth(address, userAndPassword);
+      user = decoded.username();
+      password = decoded.password();
     }
     return new Login(
         user,
@@ -141,13 +141,5 @@ public final class RegistryLogins {
         address,
         entry.path("identitytoken").asText(""),
         entry.path("registrytoken").asText(""));
-  }
-
-  private static String decode(String base64) {
-    try {
-      return new String(Base64.getDecoder().decode(base64), StandardCharsets.UTF_8);
-    } catch (IllegalArgumentException _) {
-      throw new Failure("invalid auth configuration file");
-    }
   }
 }

@@ -1,6 +1,7 @@
 package io.meshd.cli.registry;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -16,12 +17,15 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Reads logins from configurations as docker login writes them, and from real helper programs. */
 final class RegistryLoginsTest {
   @TempDir Path folder;
 
   private final List<String> warnings = new ArrayList<>();
+  private String authConfig = "";
 
   private void config(String json) throws IOException {
     Files.writeString(folder.resolve("config.json"), json);
@@ -37,6 +41,7 @@ final class RegistryLoginsTest {
     Map<String, String> environment = new HashMap<>();
     environment.put("DOCKER_CONFIG", folder.toString());
     environment.put("PATH", folder + ":/usr/bin:/bin");
+    environment.put("DOCKER_AUTH_CONFIG", authConfig);
     environment.put("KEPT", "as it is");
     return environment;
   }
@@ -140,5 +145,49 @@ final class RegistryLoginsTest {
 
   private String failure(String image) {
     return assertThrows(Failure.class, () -> sent(image)).text();
+  }
+
+  @Test
+  void loginOfEnvironmentWinsOverFileAndHelper() throws IOException {
+    config(
+        """
+        {"credsStore": "missing", "credHelpers": {"file.test": ""},
+         "auths": {"reg.test": {"auth": "%1$s"}, "file.test": {"auth": "%1$s"}}}
+        """
+            .formatted(base64("ann:pw")));
+    // base64(1) breaks long lines.
+    authConfig =
+        """
+        {"auths": {"reg.test": {"auth": "Y2k6\\ndG9rZW4="},
+                   "https://index.docker.io/v1/": {"Auth": "%s"}}}
+        """
+            .formatted(base64("hub:pw"));
+    assertEquals(
+        "{\"username\":\"ci\",\"password\":\"token\",\"serveraddress\":\"reg.test\"}",
+        sent("reg.test/web"));
+    assertTrue(sent("nginx").contains("\"username\":\"hub\""));
+    assertTrue(sent("file.test/web").contains("\"username\":\"ann\""));
+    assertEquals(List.of(), warnings);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "s3cret",
+        "[]",
+        "{} {}",
+        "{\"auths\": []}",
+        "{\"credsStore\": \"s3cret\"}",
+        "{\"auths\": {\"reg.test\": {\"username\": \"ci\", \"password\": \"s3cret\"}}}",
+        "{\"auths\": {\"reg.test\": {\"auth\": \"s3cret!\"}}}",
+        "{\"auths\": {\"reg.test\": {\"auth\": \"Y2k6dG9rZW4=\"}, \"other.test\": {}}}"
+      })
+  void invalidVariableIsIgnoredWithWarningThatQuotesNoValue(String variable) throws IOException {
+    config("{\"auths\": {\"reg.test\": {\"auth\": \"%s\"}}}".formatted(base64("ann:pw")));
+    authConfig = variable;
+    assertTrue(sent("reg.test/web").contains("\"username\":\"ann\""));
+    assertEquals(1, warnings.size());
+    assertTrue(warnings.getFirst().contains("DOCKER_AUTH_CONFIG"), warnings.getFirst());
+    assertFalse(warnings.getFirst().contains("s3cret"), warnings.getFirst());
   }
 }
