@@ -48,7 +48,12 @@ public final class MetricsRoutes {
 
   private void metrics(Exchange exchange) throws IOException {
     Scrape now = scrape.get();
-    ExpositionFormatWriter writer = now.formats().findWriter(exchange.header("Accept"));
+    // Not findWriter, which prefers protobuf although its library is not included.
+    ExpositionFormatWriter openMetrics = now.formats().getOpenMetricsTextFormatWriter();
+    ExpositionFormatWriter writer =
+        openMetrics.accepts(exchange.header("Accept"))
+            ? openMetrics
+            : now.formats().getPrometheusTextFormatWriter();
     ByteArrayOutputStream page = new ByteArrayOutputStream();
     writer.write(page, now.registry().scrape());
     exchange.respondRaw(200, writer.getContentType(), page.toByteArray());
