@@ -209,4 +209,25 @@ final class SwarmImportTest {
       assertTrue(err.contains("warning: the firewall of n2 was not checked"), err);
     }
   }
+
+  @Test
+  void dryRunSendsSizesOfSecretsAndConfigsWithoutTheirContents() throws IOException {
+    try (RecordedDaemon daemon = emptyCluster()) {
+      daemon.answer("GET /info", 200, info("n1", "active", true));
+      daemon.answer("POST /mesh/v1/rehearsal", 200, "[" + "{},".repeat(20) + "{}]");
+      Run run =
+          Run.of(
+              daemon.host(), "swarm", "import", "--dry-run", "--secrets", folder.toString(), file);
+      assertTrue(run.out().contains("db_password  would be created\n"), run.out() + run.err());
+      JsonNode calls =
+          Json.MAPPER.readTree(
+              daemon.requests().stream()
+                  .filter(request -> request.method().equals("POST"))
+                  .findFirst()
+                  .orElseThrow()
+                  .body());
+      assertEquals(List.of("6", "7"), calls.findValuesAsText("DataSize"));
+      assertEquals(List.of("eA==", "eA=="), calls.findValuesAsText("Data"));
+    }
+  }
 }

@@ -8,6 +8,13 @@ import org.jspecify.annotations.Nullable;
 
 /** JSON types of {@link Paths#DRY_RUN}. */
 public final class DryRuns {
+  /**
+   * A field in the body of a secret or config: the size in bytes of the content for which its
+   * {@code Data} stands. It is no field of the call, because managers of 0.4 ignore unknown ones
+   * only there.
+   */
+  public static final String DATA_SIZE = "DataSize";
+
   private DryRuns() {}
 
   /**

@@ -1,5 +1,7 @@
 package io.meshd.daemon.rest;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.DryRuns;
 import io.meshd.api.Json;
 import io.meshd.api.Nodes;
@@ -20,10 +22,12 @@ import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Outcome;
+import io.meshd.daemon.state.PayloadKind;
 import io.meshd.daemon.state.StateGrowth;
 import io.meshd.daemon.state.StateLimit;
 import io.meshd.daemon.state.StateMachine;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -76,7 +80,7 @@ final class DryRunRoutes {
 
   private void answer(Exchange exchange, DryRuns.Request request, StateMachine machine)
       throws Exception {
-    Trial trial = new Trial(machine);
+    Trial trial = new Trial(machine, new StateGrowth());
     List<DryRuns.Answer> answers = new ArrayList<>();
     for (DryRuns.Call call : request.calls()) {
       answers.add(answer(exchange, call, trial));
@@ -94,7 +98,7 @@ final class DryRunRoutes {
     if (handler == null) {
       throw new ApiException(400, "POST " + path + " is not supported in a dry run");
     }
-    CallForClient made = CallForClient.post(exchange, path, Json.bytes(call.body()));
+    CallForClient made = CallForClient.post(exchange, path, Json.bytes(withContent(call.body())));
     try {
       handler.apply(call::id).handle(made, trial);
     } catch (ApiException e) {
@@ -102,6 +106,16 @@ final class DryRunRoutes {
     }
     return new DryRuns.Answer(
         null, made.answer() instanceof Services.CreateResponse created ? created.warnings() : null);
+  }
+
+  /** Gives a secret or config a content of its {@link DryRuns#DATA_SIZE}. */
+  private static JsonNode withContent(JsonNode body) {
+    if (!(body instanceof ObjectNode sized) || !sized.has(DryRuns.DATA_SIZE)) {
+      return body;
+    }
+    ObjectNode filled = sized.deepCopy();
+    int size = Math.clamp(filled.remove(DryRuns.DATA_SIZE).asLong(), 0, PayloadKind.CONFIG.limit());
+    return filled.put("Data", Base64.getEncoder().encodeToString(new byte[size]));
   }
 
   /** The state of a new cluster of this node, which has a Docker Engine. */
@@ -148,15 +162,21 @@ final class DryRunRoutes {
   }
 
   /** Applies commands to a state of its own, as a log with one manager would. */
-  private record Trial(StateMachine machine) implements Proposer {
+  private record Trial(StateMachine machine, StateGrowth growth) implements Proposer {
     @Override
     public Outcome propose(Command command) {
       int agreed = CommandFormat.agreed(state());
       if (command.format() > agreed) {
         return CommandFormat.tooNew(command.format(), agreed);
       }
-      Outcome.Refused refusal = new StateGrowth().admit(state(), command).refusal();
-      return refusal == null ? machine.apply(command) : refusal;
+      StateGrowth.Admission admission = growth.admit(state(), command);
+      growth.release(admission);
+      Outcome.Refused refusal = admission.refusal();
+      Outcome outcome = refusal == null ? machine.apply(command) : refusal;
+      if (outcome instanceof Outcome.Done && command instanceof Command.CreateService create) {
+        growth.reserveTasks(state(), create.spec());
+      }
+      return outcome;
     }
 
     @Override

@@ -90,7 +90,8 @@ public final class StateGrowth {
     long size = StateSize.of(state);
     StateLimit limit = StateLimit.of(state);
     synchronized (this) {
-      if (growth <= limit.bytes() - size - reserved) {
+      size += reserved;
+      if (growth <= limit.bytes() - size) {
         reserved += growth;
         return new Admission(growth, null, null);
       }
@@ -117,6 +118,11 @@ public final class StateGrowth {
         pending.remove(admission.spec);
       }
     }
+  }
+
+  /** Counts a service's tasks from now on, for a dry run, in which nothing creates them. */
+  public synchronized void reserveTasks(ClusterState state, Services.ServiceSpec spec) {
+    reserved += ofTasks(state, spec);
   }
 
   private static Admission refused(String message) {

@@ -1,12 +1,18 @@
 package io.meshd.daemon.rest;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.http.RawHttpClient;
+import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.SwarmSettings;
+import io.meshd.daemon.state.TestCluster;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -107,5 +113,42 @@ final class DryRunTest extends ApiOnSocket {
         "POST",
         "/mesh/v1/rehearsal",
         "{\"Calls\":[{\"Path\":\"/swarm/leave\",\"ID\":\"\",\"Body\":{}}]}");
+  }
+
+  private void limitStateToOneMebibyte() {
+    long version = Objects.requireNonNull(machine.state().cluster()).version();
+    SwarmSettings settings = new SwarmSettings(Map.of(), Map.of(), 0, null, 1L << 20);
+    machine.done(new Command.UpdateCluster(TestCluster.AT, version, 5, null, settings));
+  }
+
+  private static void assertOnlySecondExceedsLimit(List<String> errors) {
+    assertEquals("", errors.getFirst());
+    assertTrue(
+        errors.get(1).contains("the cluster state is limited to 1 MiB; it uses 0."), errors.get(1));
+    assertEquals("", errors.getLast());
+  }
+
+  @Test
+  void sizesOfSecretsAndConfigsCountAgainstTheLimit() throws IOException {
+    limitStateToOneMebibyte();
+    String body = "{\"Name\":\"%s\",\"Data\":\"eA==\",\"DataSize\":%d}";
+    assertOnlySecondExceedsLimit(
+        rehearse(
+            creation("/secrets", "a", body.formatted("a", 450_000)),
+            creation("/configs", "b", body.formatted("b", 450_000)),
+            creation("/configs", "c", body.formatted("c", 100))));
+    for (long size : List.of(-1L, 0L, 512_000L, Long.MAX_VALUE)) {
+      String error = rehearse(creation("/secrets", "d", body.formatted("d", size))).getFirst();
+      assertTrue(error.endsWith("must be larger than 0 and less than 512000 bytes"), error);
+    }
+  }
+
+  @Test
+  void tasksOfEarlierServicesCountAgainstTheLimit() throws IOException {
+    labelEngine("meshd.docker-api", "1.47");
+    limitStateToOneMebibyte();
+    String many = ",\"Mode\":{\"Replicated\":{\"Replicas\":700}}";
+    assertOnlySecondExceedsLimit(
+        rehearse(service("a", "", "", many), service("b", "", "", many), service("c", "", "", "")));
   }
 }

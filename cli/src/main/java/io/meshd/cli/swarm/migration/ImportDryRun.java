@@ -79,10 +79,16 @@ final class ImportDryRun {
   private ObjectNode body(ImportStep.Create step) {
     ObjectNode body = step.body().deepCopy();
     if (!step.kind().equals("network") && !step.kind().equals("service")) {
+      body.put(DryRuns.DATA_SIZE, isSecret(step) ? secrets.size(step.name()) : size(body));
       body.put("Data", CONTENT);
     }
     ServiceTranslation.identify(body, plan.ids());
     return body;
+  }
+
+  /** The size of a config's content: base64 has four characters for three bytes. */
+  private static long size(JsonNode config) {
+    return config.path("Data").asText("").replace("=", "").length() * 3L / 4;
   }
 
   private void show(ImportReport report, ImportStep.Create step, DryRuns.Answer answer) {

@@ -36,6 +36,11 @@ final class SecretContents {
     return folder != null && (name.contains("/") || !Files.isRegularFile(folder.resolve(name)));
   }
 
+  /** The size of a secret that is not missing, in bytes; 1 for one that will be typed. */
+  long size(String name) {
+    return folder == null ? 1 : folder.resolve(name).toFile().length();
+  }
+
   String reason() {
     return folder == null
         ? "content required: use --secrets with a directory that has a file named after"
