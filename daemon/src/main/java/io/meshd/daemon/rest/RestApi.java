@@ -80,9 +80,15 @@ public record RestApi(
     new NodeRoutes(cluster, versions).addTo(routes);
 
     PortSurvey survey = new PortSurvey(cluster, nodes, local.ports(), surveyLimit);
-    NetworkApi networks = new NetworkApi(cluster, engine, local.bridges(), host.hostname(), survey);
-    networks.addTo(
-        routes, ids, new NodeRequests(control, nodes), local.endpoints(), local.plugin(), clock);
+    NetworkApi networks =
+        new NetworkApi(
+            cluster,
+            engine,
+            local.bridges(),
+            host.hostname(),
+            survey,
+            new NodeRequests(control, nodes));
+    networks.addTo(routes, ids, local.endpoints(), local.plugin(), clock);
     ServiceApi services = new ServiceApi(cluster, survey, versions);
     services.addTo(routes, ids);
     new DryRunRoutes(

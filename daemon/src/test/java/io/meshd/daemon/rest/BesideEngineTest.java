@@ -2,6 +2,7 @@ package io.meshd.daemon.rest;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -416,5 +417,30 @@ final class BesideEngineTest extends ApiOnSocket {
       engine.close();
       assertEquals(0, client.chunk().length);
     }
+  }
+
+  @Test
+  void pluginMakesNoNetworkOfOneNodeThatIsMeantForAll() throws IOException {
+    String request = "{\"Name\":\"%s\",\"Driver\":\"%s\",\"Scope\":\"%s\"}";
+    String global = request.formatted("wide", "global-plugin", "");
+    for (String refused : List.of(global, request.formatted("wide", "local-plugin", "swarm"))) {
+      RawHttpClient.Answer answer = call("POST", "/networks/create", refused);
+      assertEquals(400, answer.status(), answer.text());
+      assertTrue(answer.message().contains("only on this node"), answer.message());
+    }
+    assertEquals(List.of(), engine.networks());
+    String local = request.formatted("own", "local-plugin", "");
+    assertEquals(201, call("POST", "/networks/create", local).status());
+    assertEquals(409, call("POST", "/networks/create", local).status());
+    engine.swarmState = "active";
+    assertEquals(201, call("POST", "/networks/create", global).status());
+  }
+
+  /** Client 29 cannot parse a gateway with a prefix length. */
+  @Test
+  void gatewaysOfEnginesNetworksArePlainAddresses() throws IOException {
+    network("six", "a", "2025-01-01T00:00:00Z");
+    assertEquals("fd00::1", get("/networks/six").at("/IPAM/Config/0/Gateway").asText());
+    assertFalse(get("/networks").toString().contains("fd00::1/"));
   }
 }

@@ -154,6 +154,7 @@ final class TestEngine implements AutoCloseable {
         "Name", network.name(),
         "Driver", network.driver(),
         "Scope", "local",
+        "IPAM", Map.of("Config", List.of(Map.of("Subnet", "fd00::/64", "Gateway", "fd00::1/64"))),
         "Created", network.created(),
         "Options", network.options(),
         "Labels", network.options());
@@ -174,6 +175,10 @@ final class TestEngine implements AutoCloseable {
     String name = request.path("Name").asText();
     if (networks().contains(name)) {
       throw new ApiException(409, "network with name " + name + " already exists");
+    }
+    if (request.path("Driver").asText().equals("global-plugin")
+        && request.path("Scope").asText().equals("local")) {
+      throw new ApiException(403, "cannot downgrade network scope for global-plugin networks");
     }
     Map<String, String> options = new HashMap<>();
     request

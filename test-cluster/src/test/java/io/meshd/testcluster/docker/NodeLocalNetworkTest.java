@@ -7,20 +7,26 @@ import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandWait;
 import io.meshd.testcluster.harness.SharesCluster;
 import io.meshd.testcluster.harness.StockCli;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** Networks of the scope swarm that have a local driver of the Engine. */
 @SharesCluster(SharesCluster.Shape.DOCKER)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("newest-clients")
 class NodeLocalNetworkTest {
   private final Cluster cluster = Cluster.shared(NodeLocalNetworkTest.class);
   private final StockCli stock = StockCli.all(cluster).getFirst();
+  private final List<Process> plugins = new ArrayList<>();
 
   @AfterAll
   void down() {
+    plugins.forEach(Process::destroyForcibly);
     cluster.close();
   }
 
@@ -103,7 +109,41 @@ class NodeLocalNetworkTest {
     docker("n1", "stack rm side");
     assertTrue(stock.refused("network", "rm", "side_net").contains("has active endpoints"));
     docker("n1", "rm -f visitor");
+    docker("n2", "run -d --name visitor --network side_net busybox sleep 600");
+    String refusal = stock.refused("network", "rm", "side_net");
+    assertTrue(refusal.contains("is in use by container visitor on node n2"), refusal);
+    docker("n2", "rm -f visitor");
     docker("n1", "network rm side_net");
     awaitNoInstance("n1", "side_net");
+    awaitNoInstance("n2", "side_net");
+  }
+
+  /** An Engine cannot forget a plugin, so this needs a cluster that no other class uses. */
+  @Test
+  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  void pluginOfGlobalScopeIsRefusedAndOneOfLocalScopeWorks() {
+    String plugin =
+        """
+        import http.server, json, socketserver, sys
+        class Calls(http.server.BaseHTTPRequestHandler):
+            def do_POST(self):
+                self.rfile.read(int(self.headers.get("Content-Length", 0)))
+                answer = {"Implements": ["NetworkDriver"], "Scope": sys.argv[1]}
+                self.wfile.write(b"HTTP/1.0 200 OK\\r\\n\\r\\n" + json.dumps(answer).encode())
+        socketserver.UnixStreamServer("/run/docker/plugins/%s-plugin.sock" % sys.argv[1], Calls).serve_forever()
+        """;
+    for (String scope : List.of("global", "local")) {
+      plugins.add(
+          cluster.background(
+              cluster.state().resolve(scope + ".log"), "n1", "python3", "-c", plugin, scope));
+      String socket = "/run/docker/plugins/" + scope + "-plugin.sock";
+      CommandWait.await(socket).until(() -> cluster.run("n1", "test", "-S", socket).ok());
+    }
+    String refusal = stock.refused("network", "create", "-d", "global-plugin", "wide");
+    assertTrue(refusal.contains("only on this node"), refusal);
+    assertEquals("", docker("n1", "network ls -q --filter name=wide"));
+    docker("n1", "network create -d local-plugin narrow");
+    assertEquals("local", docker("n1", "network inspect -f {{.Scope}} narrow"));
+    docker("n1", "network rm narrow");
   }
 }

@@ -1,6 +1,7 @@
 package io.meshd.daemon.rest.network;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
 import io.meshd.api.Networks;
 import io.meshd.api.Paths;
@@ -55,7 +56,7 @@ final class LocalNetworks {
       for (JsonNode network : answer.json()) {
         if (!EngineNetworkMirror.isMirror(network, state)
             && NodeLocalNetworks.original(network, state) == null) {
-          all.add(network);
+          all.add(withPlainGateways(network));
         }
       }
       taken = names();
@@ -83,9 +84,23 @@ final class LocalNetworks {
   /** The Engine's network of that ID, name or prefix, or null. */
   @Nullable JsonNode ofEngine(String reference) throws IOException {
     try {
-      return mirror.find(reference);
+      JsonNode network = mirror.find(reference);
+      return network == null ? null : withPlainGateways(network);
     } catch (NoEngineException _) {
       return null;
     }
+  }
+
+  /**
+   * Removes the prefix length that Engines before 29 can report with a gateway. Client 29 and
+   * Compose 5 fail on it, also when they list all networks.
+   */
+  static JsonNode withPlainGateways(JsonNode network) {
+    for (JsonNode subnet : network.at("/IPAM/Config")) {
+      if (subnet instanceof ObjectNode config && config.path("Gateway").isTextual()) {
+        config.put("Gateway", config.path("Gateway").asText().replaceFirst("/.*", ""));
+      }
+    }
+    return network;
   }
 }

@@ -17,16 +17,21 @@ public final class NetworkApi {
   private final EngineNetworkMirror mirror;
   private final LocalNetworks localNetworks;
   private final PortSurvey survey;
+  private final NodeRequests nodes;
+  private final ContainerSurvey containers;
 
   public NetworkApi(
       ClusterAccess cluster,
       Engine engine,
       WhileActive<HostNetworks> bridges,
       String hostname,
-      PortSurvey survey) {
+      PortSurvey survey,
+      NodeRequests nodes) {
     this.cluster = cluster;
     this.engine = engine;
     this.survey = survey;
+    this.nodes = nodes;
+    containers = new ContainerSurvey(nodes, new NodeLocalNetworks(engine));
     mirror = new EngineNetworkMirror(engine);
     localNetworks = new LocalNetworks(bridges, hostname, engine, mirror);
   }
@@ -34,20 +39,21 @@ public final class NetworkApi {
   public void addTo(
       Routes routes,
       Ids ids,
-      NodeRequests nodes,
       WhileActive<NamespaceEndpoints> endpoints,
       WhileActive<ManagedPlugin> plugin,
       Clock clock) {
     NetworkRoutes networks = networks(ids);
     networks.addTo(routes);
     new NetworkUpdateRoutes(cluster).addTo(routes);
-    new NetworkPruneRoutes(new UnusedOverlays(cluster, mirror, networks::remove), engine, clock)
+    new NetworkPruneRoutes(
+            new UnusedOverlays(cluster, mirror, containers, networks::remove), engine, clock)
         .addTo(routes);
     new EndpointRoutes(cluster, ids, new EndpointInterfaces(nodes, endpoints)).addTo(routes);
     new ContainerEndpointRoutes(cluster, ids).addTo(routes);
     new AdoptedNetworkRoutes(cluster, ids).addTo(routes);
     new ManagedPluginRoutes(plugin).addTo(routes);
     survey.addTo(routes);
+    containers.addTo(routes);
   }
 
   /** The handler that creates a network, for dry runs. */
@@ -60,6 +66,6 @@ public final class NetworkApi {
   }
 
   private NetworkRoutes networks(Ids ids) {
-    return new NetworkRoutes(cluster, ids, engine, localNetworks, mirror, survey);
+    return new NetworkRoutes(cluster, ids, engine, localNetworks, mirror, survey, containers);
   }
 }

@@ -72,6 +72,8 @@ final class NetworkRoutes {
   private final NodeLocalNetworks nodeLocal;
   private final EndingNetworks ending = new EndingNetworks();
   private final PortSurvey survey;
+  private final ContainerSurvey containers;
+  private final PluginNetworks plugins;
 
   NetworkRoutes(
       ClusterAccess cluster,
@@ -79,8 +81,11 @@ final class NetworkRoutes {
       Engine engine,
       LocalNetworks localNetworks,
       EngineNetworkMirror mirror,
-      PortSurvey survey) {
+      PortSurvey survey,
+      ContainerSurvey containers) {
     this.survey = survey;
+    this.containers = containers;
+    this.plugins = new PluginNetworks(engine);
     this.mirror = mirror;
     this.cluster = cluster;
     this.ids = ids;
@@ -299,7 +304,11 @@ final class NetworkRoutes {
           throw nameTaken(request.name());
         }
         mirror.dropRemoved(request.name(), state);
-        engine.pass(exchange);
+        if (cluster.active() && plugins.handles(request)) {
+          plugins.create(exchange, request);
+        } else {
+          engine.pass(exchange);
+        }
         return;
       }
       JsonNode found = ofCluster ? localNetworks.ofEngine(request.name()) : null;
@@ -319,11 +328,12 @@ final class NetworkRoutes {
     NodeLocalNetwork shared = nodeLocalNetwork(state, exchange.param("id"));
     if (shared != null) {
       exchange.replaceParam("id", shared.id());
-      if (cluster.control().localStatus().manager() && !nodeLocal.dropInstance(shared, state)) {
-        throw new ApiException(
-            403,
-            "error while removing network: network %s id %s has active endpoints"
-                .formatted(shared.name(), shared.id()));
+      if (cluster.control().localStatus().manager() && !shared.hasServices(state)) {
+        ApiException inUse = containers.refusal(shared, state);
+        if (inUse != null) {
+          throw inUse;
+        }
+        nodeLocal.dropInstance(shared);
       }
       cluster.onManager(exchange, this::remove, ClusterAccess.WORKER);
     } else if (local && isEngines(exchange, state)) {

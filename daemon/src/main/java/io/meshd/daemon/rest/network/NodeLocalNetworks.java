@@ -48,7 +48,7 @@ public final class NodeLocalNetworks {
           .filter(instance::has)
           .forEach(name -> view.set(name, instance.get(name)));
     }
-    return view;
+    return LocalNetworks.withPlainGateways(view);
   }
 
   private @Nullable JsonNode instance(NodeLocalNetwork network) throws IOException {
@@ -71,30 +71,35 @@ public final class NodeLocalNetworks {
     instances.ensure(network.id(), network.request());
   }
 
+  /** The names of the containers that run on this node's instance, and are not tasks. */
+  List<String> usersContainers(NodeLocalNetwork network) throws IOException {
+    JsonNode instance = instance(network);
+    if (instance == null) {
+      return List.of();
+    }
+    String filter = Engine.query(Map.of("network", List.of(instance.path("Id").asText())));
+    return engine
+        .document(Paths.CONTAINERS + "/json?filters=" + filter)
+        .valueStream()
+        .filter(one -> !one.path("Labels").has("com.docker.swarm.task.id"))
+        .map(one -> one.path("Names").path(0).asText().replaceFirst("^/", ""))
+        .toList();
+  }
+
   /**
    * Removes this node's instance before a network is removed. One with stopping tasks is removed
    * after their containers.
-   *
-   * @return false while a container that is no task runs on it
    */
-  boolean dropInstance(NodeLocalNetwork network, ClusterState state) throws IOException {
-    JsonNode instance = network.hasServices(state) ? null : instance(network);
+  void dropInstance(NodeLocalNetwork network) throws IOException {
+    JsonNode instance = instance(network);
     if (instance == null) {
-      return true;
-    }
-    String filter = Engine.query(Map.of("network", List.of(instance.path("Id").asText())));
-    JsonNode running = engine.document(Paths.CONTAINERS + "/json?filters=" + filter);
-    if (running
-        .valueStream()
-        .anyMatch(one -> !one.path("Labels").has("com.docker.swarm.task.id"))) {
-      return false;
+      return;
     }
     try {
       instances.remove(instance);
     } catch (ApiException e) {
       LOG.info("cannot remove network {} from the Docker Engine yet: {}", network.name(), e.text());
     }
-    return true;
   }
 
   /** Warns of addresses that several nodes would assign on one LAN. */

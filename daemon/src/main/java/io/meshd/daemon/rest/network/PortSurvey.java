@@ -226,7 +226,7 @@ public final class PortSurvey {
     return false;
   }
 
-  private static List<NodeRecord> ready(ClusterState state) {
+  static List<NodeRecord> ready(ClusterState state) {
     return state.nodes().values().stream()
         .filter(node -> node.status() == NodeRecord.NodeState.READY)
         .sorted(Comparator.comparing(NodeRecord::hostname).thenComparing(NodeRecord::id))

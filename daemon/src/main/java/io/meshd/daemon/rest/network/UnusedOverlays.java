@@ -24,12 +24,18 @@ final class UnusedOverlays {
 
   private final ClusterAccess cluster;
   private final EngineNetworkMirror mirror;
+  private final ContainerSurvey containers;
   private final ClusterAccess.OnLeader remove;
 
   /** {@code remove}: the handler of {@code DELETE /networks/{id}}. */
-  UnusedOverlays(ClusterAccess cluster, EngineNetworkMirror mirror, ClusterAccess.OnLeader remove) {
+  UnusedOverlays(
+      ClusterAccess cluster,
+      EngineNetworkMirror mirror,
+      ContainerSurvey containers,
+      ClusterAccess.OnLeader remove) {
     this.cluster = cluster;
     this.mirror = mirror;
+    this.containers = containers;
     this.remove = remove;
   }
 
@@ -62,9 +68,11 @@ final class UnusedOverlays {
     for (NodeLocalNetwork network : state.nodeLocalNetworks().values()) {
       if (!network.hasServices(state)
           && wanted.test(NetworkView.listed(network))
-          && nodeLocal.dropInstance(network, state)
-          && remove(client, network.id(), network.name())) {
-        removed.add(network.name());
+          && containers.refusal(network, state) == null) {
+        nodeLocal.dropInstance(network);
+        if (remove(client, network.id(), network.name())) {
+          removed.add(network.name());
+        }
       }
     }
     return removed;

@@ -1,5 +1,6 @@
 package io.meshd.daemon.rest.network;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,6 +10,7 @@ import io.meshd.api.Json;
 import io.meshd.daemon.http.RawHttpClient;
 import io.meshd.daemon.rest.ApiOnSocket;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.NodeSecrets;
 import io.meshd.daemon.state.RestoredState;
 import io.meshd.daemon.state.ServiceRecord;
@@ -16,7 +18,10 @@ import io.meshd.daemon.state.StateCodec;
 import io.meshd.daemon.state.StateDelta;
 import io.meshd.daemon.state.StateMachine;
 import io.meshd.daemon.state.TestCluster;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -32,6 +37,16 @@ final class NodeLocalNetworksTest extends ApiOnSocket {
       """
       {"Name":"web","TaskTemplate":{"ContainerSpec":{"Image":"busybox"},
       "Networks":[{"Target":"lan"},{"Target":"ov1"}]}}""";
+
+  /** The containers that n2 reports. n3 does not respond. */
+  private volatile String onSecondNode = "[]";
+
+  @Override
+  protected InputStream fromNode(NodeRecord node, String path, Duration limit) throws IOException {
+    return node.id().equals("n2") && path.startsWith("/mesh/v1/local/networks/")
+        ? new ByteArrayInputStream(onSecondNode.getBytes(UTF_8))
+        : super.fromNode(node, path, limit);
+  }
 
   private String createLan() throws IOException {
     machine.engines();
@@ -115,5 +130,21 @@ final class NodeLocalNetworksTest extends ApiOnSocket {
             .path("Warning")
             .asText()
             .contains("--config-from"));
+  }
+
+  @Test
+  void containerOnAnotherNodeKeepsTheNetwork() throws IOException {
+    String id = createLan();
+    onSecondNode = "[\"db\\u001b\"]";
+    assertRefused(
+        400,
+        "rpc error: code = FailedPrecondition desc = network %s is in use by container db\\u001b on node host2"
+            .formatted(id),
+        "DELETE",
+        "/networks/lan",
+        "");
+    assertEquals(0, call("POST", "/networks/prune", "").json().path("NetworksDeleted").size());
+    onSecondNode = "[]";
+    assertEquals(204, call("DELETE", "/networks/lan", "").status());
   }
 }
