@@ -99,6 +99,9 @@ public class MigrationTest {
               () -> docker("n1", "node", "inspect", "-f", plugins, node).orFail().contains(PLUGIN));
     }
     docker("n1", "network", "create", "-d", PLUGIN, "--subnet", "10.50.0.0/24", "swnet").orFail();
+    // Engine 29 hides a network until its driver has allocated it.
+    CommandWait.await("the Docker Swarm shows the network")
+        .until(() -> docker("n1", "network", "inspect", "swnet").ok());
     docker(
             "n1",
             "service",
