@@ -39,6 +39,7 @@ public record MountSpec(Containers.Mount mount) {
     private boolean bind;
     private @Nullable String propagation;
     private String recursive = "";
+    private boolean createSource;
 
     private boolean volume;
     private @Nullable Boolean noCopy;
@@ -66,7 +67,8 @@ public record MountSpec(Containers.Mount mount) {
         case "target", "dst", "destination" -> target = value;
         case "readonly", "ro" -> readOnly = parseBool(key, value);
         case "consistency" -> consistency = value.toLowerCase(Locale.ROOT);
-        case "bind-propagation", "bind-recursive", "bind-nonrecursive" -> bind(key, value);
+        case "bind-propagation", "bind-recursive", "bind-nonrecursive", "bind-create-src" ->
+            bind(key, value);
         case "volume-subpath", "volume-nocopy", "volume-label", "volume-driver", "volume-opt" ->
             volume(key, value);
         case "image-subpath" -> imageSubpath = value;
@@ -79,7 +81,7 @@ public record MountSpec(Containers.Mount mount) {
       switch (key) {
         case "readonly", "ro" -> readOnly = true;
         case "volume-nocopy" -> volume(key, "true");
-        case "bind-nonrecursive" -> bind(key, "true");
+        case "bind-nonrecursive", "bind-create-src" -> bind(key, "true");
         default -> throw invalid("invalid field '%s' must be a key=value pair".formatted(field));
       }
     }
@@ -88,6 +90,7 @@ public record MountSpec(Containers.Mount mount) {
       switch (key) {
         case "bind-propagation" -> propagation = value.toLowerCase(Locale.ROOT);
         case "bind-nonrecursive" -> recursive = parseBool(key, value) ? "disabled" : recursive;
+        case "bind-create-src" -> createSource = parseBool(key, value);
         default -> {
           switch (value) {
             case "enabled" -> {
@@ -151,7 +154,7 @@ public record MountSpec(Containers.Mount mount) {
               ? new Containers.BindOptions(
                   propagation,
                   trueOrNull(recursive.equals("disabled")),
-                  null,
+                  trueOrNull(createSource),
                   trueOrNull(recursive.equals("writable")),
                   trueOrNull(recursive.equals("readonly")))
               : null,
