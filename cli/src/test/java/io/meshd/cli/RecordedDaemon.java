@@ -148,7 +148,9 @@ final class RecordedDaemon implements AutoCloseable {
       String text = answer == null ? notFound(target) : withTimes(answer.body);
       byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
       int status = answer == null ? 404 : answer.status;
-      String head = "HTTP/1.1 %d X\r\nContent-Type: application/json\r\n".formatted(status);
+      String head =
+          "HTTP/1.1 %d X\r\nContent-Type: application/json\r\nConnection: close\r\n"
+              .formatted(status);
       String size = status == 204 ? "" : "Content-Length: " + bytes.length + "\r\n";
       write(channel, (head + size + "\r\n").getBytes(StandardCharsets.US_ASCII));
       if (status != 204) {

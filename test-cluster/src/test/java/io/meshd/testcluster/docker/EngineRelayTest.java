@@ -11,6 +11,7 @@ import io.meshd.testcluster.harness.StockCli;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.TestInstance;
  */
 @SharesCluster(SharesCluster.Shape.DOCKER)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("newest-clients")
 class EngineRelayTest {
 
   private final Cluster cluster = Cluster.shared(EngineRelayTest.class);

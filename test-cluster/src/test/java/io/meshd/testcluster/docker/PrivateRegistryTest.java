@@ -23,6 +23,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 @SharesCluster(SharesCluster.Shape.DOCKER)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("newest-clients")
 class PrivateRegistryTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
@@ -233,13 +235,20 @@ class PrivateRegistryTest {
     // command, so it cannot ask for the digest.
     CommandResult updated = dockerService("update", "--detach", "--image", IMAGE + ":2", "web");
     assertTrue(updated.ok(), updated.err());
-    assertTrue(updated.err().contains("could not be accessed on a registry"), updated.err());
+    if (updateResolvesDigest()) {
+      assertTrue(updated.err().contains("could not be accessed on a registry"), updated.err());
+    }
     await().atMost(TIMEOUT).until(() -> allRun(IMAGE + ":2"));
     assertEquals(IMAGE + ":2", serviceImage("web"));
     // Without a digest, each new task runs what the registry has under the tag by then.
     push("2", "newer");
     dockerService("update", "--detach", "--force", "web").orFail();
     await().atMost(TIMEOUT).until(() -> allHave("{{.Config.Labels.tag}}", "newer"));
+  }
+
+  /** Client 29 asks no registry in {@code service update}, as docs/DOCKER.md says. */
+  private boolean updateResolvesDigest() {
+    return !stock.docker("--version").startsWith("Docker version 29.");
   }
 
   private boolean allRun(String image) {
@@ -274,7 +283,8 @@ class PrivateRegistryTest {
     CommandResult updated =
         dockerService("update", "--with-registry-auth", "--image", IMAGE + ":1", "web");
     assertTrue(updated.ok(), updated.err());
-    assertTrue(serviceImage("web").startsWith(IMAGE + ":1@sha256:"), serviceImage("web"));
+    String image = IMAGE + (updateResolvesDigest() ? ":1@sha256:" : ":1");
+    assertTrue(serviceImage("web").startsWith(image), serviceImage("web"));
     services.awaitRunning("web", 2);
   }
 

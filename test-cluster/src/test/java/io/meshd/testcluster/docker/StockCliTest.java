@@ -18,6 +18,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.TestInstance;
  */
 @SharesCluster
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("newest-clients")
 class StockCliTest {
   private static final String DAEMON = "Error response from daemon: ";
   private static final String RPC = DAEMON + "rpc error: code = ";
