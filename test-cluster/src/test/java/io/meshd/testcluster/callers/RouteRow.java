@@ -26,7 +26,8 @@ public record RouteRow(String server, String route, List<String> callers, String
           server = line.substring(1, line.length() - 1);
         } else if (!line.isEmpty() && !line.startsWith("#")) {
           String[] cells = line.split(" +\\| ", -1);
-          String request = cells.length > 2 ? cells[2] : cells[0].replaceAll("\\{.*?}", "x");
+          // The placeholder must not be the prefix of an ID, or a request removes that object.
+          String request = cells.length > 2 ? cells[2] : cells[0].replaceAll("\\{.*?}", "x-x");
           rows.add(new RouteRow(server, cells[0], List.of(cells[1].split(" ", -1)), request));
         }
       }
