@@ -32,7 +32,11 @@ final class LingeringClose extends ChannelDuplexHandler {
     }
     lingering = true;
     var _ = context.channel().closeFuture().addListener(_ -> promise.trySuccess());
-    var _ = context.executor().schedule(() -> context.close(), SECONDS, TimeUnit.SECONDS);
+    Runnable close =
+        () -> {
+          var _ = context.close();
+        };
+    var _ = context.executor().schedule(close, SECONDS, TimeUnit.SECONDS);
   }
 
   @Override

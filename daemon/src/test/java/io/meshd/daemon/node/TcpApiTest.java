@@ -47,7 +47,9 @@ class TcpApiTest {
   /** No client gets its source port on this address, so a free port stays free. */
   private static final String HOST = "127.0.0.76";
 
+  @SuppressWarnings("TimeInStaticInitializer") // the certificates are valid for days around it
   private static final Instant NOW = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+
   private static final Instant END = NOW.plus(Duration.ofDays(100));
   private static final Instant PAST = NOW.minus(Duration.ofDays(1));
   private static final UserCertificate CA = UserCertificate.root("CN=ca", END);

@@ -115,13 +115,12 @@ class EgressBridgeTest {
       cluster.createNetwork("four", "--attachable");
       cluster.createNetwork("both", "--ipv6");
       cluster.createNetwork("closed", "--ipv6", "--internal");
-      String port = " -p mode=host,published=%1$d,target=80 -l io.meshd.port.%1$d.allow=%2$s";
       cluster.sh(
           "n1",
           SERVICE
               + "web --network both --dns "
               + OUTSIDE_IPV6
-              + port.formatted(8080, "fd00:99::254")
+              + " -p mode=host,published=8080,target=80 -l io.meshd.port.8080.allow=fd00:99::254"
               + (ip6tables ? " -l io.meshd.allow-from=inner" : "")
               + IDLE);
       cluster.sh("n1", SERVICE + "inner --network closed" + IDLE);

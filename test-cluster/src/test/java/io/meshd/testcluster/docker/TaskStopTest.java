@@ -112,9 +112,10 @@ class TaskStopTest {
 
   private void create(String name, int port, String runtime) {
     String create =
-        "service create -d --name %s -p %d:80 --network net --constraint node.hostname==n2"
-            + " --stop-grace-period 1h --update-order start-first %s sh -c";
-    List<String> line = new ArrayList<>(List.of(create.formatted(name, port, runtime).split(" ")));
+        ("service create -d --name %s -p %d:80 --network net --constraint node.hostname==n2"
+                + " --stop-grace-period 1h --update-order start-first %s sh -c")
+            .formatted(name, port, runtime);
+    List<String> line = new ArrayList<>(List.of(create.split(" ")));
     line.add(SERVER);
     cluster.meshctl(line);
   }

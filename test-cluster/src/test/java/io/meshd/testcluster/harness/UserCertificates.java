@@ -35,8 +35,9 @@ public record UserCertificates(Path directory) {
         echo extendedKeyUsage=clientAuth >client.cnf
         openssl req -new -key key.pem -utf8 -subj "$(printf '/CN=ci/O=" uid=0\\n\\303\\251')" |
           sign -set_serial 0xABC -extfile client.cnf -out cert.pem
-        """;
-    cluster.sh("client", script.formatted(directory, Cluster.address("n1"), Cluster.address("n2")));
+        """
+            .formatted(directory, Cluster.address("n1"), Cluster.address("n2"));
+    cluster.sh("client", script);
     return new UserCertificates(directory);
   }
 
