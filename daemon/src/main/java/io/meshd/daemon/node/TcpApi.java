@@ -121,6 +121,7 @@ final class TcpApi implements AutoCloseable {
           previous != null && read.equals(servedFiles)
               ? previous
               : CertifiedKey.of(read.getFirst(), read.getLast());
+      key.requireForServers();
       if (previous != null) {
         key.requireValid(now);
       }

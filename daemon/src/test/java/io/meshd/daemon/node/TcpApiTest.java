@@ -222,6 +222,8 @@ class TcpApiTest {
           problem(NOW));
       install(CA.server(HOST, PAST));
       assertTrue(problem(NOW).contains("expired at " + PAST));
+      install(CA.client("CN=client", END));
+      assertTrue(problem(NOW).contains("its extendedKeyUsage lacks serverAuth"));
       assertServes(SERVER);
 
       install(renewed);

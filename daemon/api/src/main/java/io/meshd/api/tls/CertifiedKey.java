@@ -11,6 +11,7 @@ import java.security.ProviderException;
 import java.security.PublicKey;
 import java.security.Signature;
 import java.security.SignatureException;
+import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.security.spec.InvalidKeySpecException;
 import java.security.spec.PKCS8EncodedKeySpec;
@@ -30,6 +31,10 @@ public record CertifiedKey(Path file, List<X509Certificate> chain, PrivateKey ke
   /** Signature algorithms by the algorithm of the key. */
   private static final Map<String, String> SIGNATURES =
       Map.of("RSA", "SHA256withRSA", "EC", "SHA256withECDSA", "EdDSA", "EdDSA");
+
+  // Extended key usages (RFC 5280, section 4.2.1.12).
+  private static final String SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
+  private static final String ANY_USE = "2.5.29.37.0";
 
   // Tags and a value of DER (X.690).
   private static final int OCTET_STRING = 0x04;
@@ -70,6 +75,22 @@ public record CertifiedKey(Path file, List<X509Certificate> chain, PrivateKey ke
     String reason = PemFile.whyInvalid(chain.getFirst(), now);
     if (reason != null) {
       throw new IOException("the certificate in " + file + " " + reason);
+    }
+  }
+
+  /** Throws if clients would refuse the certificate because it is meant for other uses. */
+  public void requireForServers() throws IOException {
+    List<String> uses;
+    try {
+      uses = chain.getFirst().getExtendedKeyUsage();
+    } catch (CertificateParsingException e) {
+      throw new IOException("the certificate in " + file + " has an invalid extendedKeyUsage", e);
+    }
+    if (uses != null && !uses.contains(SERVER_AUTH) && !uses.contains(ANY_USE)) {
+      throw new IOException(
+          "the certificate in "
+              + file
+              + " is not for servers: its extendedKeyUsage lacks serverAuth");
     }
   }
 

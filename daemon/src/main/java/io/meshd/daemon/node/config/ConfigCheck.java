@@ -1,5 +1,7 @@
 package io.meshd.daemon.node.config;
 
+import io.meshd.api.tls.CertifiedKey;
+import io.meshd.api.tls.PemFile;
 import io.meshd.api.tls.TlsFiles;
 import io.meshd.daemon.host.socket.PortHolder;
 import java.io.IOException;
@@ -66,6 +68,7 @@ final class ConfigCheck {
   private static void checkTls(TlsFiles files) throws StartupException {
     try {
       var _ = files.load(Instant.now());
+      CertifiedKey.of(PemFile.read(files.cert()), PemFile.read(files.key())).requireForServers();
     } catch (IOException e) {
       throw new StartupException("api-addr needs tlscacert, tlscert and tlskey: " + e.getMessage());
     }
