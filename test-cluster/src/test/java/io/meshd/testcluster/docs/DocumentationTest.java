@@ -45,6 +45,9 @@ class DocumentationTest {
               "n1# meshctl swarm init --advertise-addr 192.0.2.1",
               "DocSessionsTest: makes the same cluster with the commands of the tour"),
           Map.entry("DOCKER_HOST=tcp://", "TcpClientsTest: has certificates"),
+          Map.entry(
+              "docker network create --ipv6 --subnet 172.20",
+              "EgressBridgeTest: has Engines with IPv6"),
           Map.entry("meshctl page", "PageTest: sets page-addr"),
           Map.entry("n1# meshctl flows", TRAFFIC),
           Map.entry("n1# meshctl trace --live", TRAFFIC),
