@@ -86,6 +86,10 @@ class EngineDnsSettingsTest {
 
     cluster.script("stop", "--docker", "n1").orFail();
     assertEquals(VIP + "\n" + VIP, dig(task, "+short db db +tcp"));
+    String findings = cluster.meshctl("n1", "doctor").out();
+    assertTrue(findings.contains("have no external DNS"), findings);
+    String listed = sh("DOCKER_HOST=unix:///run/meshd/meshd.sock docker ps 2>&1; true");
+    assertTrue(listed.contains("this needs a Docker Engine"), listed);
     cluster.script("start", "--docker", "n1").orFail();
     CommandWait.await("external DNS")
         .until(() -> dig(task, "+short db nas.corp.test").equals(both));

@@ -6,6 +6,7 @@ import io.meshd.api.settings.LabelKeys;
 import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.host.firewall.SourceNat;
 import io.meshd.daemon.host.link.NodeNamespace;
+import io.meshd.daemon.state.NodeContainers;
 import io.meshd.daemon.tasks.engine.Engine;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,7 +21,7 @@ final class EngineCheck implements Check {
 
   @Override
   public void run(CheckContext context, Notes notes) throws IOException, InterruptedException {
-    judge(context.engine(), LIMIT, notes);
+    judge(context.engine(), NodeContainers.anyOn(context.nodeId(), context.state()), LIMIT, notes);
     if (namesResolver()) {
       notes.note(
           FindingCode.ENGINE_DNS_SETTING,
@@ -58,7 +59,8 @@ final class EngineCheck implements Check {
     return subnet.contains(".") && SourceNat.isMissing(subnet);
   }
 
-  static void judge(Engine engine, Duration limit, Notes notes)
+  /** {@code hasContainers} tells a node without an Engine from one whose Engine was stopped. */
+  static void judge(Engine engine, boolean hasContainers, Duration limit, Notes notes)
       throws IOException, InterruptedException {
     var response = NodeRequests.ask(List.of(engine), limit, EngineCheck::ping).getFirst();
     Boolean running = response.answer();
@@ -68,6 +70,12 @@ final class EngineCheck implements Check {
           "the Docker Engine does not respond, so containers cannot start or stop on this node: "
               + response.failure(),
           "see `journalctl -u docker`, and restart Docker if it hangs");
+    } else if (hasContainers && !engine.answers()) {
+      notes.error(
+          FindingCode.ENGINE_STOPPED,
+          "the Docker Engine is not running, but this node has containers: those that still run"
+              + " have no external DNS, and none can start or stop",
+          "start it (`systemctl start docker`)");
     } else if (!running) {
       notes.warning(
           FindingCode.ENGINE_STOPPED,

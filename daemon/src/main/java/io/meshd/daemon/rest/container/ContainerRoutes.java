@@ -68,8 +68,8 @@ final class ContainerRoutes {
     int limit = limit(exchange);
     try {
       all.addAll(ofEngine.list(exchange, filters, limit, containers.state()));
-    } catch (NoEngineException _) {
-      // without an Engine there are only process tasks
+    } catch (NoEngineException e) {
+      containers.requireNoContainers(e);
     }
     exchange.respond(
         200,

@@ -6,6 +6,7 @@ import io.meshd.daemon.cluster.control.WhileActive;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.rest.request.Lookup;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeContainers;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.tasks.engine.Engine;
@@ -54,10 +55,22 @@ public final class LocalContainers {
         if (answer.ok()) {
           return null;
         }
-      } catch (NoEngineException _) {
-        // without an Engine there are only process tasks
+      } catch (NoEngineException missing) {
+        if (e.status() == 404) {
+          requireNoContainers(missing);
+        }
       }
       throw e;
+    }
+  }
+
+  /**
+   * A node without an Engine has only process tasks. But if its Engine is merely stopped, a
+   * response without the containers would be wrong, so this throws the error.
+   */
+  void requireNoContainers(NoEngineException missing) throws NoEngineException {
+    if (NodeContainers.anyOn(control.localStatus().nodeId(), control.state())) {
+      throw missing;
     }
   }
 

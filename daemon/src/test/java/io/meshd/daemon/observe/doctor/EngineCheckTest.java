@@ -27,7 +27,16 @@ class EngineCheckTest {
 
   private static Result result(Engine engine, Duration limit) throws Exception {
     Notes notes = new Notes("n1", "engine");
-    EngineCheck.judge(engine, limit, notes);
+    EngineCheck.judge(engine, false, limit, notes);
     return notes.findings().getFirst().result();
+  }
+
+  /** With live-restore they continue, and a dockerd that stops removes its socket. */
+  @Test
+  void containersWithoutEngineAreAnError(@TempDir Path directory) throws Exception {
+    Engine engine = new Engine(directory.resolve("e.sock"), directory.resolve("m.sock"));
+    Notes notes = new Notes("n1", "engine");
+    EngineCheck.judge(engine, true, Duration.ofMinutes(1), notes);
+    assertEquals(Result.ERROR, notes.findings().getFirst().result());
   }
 }
