@@ -105,6 +105,7 @@ public enum FindingCode {
   ENGINE_UNRESPONSIVE("The Docker Engine hangs"),
   ENGINE_STOPPED("The Docker Engine is not running"),
   ENGINE_NAT_MISSING("The Docker Engine's NAT rules are missing"),
+  ENGINE_DEFAULT_IGNORED("An overlay lacks an option of the Docker Engine's default-network-opts"),
   ENGINE_DNS_SETTING("The Docker Engine's configuration names meshd as DNS server"),
   DISK_LOW("The data directory has little free space"),
   DISK_FULL("The data directory has no free space or inodes"),

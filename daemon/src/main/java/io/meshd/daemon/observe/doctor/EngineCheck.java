@@ -16,7 +16,7 @@ import java.util.List;
 
 /** Checks that the node's Docker Engine responds and has its NAT rules, if the node has one. */
 final class EngineCheck implements Check {
-  private static final Path CONFIG = Path.of("/etc/docker/daemon.json");
+  static final Path CONFIG = Path.of("/etc/docker/daemon.json");
   private static final Duration LIMIT = Duration.ofSeconds(7);
 
   @Override

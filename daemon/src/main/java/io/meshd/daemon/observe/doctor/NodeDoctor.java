@@ -34,6 +34,7 @@ public final class NodeDoctor {
           new Named("floating", new FloatingCheck()),
           new Named("servers", new ServerCheck()),
           new Named("engine", new EngineCheck()),
+          new Named("engine", new OverlayDefaultsCheck()),
           new Named("connections", new ConnectionCheck()),
           new Named("firewall", new FirewallCheck()),
           new Named("firewall", new RestrictedPortCheck()),
