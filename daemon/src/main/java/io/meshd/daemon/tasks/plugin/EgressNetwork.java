@@ -9,6 +9,7 @@ import io.meshd.daemon.host.linux.ResolvConf;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.EngineAnswer;
 import io.meshd.ipam.Cidr;
@@ -39,15 +40,23 @@ public final class EgressNetwork {
   private static final String OPTION = "com.docker.network.bridge.";
 
   /**
-   * Those that the Engine sets (moby: libnetwork/default_gateway_linux.go), and the default address
-   * of published ports: {@code default-network-opts} does not apply to the Engine's own bridge.
+   * Those that the Engine sets (moby: libnetwork/default_gateway_linux.go), and the defaults of
+   * others: {@code default-network-opts} does not apply to the Engine's own bridge.
    */
   private static final Map<String, String> OPTIONS =
       Map.of(
-          OPTION + "name", NAME,
-          OPTION + "enable_icc", "false",
-          OPTION + "enable_ip_masquerade", "true",
-          OPTION + "host_binding_ipv4", "0.0.0.0");
+          OPTION + "name",
+          NAME,
+          OPTION + "enable_icc",
+          "false",
+          OPTION + "enable_ip_masquerade",
+          "true",
+          OPTION + "host_binding_ipv4",
+          "0.0.0.0",
+          OPTION + "gateway_mode_ipv4",
+          "nat",
+          NetworkRecord.MTU_OPTION,
+          "1500");
 
   /** Not {@link Engine#MAKING_NETWORK}, whose holder may be waiting for the plugin. */
   private static final ReentrantLock LOCK = new ReentrantLock();
