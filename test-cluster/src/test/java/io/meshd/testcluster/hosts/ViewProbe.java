@@ -44,8 +44,9 @@ final class ViewProbe {
   }
 
   private String subnet(String network) {
-    String each = "'{{range .IPAM.Config}}subnet %s = {{println .Subnet}}{{end}}'";
-    return host.sh("docker network inspect " + network + " -f " + each.formatted(network)) + "\n";
+    String each =
+        "'{{range .IPAM.Config}}subnet %s = {{println .Subnet}}{{end}}'".formatted(network);
+    return host.sh("docker network inspect " + network + " -f " + each) + "\n";
   }
 
   /** The addresses that the task sees for clients of its host-mode port. */
