@@ -89,7 +89,7 @@ public record RestApi(
             survey,
             new NodeRequests(control, nodes));
     networks.addTo(routes, ids, local.endpoints(), local.plugin(), clock);
-    ServiceApi services = new ServiceApi(cluster, survey, versions);
+    ServiceApi services = new ServiceApi(cluster, survey, versions, engine::answers);
     services.addTo(routes, ids);
     new DryRunRoutes(
             cluster,

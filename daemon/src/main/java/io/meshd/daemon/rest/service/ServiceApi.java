@@ -7,6 +7,7 @@ import io.meshd.daemon.rest.network.PortSurvey;
 import io.meshd.daemon.rest.request.SpecVersions;
 import io.meshd.daemon.state.PayloadKind;
 import java.security.SecureRandom;
+import java.util.function.BooleanSupplier;
 
 /** The routes of services and tasks, and of the secrets and configs that they use. */
 public final class ServiceApi {
@@ -14,15 +15,21 @@ public final class ServiceApi {
   private final ClusterAccess cluster;
   private final PortSurvey survey;
   private final SpecVersions versions;
+  private final BooleanSupplier ownEngineAnswers;
 
-  public ServiceApi(ClusterAccess cluster, PortSurvey survey, SpecVersions versions) {
+  public ServiceApi(
+      ClusterAccess cluster,
+      PortSurvey survey,
+      SpecVersions versions,
+      BooleanSupplier ownEngineAnswers) {
+    this.ownEngineAnswers = ownEngineAnswers;
     this.cluster = cluster;
     this.survey = survey;
     this.versions = versions;
   }
 
   public void addTo(Routes routes, Ids ids) {
-    new ServiceRoutes(cluster, survey, versions, ids, names).addTo(routes);
+    new ServiceRoutes(cluster, survey, versions, ids, names, ownEngineAnswers).addTo(routes);
     new TaskRoutes(cluster).addTo(routes);
     AccessRoutes.register(routes, cluster);
     for (PayloadKind kind : PayloadKind.values()) {
@@ -32,7 +39,9 @@ public final class ServiceApi {
 
   /** The handler that creates a service, for the dry run of an import. */
   public ClusterAccess.OnLeader createService(Ids ids) {
-    return new ServiceRoutes(cluster, survey.afterDockerSwarm(), versions, ids, names)::create;
+    return new ServiceRoutes(
+            cluster, survey.afterDockerSwarm(), versions, ids, names, ownEngineAnswers)
+        ::create;
   }
 
   /** The handler that creates a secret or a config, for dry runs. */

@@ -28,6 +28,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -44,9 +45,16 @@ final class ServiceRoutes {
   private final SpecVersions versions;
   private final Ids ids;
   private final RandomNames names;
+  private final BooleanSupplier ownEngineAnswers;
 
   ServiceRoutes(
-      ClusterAccess cluster, PortSurvey survey, SpecVersions versions, Ids ids, RandomNames names) {
+      ClusterAccess cluster,
+      PortSurvey survey,
+      SpecVersions versions,
+      Ids ids,
+      RandomNames names,
+      BooleanSupplier ownEngineAnswers) {
+    this.ownEngineAnswers = ownEngineAnswers;
     this.cluster = cluster;
     this.survey = survey;
     this.versions = versions;
@@ -177,10 +185,14 @@ final class ServiceRoutes {
     return ClusterAccess.error(new Outcome.Refused(reason, message), true);
   }
 
-  /** Refuses a container service when no node has a Docker Engine. */
-  private static void requireEngine(Services.ServiceSpec spec, ClusterState state) {
+  /**
+   * Refuses a container service when no node has a Docker Engine. One that has just started is not
+   * in the state yet, so this node asks its own.
+   */
+  private void requireEngine(Services.ServiceSpec spec, ClusterState state) {
     if (ServiceSpecs.container(spec)
-        && state.nodes().values().stream().noneMatch(NodeRecord::runsContainers)) {
+        && state.nodes().values().stream().noneMatch(NodeRecord::runsContainers)
+        && !ownEngineAnswers.getAsBoolean()) {
       throw refused(
           Outcome.Reason.FAILED_PRECONDITION,
           "no node of this swarm has a Docker Engine, which is required to run an image: start"
