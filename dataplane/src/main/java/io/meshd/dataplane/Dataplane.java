@@ -121,6 +121,9 @@ public interface Dataplane extends AutoCloseable {
    */
   @Nullable FlowCarrier carrier(String port, Ipv4Address other);
 
+  /** The same for a flow with a client's address, at the task's port or the node's. */
+  @Nullable FlowCarrier carrier(String port, ProbeStep.PreservedFlow flow);
+
   /** Reads the fast path's tc filters and devices from the kernel; changes nothing. */
   FastPathStatus fastPath() throws IOException;
 

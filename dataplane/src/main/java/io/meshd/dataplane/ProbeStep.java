@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
  * @param network name of the network; empty if the probe reached none
  * @param neighbor MAC of the next hop by ARP; null without a request or an answer
  * @param balanced choice of a backend; null if the destination is no virtual IP
+ * @param preserved null unless the packet passed as one of a flow with a client's address
  * @param source source address of the packet when it leaves the switch
  * @param destination destination address of the packet when it leaves the switch
  * @param ports ports of this node that receive it
@@ -26,6 +27,7 @@ public record ProbeStep(
     boolean encrypted,
     @Nullable MacAddress neighbor,
     @Nullable Balanced balanced,
+    @Nullable PreservedFlow preserved,
     Ipv4Address source,
     Ipv4Address destination,
     List<String> ports,
@@ -43,6 +45,7 @@ public record ProbeStep(
     public boolean encrypted;
     public @Nullable MacAddress neighbor;
     public @Nullable Balanced balanced;
+    public @Nullable PreservedFlow preserved;
     public Ipv4Address source = new Ipv4Address(0);
     public Ipv4Address destination = new Ipv4Address(0);
     public List<String> ports = List.of();
@@ -60,6 +63,7 @@ public record ProbeStep(
           encrypted,
           neighbor,
           balanced,
+          preserved,
           source,
           destination,
           ports,
@@ -71,6 +75,10 @@ public record ProbeStep(
           policy);
     }
   }
+
+  /** A flow of a published port that preserves the client's address, as the task sees it. */
+  public record PreservedFlow(
+      Ipv4Address client, int clientPort, ForwardingSpec.PreservedTarget target) {}
 
   /**
    * The choice of a backend for a virtual IP.

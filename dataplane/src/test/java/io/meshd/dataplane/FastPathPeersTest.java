@@ -6,11 +6,20 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.dataplane.ForwardingSpec.Balancing;
+import io.meshd.dataplane.ForwardingSpec.NodeSlice;
+import io.meshd.dataplane.ForwardingSpec.Preserved;
+import io.meshd.dataplane.ForwardingSpec.PreservedTarget;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
+import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -28,6 +37,10 @@ class FastPathPeersTest {
   private static final String NODE = "10.0.1.2";
   private static final String LOCAL = "10.0.1.3";
   private static final String TASK = "10.0.1.4";
+  private static final String FAR = "10.0.1.6";
+  private static final String CLIENT = "198.51.100.7";
+  private static final String CLIENT_IPV6 = "2001:db8::7";
+  private static final String STAND_IN = "248.0.0.4";
 
   /** Datagrams of the fast path have no UDP checksum; those of the sockets have one. */
   private static final String FAST = "udp dport 4789 udp checksum 0";
@@ -90,6 +103,86 @@ class FastPathPeersTest {
     other.close();
     Transfer.check(node, task, TASK, 1_000_000);
     Transfer.check(node, local, LOCAL, 1_000_000);
+  }
+
+  @Test
+  void flowsWithClientsAddressesNeedNoDataPlanes() throws Exception {
+    entry.dualStack();
+    other.dualStack();
+    other.nodePort("otherNode", "10.0.1.7");
+    Map<String, String> servers =
+        Map.of("10.0.1.5", entry.task("near", "10.0.1.5"), FAR, other.task("far", FAR));
+    entry.remote(FAR, "10.99.0.2", false);
+    List<PreservedTarget> targets = new ArrayList<>();
+    TestNamespaces.ip(
+        node,
+        List.of(
+            "addr add " + CLIENT + "/32 dev eth0",
+            "addr add " + CLIENT_IPV6 + "/128 dev eth0 nodad",
+            "route add fd00:1::/64 dev eth0"));
+    servers.forEach(
+        (ip, server) -> {
+          Ipv4Address address = Ipv4Address.parse(ip);
+          targets.add(new PreservedTarget(address, 6, 80));
+          targets.add(new PreservedTarget(address, 17, 53));
+          TestNamespaces.ip(node, neighbours(address, ip, TestNode.ipv6(ip)));
+          TestNamespaces.ip(server, neighbours(TestNode.GATEWAY, "10.0.1.1", "fe80::1"));
+          TestNamespaces.ip(
+              server,
+              List.of("route add default via 10.0.1.1", "route add ::/0 via fe80::1 dev eth0"));
+        });
+    Ipv4Address own = Ipv4Address.parse(NODE);
+    PortSlice slice = new PortSlice(3);
+    Preserved preserved =
+        new Preserved(
+            targets, List.of(new NodeSlice(own, slice)), Map.of(Ipv4Address.parse(STAND_IN), own));
+    entry.preserve(preserved);
+    other.preserve(preserved);
+    start();
+    assertEquals(List.of(FlowCarrier.KERNEL, FlowCarrier.KERNEL), carriers(CLIENT, slice.first()));
+    assertEquals(List.of(FlowCarrier.STAND_IN, FlowCarrier.STAND_IN), carriers(STAND_IN, 9));
+
+    exchange(servers, slice.first());
+    for (TestNode each : List.of(entry, other)) {
+      assertTrue(each.counter("preserved.requests") > 0 && each.counter("preserved.replies") > 0);
+      each.close();
+    }
+    exchange(servers, slice.first() + 100);
+  }
+
+  private static List<String> neighbours(Ipv4Address owner, String... addresses) {
+    return Stream.of(addresses)
+        .map(address -> "neigh add %s lladdr %s dev eth0".formatted(address, TestNode.mac(owner)))
+        .toList();
+  }
+
+  /** What a trace of a client's request says on both nodes. */
+  private List<@Nullable FlowCarrier> carriers(String client, int port) throws IOException {
+    Ipv4Address far = Ipv4Address.parse(FAR);
+    Probe probe =
+        new Probe(6, Ipv4Address.parse(client), port, far, 80, Ipv4Address.parse(NODE), far, false);
+    ProbeStep sent = entry.dataplane().tryFromPort("node", probe);
+    ProbeStep received = other.dataplane().tryFromUnderlay(entry.vtep, sent.datagram());
+    return Arrays.asList(
+        entry.dataplane().carrier("node", Objects.requireNonNull(sent.preserved())),
+        other.dataplane().carrier("far", Objects.requireNonNull(received.preserved())));
+  }
+
+  /** Uses TCP and UDP in both families, from a client's address and the ports from this one on. */
+  private void exchange(Map<String, String> servers, int firstPort) throws Exception {
+    int port = firstPort;
+    for (Map.Entry<String, String> server : servers.entrySet()) {
+      for (String client : List.of(CLIENT, CLIENT_IPV6)) {
+        String ip = client.equals(CLIENT) ? server.getKey() : TestNode.ipv6(server.getKey());
+        InetSocketAddress source = new InetSocketAddress(client, port);
+        Transfer.check(node, source, server.getValue(), new InetSocketAddress(ip, 80), ip, 500_000);
+        try (DatagramSocket from = FlowCacheTest.socket(node, client, port);
+            DatagramSocket to = FlowCacheTest.socket(server.getValue(), ip, 53)) {
+          assertTrue(FlowCacheTest.arrives(from, to) && FlowCacheTest.arrives(to, from), ip);
+        }
+        port++;
+      }
+    }
   }
 
   @Test

@@ -635,8 +635,7 @@ class FlowCacheTest {
     return socket(namespace, address, 0);
   }
 
-  private static DatagramSocket socket(String namespace, String address, int port)
-      throws Exception {
+  static DatagramSocket socket(String namespace, String address, int port) throws Exception {
     return Netns.call(
         TestNamespaces.path(namespace),
         () -> new DatagramSocket(new InetSocketAddress(address, port)));

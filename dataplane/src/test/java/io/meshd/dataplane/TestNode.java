@@ -44,6 +44,7 @@ final class TestNode implements AutoCloseable {
   private boolean nodeFlowsOnly;
   private NetworkPolicy policy = NetworkPolicy.NONE;
   private RoutedSubnets routed = RoutedSubnets.NONE;
+  private ForwardingSpec.Preserved preserved = ForwardingSpec.Preserved.NONE;
   private final Path flowTable;
   private final PathTiming timing;
   private Duration lease;
@@ -146,6 +147,11 @@ final class TestNode implements AutoCloseable {
   /** Sets the subnets behind endpoints, from the next apply on. */
   void routed(RoutedSubnets routed) {
     this.routed = routed;
+  }
+
+  /** Sets the ports that accept clients' addresses, from the next apply on. */
+  void preserve(ForwardingSpec.Preserved preserved) {
+    this.preserved = preserved;
   }
 
   /** The IPv6 address fd00:1::N for an IPv4 address 10.0.1.N. */
@@ -273,7 +279,7 @@ final class TestNode implements AutoCloseable {
         List.copyOf(vteps),
         nodeFlowsOnly,
         List.copyOf(services),
-        ForwardingSpec.Preserved.NONE,
+        preserved,
         ring != null,
         policy,
         routed);

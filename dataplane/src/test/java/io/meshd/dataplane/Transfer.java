@@ -14,6 +14,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /** Sends random bytes by TCP from one namespace to another and compares their checksums. */
 final class Transfer {
@@ -38,12 +39,27 @@ final class Transfer {
    */
   static void check(String from, String to, String address, String dialed, long bytes)
       throws Exception {
+    check(from, null, to, new InetSocketAddress(address, 0), dialed, bytes);
+  }
+
+  /**
+   * @param source what the sender binds to; null for any address and port
+   * @param bound what the receiver binds to
+   */
+  static void check(
+      String from,
+      @Nullable InetSocketAddress source,
+      String to,
+      InetSocketAddress bound,
+      String dialed,
+      long bytes)
+      throws Exception {
     ServerSocket server =
         Netns.call(
             TestNamespaces.path(to),
             () -> {
               ServerSocket socket = new ServerSocket();
-              socket.bind(new InetSocketAddress(address, 0));
+              socket.bind(bound);
               socket.setSoTimeout(TIMEOUT_MILLIS);
               return socket;
             });
@@ -53,13 +69,18 @@ final class Transfer {
       long sent =
           Netns.call(
               TestNamespaces.path(from),
-              () -> send(new InetSocketAddress(dialed, server.getLocalPort()), sent(bytes)));
+              () ->
+                  send(source, new InetSocketAddress(dialed, server.getLocalPort()), sent(bytes)));
       assertEquals(sent, received.get());
     }
   }
 
-  private static long send(InetSocketAddress to, long bytes) throws IOException {
+  private static long send(@Nullable InetSocketAddress from, InetSocketAddress to, long bytes)
+      throws IOException {
     try (Socket socket = new Socket()) {
+      if (from != null) {
+        socket.bind(from);
+      }
       socket.connect(to, TIMEOUT_MILLIS);
       OutputStream out = socket.getOutputStream();
       SplittableRandom random = new SplittableRandom(bytes);

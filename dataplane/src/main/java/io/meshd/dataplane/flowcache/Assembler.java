@@ -139,6 +139,7 @@ final class Assembler {
 
   private static final int ADD = 0x00;
   private static final int MULTIPLY = 0x20;
+  private static final int DIVIDE = 0x30;
   private static final int OR = 0x40;
   private static final int AND = 0x50;
   private static final int LEFT = 0x60;
@@ -172,6 +173,11 @@ final class Assembler {
     return add(ARITHMETIC | MOVE | FROM_REGISTER, to.number, from.number, 0, 0);
   }
 
+  Assembler setLong(Register to, long value) {
+    add(LOAD_LONG_VALUE, to.number, 0, 0, (int) value);
+    return add(0, 0, 0, 0, (int) (value >>> Integer.SIZE));
+  }
+
   Assembler plus(Register to, int value) {
     return add(ARITHMETIC | ADD, to.number, 0, 0, value);
   }
@@ -182,6 +188,11 @@ final class Assembler {
 
   Assembler times(Register to, int value) {
     return add(ARITHMETIC | MULTIPLY, to.number, 0, 0, value);
+  }
+
+  /** Divides unsigned numbers, and rounds down. */
+  Assembler divide(Register to, int value) {
+    return add(ARITHMETIC | DIVIDE, to.number, 0, 0, value);
   }
 
   Assembler and(Register to, int value) {

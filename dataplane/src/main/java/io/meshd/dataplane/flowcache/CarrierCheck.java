@@ -3,8 +3,14 @@ package io.meshd.dataplane.flowcache;
 import io.meshd.dataplane.FlowCarrier;
 import io.meshd.dataplane.ForwardingSpec;
 import io.meshd.dataplane.Ipv4Address;
+import io.meshd.dataplane.PortSlice;
+import io.meshd.dataplane.ProbeStep;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Finds out who carries the frames between a port and another address, by what was compiled. */
 final class CarrierCheck {
@@ -24,8 +30,7 @@ final class CarrierCheck {
       Ipv4Address other,
       PeerSafety safety,
       boolean bypassed) {
-    ForwardingSpec.Network network =
-        spec.networks().stream().filter(each -> hasPort(each, port)).findFirst().orElse(null);
+    ForwardingSpec.Network network = networkOf(spec, port);
     if (network == null || network.gateway().equals(other)) {
       return FlowCarrier.GATEWAY;
     }
@@ -63,6 +68,52 @@ final class CarrierCheck {
       }
     }
     return isLocal(network, other) ? FlowCarrier.OLD_INTERFACE : FlowCarrier.FOREIGN;
+  }
+
+  /**
+   * Checks a flow with a client's address, which goes between the task and the node with its slice.
+   *
+   * @param table null if no programs are loaded
+   * @param carrierTo finds the carrier between the port and an address of its network
+   */
+  static @Nullable FlowCarrier check(
+      ForwardingSpec spec,
+      String port,
+      ProbeStep.PreservedFlow flow,
+      @Nullable PreservedTable table,
+      Function<Ipv4Address, @Nullable FlowCarrier> carrierTo) {
+    ForwardingSpec.Network network = networkOf(spec, port);
+    ForwardingSpec.NodePort own = network == null ? null : network.nodePort();
+    ForwardingSpec.Address address = own == null ? null : own.address();
+    if (network == null || own == null || address == null) {
+      return FlowCarrier.GATEWAY;
+    }
+    if (network.preserved().standIns().containsKey(flow.client())) {
+      return FlowCarrier.STAND_IN;
+    }
+    int slice = PortSlice.numberOf(flow.clientPort());
+    List<Ipv4Address> needed = new ArrayList<>();
+    if (own.port().equals(port)) {
+      needed.add(flow.target().ip());
+    } else {
+      network.preserved().slices().stream()
+          .filter(each -> each.slice().number() == slice)
+          .forEach(each -> needed.add(each.node()));
+      needed.add(address.ip()); // replies are addressed to this node's port
+    }
+    for (Ipv4Address other : needed) {
+      FlowCarrier carrier = carrierTo.apply(other);
+      if (carrier != FlowCarrier.KERNEL) {
+        return carrier;
+      }
+    }
+    return table != null && table.allows(network.vni(), slice, flow.target())
+        ? FlowCarrier.KERNEL
+        : FlowCarrier.MAP_FULL;
+  }
+
+  private static ForwardingSpec.@Nullable Network networkOf(ForwardingSpec spec, String port) {
+    return spec.networks().stream().filter(each -> hasPort(each, port)).findFirst().orElse(null);
   }
 
   private static boolean hasPort(ForwardingSpec.Network network, String port) {

@@ -195,6 +195,38 @@ final class Fields {
     }
   }
 
+  /** Key and value of the map of {@link PreservedTable}. Addresses are in network byte order. */
+  static final class Preserved {
+    static final Field VNI = Field.wordAt(0);
+
+    /**
+     * For a target, its protocol in the upper half and its port, as a frame has it, in the lower.
+     * Otherwise one of the next two.
+     */
+    static final Field KIND = Field.wordAt(4);
+
+    /** An address of the network, or a node's stand-in. */
+    static final int NO_CLIENT = 0;
+
+    /** The slice with the number 0, which the others follow. Their address is zero. */
+    static final int FIRST_SLICE = 1;
+
+    static final Field IPV6_HIGH = Field.longAt(8);
+    static final Field IPV6_LOW = Field.longAt(16);
+
+    /** In place of an IPv6 address, whose other bytes are zero. */
+    static final Field IPV4 = Field.wordAt(20);
+
+    static final int KEY_BYTES = 24;
+
+    /** The value of a slice: the MAC address of its node. */
+    static final int NODE_MAC = 0;
+
+    static final int BYTES = 8;
+
+    private Preserved() {}
+  }
+
   /**
    * Key of the map of flows through virtual IPs: addresses and ports as the frame has them before
    * the program changes it. A flow over IPv6 has the IPv4 addresses of its ends, and another

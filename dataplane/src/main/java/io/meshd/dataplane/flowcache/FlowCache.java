@@ -6,6 +6,7 @@ import io.meshd.dataplane.FlowCarrier;
 import io.meshd.dataplane.ForwardingSpec;
 import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.Ipv4Address;
+import io.meshd.dataplane.ProbeStep;
 import io.meshd.dataplane.flowcache.Hooks.Hook;
 import io.meshd.dataplane.flowcache.SharedState.Counter;
 import io.meshd.dataplane.lb.LoadBalancer;
@@ -154,6 +155,15 @@ public final class FlowCache implements AutoCloseable {
     return carrier == FlowCarrier.KERNEL && watchers.get() > 0 ? FlowCarrier.WATCHED : carrier;
   }
 
+  /** The same for a flow with a client's address. */
+  public @Nullable FlowCarrier carrier(String port, ProbeStep.PreservedFlow flow) {
+    Programs loaded = loader.programs();
+    return wanted
+        ? CarrierCheck.check(
+            spec, port, flow, loaded == null ? null : loaded.preserved, to -> carrier(port, to))
+        : null;
+  }
+
   /** The underlay's network namespace, while this is open. */
   public Path namespace() {
     return host;
@@ -192,6 +202,7 @@ public final class FlowCache implements AutoCloseable {
     }
     nextRoutes = findRoutes(vteps);
     loaded.grants.forgetOthers(wanted ? spec : ForwardingSpec.EMPTY);
+    loaded.preserved.forgetOthers(wanted ? spec : ForwardingSpec.EMPTY);
     if (wanted) {
       var _ = safety.use(results);
       var _ = safety.readPolicies(vteps);
@@ -209,6 +220,7 @@ public final class FlowCache implements AutoCloseable {
       return;
     }
     loaded.grants.learn();
+    loaded.preserved.learn();
     loaded.endpoints.learn(next);
     loaded.generations.learn();
     Map<String, Integer> vnis = new HashMap<>();
@@ -399,6 +411,8 @@ public final class FlowCache implements AutoCloseable {
     add(totals, TrafficCounter.VXLAN_RX_BATCHES, loaded, Counter.BATCHES_IN);
     add(totals, TrafficCounter.VXLAN_TX_DATAGRAMS, loaded, Counter.DATAGRAMS_OUT);
     add(totals, TrafficCounter.VXLAN_TX_BATCHES, loaded, Counter.BATCHES_OUT);
+    add(totals, TrafficCounter.PRESERVED_REQUESTS, loaded, Counter.PRESERVED_REQUESTS);
+    add(totals, TrafficCounter.PRESERVED_REPLIES, loaded, Counter.PRESERVED_REPLIES);
   }
 
   private static void add(

@@ -60,19 +60,6 @@ abstract class FlowProgram extends FrameProgram {
   private static final int PSEUDO_HEADER = 0x10;
   private static final int ZERO_IS_NONE = 0x20;
 
-  /**
-   * Sender or receiver of a frame: the places of its addresses in the headers.
-   *
-   * @param mac offset in the Ethernet header
-   * @param ipv6 offset in the IPv6 header
-   */
-  record End(int mac, Field ipv4, int ipv6) {
-    static final End SOURCE = new End(Ethernet.SOURCE, Ipv4.SOURCE, Ipv6.SOURCE_HIGH.offset());
-
-    static final End DESTINATION =
-        new End(Ethernet.DESTINATION, Ipv4.DESTINATION, Ipv6.DESTINATION_HIGH.offset());
-  }
-
   private final int flows;
   private int labels;
 
@@ -106,7 +93,9 @@ abstract class FlowProgram extends FrameProgram {
   void findVirtualSource() {
     readPorts();
     countFlows(RECEIVER, SENDER);
-    a.jumpIf(ARG1, Is.EQUAL, 0, "own source");
+    a.jumpIf(ARG1, Is.EQUAL, 0, "own source")
+        .load(ARG1, STACK, PRESERVED)
+        .jumpIf(ARG1, Is.DIFFERENT, 0, "own source");
     findFlow();
     a.label("own source");
   }
@@ -258,17 +247,17 @@ abstract class FlowProgram extends FrameProgram {
         .jumpIf(ARG1, Is.EQUAL, Ethernet.IPV6, ipv6)
         .set(ARG1, PACKET)
         .set(ARG2, Ethernet.LENGTH + Ipv4.CHECKSUM.offset())
-        .load(ARG3, STACK, end.ipv4.in(IP))
+        .load(ARG3, STACK, end.ipv4().in(IP))
         .set(ARG5, SIZE)
         .call(Helper.L3_CSUM_REPLACE)
         .jumpIf(RESULT, Is.DIFFERENT, 0, "drop")
-        .load(ARG3, STACK, end.ipv4.in(IP))
+        .load(ARG3, STACK, end.ipv4().in(IP))
         .load(ARG4, STACK, NEW_ADDRESS);
     correctChecksum(Ethernet.LENGTH + Ipv4.LENGTH, Ipv4.PROTOCOL, SIZE);
-    writePacket(Ethernet.LENGTH + end.ipv4.offset(), NEW_ADDRESS.offset(), SIZE);
+    writePacket(Ethernet.LENGTH + end.ipv4().offset(), NEW_ADDRESS.offset(), SIZE);
     a.jump(mac)
         .label(ipv6)
-        .point(ARG1, IP + end.ipv6)
+        .point(ARG1, IP + end.ipv6High().offset())
         .set(ARG2, Ipv6.ADDRESS_BYTES)
         .point(ARG3, NEW_IPV6)
         .set(ARG4, Ipv6.ADDRESS_BYTES)
@@ -281,10 +270,10 @@ abstract class FlowProgram extends FrameProgram {
     // A device's sum of the whole packet stays, as the two changes outweigh each other. In IPv4 the
     // header's own checksum does that, so the function above has subtracted the difference.
     a.set(ARG1, PACKET).load(ARG2, STACK, SUM).call(Helper.CSUM_UPDATE);
-    writePacket(Ethernet.LENGTH + end.ipv6, NEW_IPV6, Ipv6.ADDRESS_BYTES);
+    writePacket(Ethernet.LENGTH + end.ipv6High().offset(), NEW_IPV6, Ipv6.ADDRESS_BYTES);
     a.label(mac);
-    writePacket(end.mac, NEW_MAC, Ethernet.MAC_BYTES);
-    a.copy(FRAME + end.mac, NEW_MAC, Ethernet.MAC_BYTES, ARG1).label(done);
+    writePacket(end.mac(), NEW_MAC, Ethernet.MAC_BYTES);
+    a.copy(FRAME + end.mac(), NEW_MAC, Ethernet.MAC_BYTES, ARG1).label(done);
   }
 
   /**

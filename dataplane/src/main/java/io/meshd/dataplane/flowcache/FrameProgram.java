@@ -76,6 +76,9 @@ abstract class FrameProgram {
   /** Bytes of the largest frame that a SYN's MSS option invites; 0 if the packet is no SYN. */
   static final Field INVITED = Field.wordAt(-284);
 
+  /** {@link PreservedProgram#REQUEST} or its reply; 0 if the frame has no client's address. */
+  static final Field PRESERVED = Field.wordAt(-292);
+
   /** The first option of a SYN. */
   private static final int OPTION = -288;
 
@@ -96,10 +99,25 @@ abstract class FrameProgram {
   /** Kind and length of TCP's MSS option. */
   private static final int MSS_OPTION = 0x0204;
 
+  /**
+   * Sender or receiver of a frame: the places of its addresses in the headers.
+   *
+   * @param mac offset in the Ethernet header
+   */
+  record End(int mac, Field ipv4, Field ipv6High, Field ipv6Low) {
+    static final End SOURCE =
+        new End(Ethernet.SOURCE, Ipv4.SOURCE, Ipv6.SOURCE_HIGH, Ipv6.SOURCE_LOW);
+
+    static final End DESTINATION =
+        new End(
+            Ethernet.DESTINATION, Ipv4.DESTINATION, Ipv6.DESTINATION_HIGH, Ipv6.DESTINATION_LOW);
+  }
+
   final Assembler a = new Assembler();
   final int endpoints;
   final int shared;
   private final int paths;
+  private int addressLabels;
 
   /**
    * @param endpoints map of {@link Endpoint}
@@ -133,7 +151,7 @@ abstract class FrameProgram {
 
   /**
    * Finds sender and receiver of the frame, whose network is in the key. Goes on if the frame is a
-   * whole IP packet from the sender's own address, with TCP, UDP or an echo.
+   * whole IP packet with TCP, UDP or an echo. {@link #checkAddresses} must follow.
    *
    * @param at where the frame begins in the packet
    */
@@ -152,9 +170,8 @@ abstract class FrameProgram {
         .jumpIf(ARG1, Is.EQUAL, 0, "may talk")
         .load(ARG1, RECEIVER, Endpoint.FLAGS)
         .jumpIf(ARG1, Is.ANY_OF, Endpoint.ANSWERS_NODES, SWITCH)
-        .label("may talk");
-    translateNodePort();
-    a.load(ARG1, STACK, Ethernet.TYPE.in(FRAME))
+        .label("may talk")
+        .load(ARG1, STACK, Ethernet.TYPE.in(FRAME))
         .jumpIf(ARG1, Is.EQUAL, Ethernet.IPV6, "IPv6")
         .jumpIf(ARG1, Is.DIFFERENT, Ethernet.IPV4, SWITCH);
 
@@ -163,9 +180,6 @@ abstract class FrameProgram {
         .jumpIf(ARG1, Is.DIFFERENT, Ipv4.WITHOUT_OPTIONS, SWITCH)
         .load(ARG1, STACK, Ipv4.FRAGMENT.in(IP))
         .jumpIf(ARG1, Is.ANY_OF, Ipv4.IS_FRAGMENT, SWITCH)
-        .load(ARG1, STACK, Ipv4.SOURCE.in(IP))
-        .load(ARG2, SENDER, Endpoint.IP)
-        .jumpIf(ARG1, Is.DIFFERENT, ARG2, SWITCH)
         .load(ARG1, STACK, Ipv4.TRAFFIC_CLASS.in(IP))
         .and(ARG1, 3)
         .store(STACK, ECN, ARG1)
@@ -178,19 +192,12 @@ abstract class FrameProgram {
         .jumpIf(ARG1, Is.ANY_OF, ~8 & 0xff, SWITCH)
         .jump("echo");
 
-    // IPv6: no extension headers. An endpoint without IPv6 has zeros, which no sender may match.
+    // IPv6: no extension headers.
     a.label("IPv6");
     read(at, FRAME, Ethernet.LENGTH + Ipv6.LENGTH + LEAST_TRANSPORT);
     a.load(ARG1, STACK, Ipv6.VERSION.in(IP))
         .and(ARG1, 0xf0)
         .jumpIf(ARG1, Is.DIFFERENT, 0x60, SWITCH)
-        .load(ARG1, STACK, Ipv6.SOURCE_HIGH.in(IP))
-        .jumpIf(ARG1, Is.EQUAL, 0, SWITCH)
-        .load(ARG2, SENDER, Endpoint.IPV6_HIGH)
-        .jumpIf(ARG1, Is.DIFFERENT, ARG2, SWITCH)
-        .load(ARG1, STACK, Ipv6.SOURCE_LOW.in(IP))
-        .load(ARG2, SENDER, Endpoint.IPV6_LOW)
-        .jumpIf(ARG1, Is.DIFFERENT, ARG2, SWITCH)
         .load(ARG1, STACK, Ipv6.TRAFFIC_CLASS.in(IP))
         .shiftRight(ARG1, 4)
         .and(ARG1, 3)
@@ -250,34 +257,69 @@ abstract class FrameProgram {
   }
 
   /**
-   * Replaces the MAC address of the node's port in {@link #FRAME}, as the switch does. Only IPv4
-   * with the node's own address goes on: the gateway's and clients' addresses are the switch's.
+   * Goes on if the frame has its sender's source address, and the node's IPv4 address if it is for
+   * the node's port; or else if the other address is a client's. The gateway's address is the
+   * switch's. Replaces the MAC addresses of the node's port in {@link #FRAME}, as the switch does.
+   *
+   * @param preservedMap map of {@link PreservedTable}
+   * @param repliesTo flag of the entry to whose MAC address replies to clients are sent
    */
-  private void translateNodePort() {
-    a.load(ARG2, SENDER, Endpoint.FLAGS)
+  void checkAddresses(int preservedMap, int repliesTo) {
+    PreservedProgram preserved = new PreservedProgram(this, preservedMap);
+    a.store(STACK, PRESERVED, 0)
+        .load(ARG1, SENDER, Endpoint.FLAGS)
+        .jumpIf(ARG1, Is.ANY_OF, Endpoint.OWN_NODE, SWITCH)
+        .and(ARG1, Endpoint.NODE_DEVICE)
+        .jumpIf(ARG1, Is.EQUAL, 0, "has source MAC");
+    copyMac(SENDER, Endpoint.OTHER_MAC, End.SOURCE);
+    a.label("has source MAC");
+    jumpIfOwn(SENDER, End.SOURCE, "from the sender");
+    preserved.checkRequest();
+    a.jump("addressed")
+        .label("from the sender")
         .load(ARG3, RECEIVER, Endpoint.FLAGS)
-        .jumpIf(ARG2, Is.ANY_OF, Endpoint.OWN_NODE, SWITCH)
-        .jumpIf(ARG3, Is.ANY_OF, Endpoint.NODE_DEVICE, SWITCH)
-        .jumpIf(ARG3, Is.ANY_OF, Endpoint.OWN_NODE, "to the node")
-        .and(ARG2, Endpoint.NODE_DEVICE)
-        .jumpIf(ARG2, Is.EQUAL, 0, "translated");
-    copyOtherMac(SENDER, Ethernet.SOURCE);
-    a.jump("translated")
-        .label("to the node")
-        .jumpIf(ARG2, Is.ANY_OF, Endpoint.NODE_DEVICE, SWITCH)
-        .load(ARG1, STACK, Ethernet.TYPE.in(FRAME))
-        .jumpIf(ARG1, Is.DIFFERENT, Ethernet.IPV4, SWITCH)
-        .load(ARG1, STACK, Ipv4.DESTINATION.in(IP))
-        .load(ARG2, RECEIVER, Endpoint.IP)
-        .jumpIf(ARG1, Is.DIFFERENT, ARG2, SWITCH);
-    copyOtherMac(RECEIVER, Ethernet.DESTINATION);
-    a.label("translated");
+        .and(ARG3, Endpoint.NODE_DEVICE | Endpoint.OWN_NODE)
+        .jumpIf(ARG3, Is.EQUAL, 0, "addressed")
+        .load(ARG1, SENDER, Endpoint.FLAGS)
+        .jumpIf(ARG1, Is.ANY_OF, Endpoint.NODE_DEVICE, SWITCH)
+        .jumpIf(ARG3, Is.DIFFERENT, Endpoint.OWN_NODE, "to a client's address");
+    jumpIfOwn(RECEIVER, End.DESTINATION, "to the node");
+    a.label("to a client's address").jumpIf(ARG3, Is.DIFFERENT, repliesTo, SWITCH);
+    preserved.checkReply();
+    a.load(ARG1, RECEIVER, Endpoint.FLAGS)
+        .and(ARG1, Endpoint.OWN_NODE)
+        .jumpIf(ARG1, Is.EQUAL, 0, "addressed")
+        .label("to the node");
+    copyMac(RECEIVER, Endpoint.OTHER_MAC, End.DESTINATION);
+    a.label("addressed");
   }
 
-  private void copyOtherMac(Register entry, int to) {
+  /** Jumps if an IP address of the frame is the entry's. Uses ARG1 and ARG2. */
+  void jumpIfOwn(Register entry, End end, String label) {
+    String ipv6 = "IPv6 address " + addressLabels++;
+    String other = "other address " + addressLabels++;
+    a.load(ARG1, STACK, Ethernet.TYPE.in(FRAME))
+        .jumpIf(ARG1, Is.EQUAL, Ethernet.IPV6, ipv6)
+        .load(ARG1, STACK, end.ipv4.in(IP))
+        .load(ARG2, entry, Endpoint.IP)
+        .jumpIf(ARG1, Is.EQUAL, ARG2, label)
+        .jump(other)
+        .label(ipv6)
+        .load(ARG1, STACK, end.ipv6High.in(IP))
+        .jumpIf(ARG1, Is.EQUAL, 0, other) // an entry without IPv6 has zeros
+        .load(ARG2, entry, Endpoint.IPV6_HIGH)
+        .jumpIf(ARG1, Is.DIFFERENT, ARG2, other)
+        .load(ARG1, STACK, end.ipv6Low.in(IP))
+        .load(ARG2, entry, Endpoint.IPV6_LOW)
+        .jumpIf(ARG1, Is.EQUAL, ARG2, label)
+        .label(other);
+  }
+
+  /** Copies a MAC address from a map's entry into {@link #FRAME}. */
+  void copyMac(Register entry, int from, End to) {
     for (int i = 0; i < Ethernet.MAC_BYTES; i += HALF.bytes) {
-      a.load(ARG1, entry, Field.halfAt(Endpoint.OTHER_MAC + i))
-          .store(STACK, Field.halfAt(FRAME + to + i), ARG1);
+      a.load(ARG1, entry, Field.halfAt(from + i))
+          .store(STACK, Field.halfAt(FRAME + to.mac + i), ARG1);
     }
   }
 
@@ -370,6 +412,19 @@ abstract class FrameProgram {
         .set(ARG1, 1)
         .label("segments")
         .store(STACK, SEGMENTS, ARG1);
+  }
+
+  /** Counts a frame with a client's address, after {@link #findCounters}. */
+  void countPreserved() {
+    String reply = "count reply " + addressLabels++;
+    String done = "counted preserved " + addressLabels++;
+    a.load(ARG2, STACK, PRESERVED)
+        .jumpIf(ARG2, Is.EQUAL, 0, done)
+        .jumpIf(ARG2, Is.EQUAL, PreservedProgram.REPLY, reply);
+    add(Counter.PRESERVED_REQUESTS, ONE);
+    a.jump(done).label(reply);
+    add(Counter.PRESERVED_REPLIES, ONE);
+    a.label(done);
   }
 
   /** Points ARG1 at the counters of this processor, for {@link #add}. */

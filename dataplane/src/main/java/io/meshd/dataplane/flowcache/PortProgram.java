@@ -66,13 +66,16 @@ final class PortProgram extends FlowProgram {
    * @param paths map of {@link PathLimits}
    * @param flows map of {@link BalancedFlows}
    * @param grants map of {@link GrantTable}
+   * @param preserved map of {@link PreservedTable}
    */
-  static Assembler write(int ports, int endpoints, int paths, int flows, int grants, int shared) {
+  static Assembler write(
+      int ports, int endpoints, int paths, int flows, int grants, int preserved, int shared) {
     PortProgram program = new PortProgram(endpoints, paths, flows, shared);
     program.findPort(ports);
     program.checkLease();
     program.clearNewAddress();
     program.checkFrame(0);
+    program.checkAddresses(preserved, Endpoint.NODE_DEVICE);
     program.checkSender();
     PolicyProgram policy = new PolicyProgram(program, grants);
     policy.checkSent();
@@ -150,6 +153,7 @@ final class PortProgram extends FlowProgram {
     add(Counter.BYTES_FROM_PORTS, LENGTH);
     add(Counter.FRAMES_TO_PORTS, ONE);
     add(Counter.BYTES_TO_PORTS, LENGTH);
+    countPreserved();
     // Here the frame counts as somebody else's, as its destination is not the veth's host end.
     a.set(ARG1, PACKET)
         .set(ARG2, Packet.TYPE_HOST)
@@ -263,6 +267,7 @@ final class PortProgram extends FlowProgram {
     add(Counter.BYTES_FROM_PORTS, LENGTH);
     add(Counter.DATAGRAMS_OUT, SEGMENTS);
     add(Counter.BATCHES_OUT, ONE);
+    countPreserved();
     a.label("counted");
   }
 

@@ -54,7 +54,7 @@ final class ProgramLoader implements AutoCloseable {
   Programs load() throws IOException {
     Programs loaded = programs;
     if (loaded == null) {
-      loaded = new Programs(flowCapacity);
+      loaded = new Programs(flowCapacity, wanted ? PreservedTable.MOST : 1);
       programs = loaded;
       loaded.use(paths);
     }

@@ -29,6 +29,7 @@ final class Programs implements AutoCloseable {
   final PathLimits paths;
   final BalancedFlows flows;
   final GrantTable grants;
+  final PreservedTable preserved;
   final BackendGenerations generations;
 
   /** Sees what an endpoint sends, at the host end of its veth. */
@@ -42,9 +43,10 @@ final class Programs implements AutoCloseable {
 
   /**
    * @param flowCapacity number of flows through virtual IPs
+   * @param preservedCapacity number of entries of {@link PreservedTable}
    * @throws IOException if the kernel refuses, with its reason
    */
-  Programs(int flowCapacity) throws IOException {
+  Programs(int flowCapacity, int preservedCapacity) throws IOException {
     shared = SharedState.open();
     generations = new BackendGenerations(shared);
     try {
@@ -70,18 +72,30 @@ final class Programs implements AutoCloseable {
     }
     try {
       grants = new GrantTable(opened(GrantTable.createMap()));
+      preserved = new PreservedTable(opened(PreservedTable.createMap(preservedCapacity)));
       ports = opened(Bpf.hashMap("meshd_ports", Integer.BYTES, Port.BYTES, MOST_DEVICES));
       fromPort =
           load(
               "meshd_port",
               PortProgram.write(
-                  ports, endpoints.map(), paths.map(), flows.map(), grants.map(), shared.map()));
+                  ports,
+                  endpoints.map(),
+                  paths.map(),
+                  flows.map(),
+                  grants.map(),
+                  preserved.map(),
+                  shared.map()));
       fromTap = load("meshd_tap", TapProgram.write(ports));
       fromUnderlay =
           load(
               "meshd_underlay",
               UnderlayProgram.write(
-                  endpoints.map(), paths.map(), flows.map(), grants.map(), shared.map()));
+                  endpoints.map(),
+                  paths.map(),
+                  flows.map(),
+                  grants.map(),
+                  preserved.map(),
+                  shared.map()));
     } catch (IOException e) {
       close();
       throw e;

@@ -23,7 +23,7 @@ import java.util.List;
  * 0 lease (8) | 8 underlay's device (4) | 12 own address (4) | 16 VXLAN port (2)
  * | 18 socket's port (2) | 20 largest frame (4) | 24 datagram seen (4) | 28 probe sent (4)
  * | 32 attended (8)
- * 64 counters: 8 for each processor | then the number of flows with each hash (4)
+ * 64 counters: 16 for each processor | then the number of flows with each hash (4)
  * | then a mark for each TCP port (1) | then a socket's port for each lane (2)
  * | then the directions of flows | then the generations of backends (4)
  * </pre>
@@ -63,7 +63,9 @@ final class SharedState implements AutoCloseable {
     DATAGRAMS_IN,
     BATCHES_IN,
     DATAGRAMS_OUT,
-    BATCHES_OUT;
+    BATCHES_OUT,
+    PRESERVED_REQUESTS,
+    PRESERVED_REPLIES;
 
     @SuppressWarnings("EnumOrdinal") // a place in this memory, which ends with the programs
     Field field() {
@@ -74,7 +76,7 @@ final class SharedState implements AutoCloseable {
   private static final int COUNTERS = 64;
 
   /** Bits of the size of a processor's counters. */
-  static final int COUNTERS_SHIFT = 6;
+  static final int COUNTERS_SHIFT = 7;
 
   /** Processors with counters of their own; others share them, and may lose a count. */
   static final int PROCESSORS = 1024;

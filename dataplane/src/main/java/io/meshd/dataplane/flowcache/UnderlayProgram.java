@@ -73,12 +73,14 @@ final class UnderlayProgram extends FlowProgram {
     super(endpoints, paths, flows, shared);
   }
 
-  static Assembler write(int endpoints, int paths, int flows, int grants, int shared) {
+  static Assembler write(
+      int endpoints, int paths, int flows, int grants, int preserved, int shared) {
     UnderlayProgram program = new UnderlayProgram(endpoints, paths, flows, shared);
     program.checkOuter();
     program.checkLease();
     program.clearNewAddress();
     program.checkFrame(INNER);
+    program.checkAddresses(preserved, Endpoint.OWN_NODE);
     program.checkSender();
     new PolicyProgram(program, grants).checkReceived();
     new DirectionProgram(program).datagram();
@@ -273,6 +275,7 @@ final class UnderlayProgram extends FlowProgram {
     add(Counter.BATCHES_IN, ONE);
     add(Counter.FRAMES_TO_PORTS, ONE);
     add(Counter.BYTES_TO_PORTS, LENGTH);
+    countPreserved();
     a.load(ARG1, RECEIVER, Endpoint.DEVICE)
         .set(ARG2, 0)
         .jumpIf(HEADERS, Is.DIFFERENT, 0, "past the veth")

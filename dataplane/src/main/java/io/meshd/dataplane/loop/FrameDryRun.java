@@ -21,6 +21,7 @@ import io.meshd.dataplane.switching.TrafficCounter;
 import io.meshd.dataplane.switching.VirtualSwitch;
 import io.meshd.dataplane.wire.ArpPacket;
 import io.meshd.dataplane.wire.EthernetHeader;
+import io.meshd.dataplane.wire.FrameView;
 import io.meshd.dataplane.wire.Ipv4Header;
 import io.meshd.dataplane.wire.SealedHeader;
 import io.meshd.dataplane.wire.VxlanHeader;
@@ -325,6 +326,21 @@ final class FrameDryRun {
       return new Ipv4Address(Ipv4Header.destination(memory, at + EthernetHeader.LENGTH));
     }
 
+    private ProbeStep.@Nullable PreservedFlow preserved() {
+      boolean request = counters.counted(TrafficCounter.PRESERVED_REQUESTS) > 0;
+      boolean reply = counters.counted(TrafficCounter.PRESERVED_REPLIES) > 0;
+      FrameView frame = virtualSwitch.frame();
+      if (!(request || reply) || frame.isIpv6() || !frame.hasPorts()) {
+        return null;
+      }
+      int ports = request ? frame.ports() : Integer.rotateLeft(frame.ports(), Short.SIZE);
+      return new ProbeStep.PreservedFlow(
+          request ? source() : destination(),
+          ports >>> Short.SIZE,
+          new ForwardingSpec.PreservedTarget(
+              request ? destination() : source(), frame.protocol(), ports & 0xffff));
+    }
+
     ProbeStep step(
         ForwardingSpec.Network network,
         @Nullable Probe probe,
@@ -337,6 +353,7 @@ final class FrameDryRun {
       step.encrypted = network.encrypted();
       step.neighbor = neighbor;
       step.balanced = balanced;
+      step.preserved = preserved();
       if (probe == null || neighbor != null) { // otherwise no packet was made yet
         step.source = source();
         step.destination = destination();

@@ -431,6 +431,11 @@ public final class LoopDataplane implements Dataplane {
   }
 
   @Override
+  public synchronized @Nullable FlowCarrier carrier(String port, ProbeStep.PreservedFlow flow) {
+    return flowCache.carrier(port, flow);
+  }
+
+  @Override
   public synchronized FastPathStatus fastPath() throws IOException {
     return flowCache.status();
   }

@@ -26,7 +26,7 @@ class BalancedFlowsTest {
   void kernelForgetsAnIdleFlowWithTheSwitch() throws Exception {
     BalancedFlow flow = new BalancedFlow();
     flow.begin(4097, 17, CLIENT, VIP, 0x9c40_0035, FlowState.REPLIED);
-    try (Programs programs = new Programs(16);
+    try (Programs programs = new Programs(16, 1);
         Arena arena = Arena.ofConfined()) {
       MemorySegment request = arena.allocate(FlowKey.BYTES, 8);
       request.set(JAVA_INT, FlowKey.VNI.offset(), Wire.order(4097 << Byte.SIZE));
@@ -46,7 +46,7 @@ class BalancedFlowsTest {
   void kernelHoldsAsManyFlowsAsTheSwitch() throws Exception {
     int capacity = Boolean.getBoolean("meshd.long") ? DataplaneConfig.DEFAULT_FLOWS : 50_000;
     BalancedFlow flow = new BalancedFlow();
-    try (Programs programs = new Programs(capacity)) {
+    try (Programs programs = new Programs(capacity, 1)) {
       for (int i = 0; i < capacity; i++) {
         flow.begin(4097, 17, CLIENT + i, VIP, 0x9c40_0035, FlowState.REPLIED);
         programs.flows.seen(flow, 1, 2);
@@ -63,7 +63,7 @@ class BalancedFlowsTest {
   void flowsAreListedWithoutLockOfLoops() throws Exception {
     BalancedFlow flow = new BalancedFlow();
     flow.begin(4097, 17, CLIENT, VIP, 0x9c40_0035, FlowState.REPLIED);
-    try (Programs programs = new Programs(16)) {
+    try (Programs programs = new Programs(16, 1)) {
       programs.flows.seen(flow, 1, 2);
       synchronized (programs.flows) {
         CompletableFuture<Long> listed =

@@ -7,6 +7,6 @@ import org.junit.jupiter.api.Test;
 class ProgramsTest {
   @Test
   void kernelAcceptsPrograms() throws Exception {
-    new Programs(16).close();
+    new Programs(16, 16).close();
   }
 }

@@ -23,6 +23,7 @@ class StackUseTest {
   private static final int ENDPOINTS = Fields.EndpointKey.BYTES;
   private static final int FLOWS = Fields.FlowKey.BYTES;
   private static final int GRANTS = Fields.Grant.KEY_BYTES;
+  private static final int PRESERVED = Fields.Preserved.KEY_BYTES;
 
   /** The last constant or stack offset of each register; arguments are set just before a call. */
   private final int[] values = new int[STACK + 1];
@@ -32,12 +33,12 @@ class StackUseTest {
 
   @Test
   void portProgramReadsOnlyWhatItHasWritten() {
-    check(PortProgram.write(Integer.BYTES, ENDPOINTS, Integer.BYTES, FLOWS, GRANTS, 0));
+    check(PortProgram.write(Integer.BYTES, ENDPOINTS, Integer.BYTES, FLOWS, GRANTS, PRESERVED, 0));
   }
 
   @Test
   void underlayProgramReadsOnlyWhatItHasWritten() {
-    check(UnderlayProgram.write(ENDPOINTS, Integer.BYTES, FLOWS, GRANTS, 0));
+    check(UnderlayProgram.write(ENDPOINTS, Integer.BYTES, FLOWS, GRANTS, PRESERVED, 0));
   }
 
   @Test

@@ -91,7 +91,7 @@ public final class NodeTrace {
       }
       case Traces.Send send -> {
         ProbeStep step = dataplane.tryFromPort(port(send), probe(send));
-        // A preserved client's address decides who forwards the flow.
+        // A source that is not the port's own decides who forwards the flow.
         Ipv4Address other = send.source().equals(send.own()) ? step.destination() : step.source();
         yield frame(step, port(send), other, step.balanced() != null);
       }
@@ -159,8 +159,10 @@ public final class NodeTrace {
   }
 
   private @Nullable String carrier(
-      String port, Ipv4Address other, boolean balanced, boolean detached) {
-    FlowCarrier carrier = dataplane.carrier(port, other);
+      ProbeStep step, String port, Ipv4Address other, boolean balanced, boolean detached) {
+    ProbeStep.PreservedFlow preserved = step.preserved();
+    FlowCarrier carrier =
+        preserved == null ? dataplane.carrier(port, other) : dataplane.carrier(port, preserved);
     if ((carrier == FlowCarrier.KERNEL || carrier == FlowCarrier.BYPASSED) && detached) {
       carrier = FlowCarrier.DETACHED;
     } else if (carrier == FlowCarrier.KERNEL && balanced) {
@@ -194,7 +196,7 @@ public final class NodeTrace {
         meaning = fault.text() + "; meshd tries to repair this every 5 seconds";
       }
     }
-    String carrier = port == null ? null : carrier(port, other, viaVirtualIp, detached);
+    String carrier = port == null ? null : carrier(step, port, other, viaVirtualIp, detached);
     UnderlayPath path =
         step.vteps().isEmpty() ? null : UnderlayPath.ask(dataplane, step.vteps().getFirst());
     ProbeStep.Balanced balanced = step.balanced();
