@@ -72,6 +72,11 @@ class TraceTest {
     awaitTrace(asker, services.address(there, "eth0"), "forwarded by the eBPF fast path\n");
     String sealed = services.address(Task.on("n2", services.running("web")), "eth1");
     awaitTrace(there, sealed, "forwarded by meshd, because the network is encrypted\n");
+    CommandWait.await("a trace of a preserved address on the fast path")
+        .until(
+            () -> cluster.meshctl("n1", "trace", "198.51.100.7", "n3:8090").out(),
+            text ->
+                text.contains("forwarded by the eBPF fast path\n") && !text.contains("by meshd"));
   }
 
   /** Waits, because the end of somebody's {@code trace --live} takes a moment to reach n3. */
