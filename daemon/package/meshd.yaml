@@ -49,12 +49,12 @@
 
 # IP address and port for the read-only web dashboard. Default: disabled.
 # On loopback, every user of this machine can open it. On any other address it requires a token, which
-# `meshctl page` prints. There is no encryption; see /usr/share/doc/meshd/docs/SECURITY.md.
+# `meshctl page` prints. There is no encryption; see /usr/share/doc/meshd/docs/reference/SECURITY.md.
 #page-addr: 127.0.0.1:7980
 
 # IP address and port for the API over TCP, as with dockerd's --tlsverify. Default: disabled.
 # Only clients with a certificate of a CA in tlscacert can connect. They are root on this node, and through a
-# manager on every node; see /usr/share/doc/meshd/docs/DOCKER.md.
+# manager on every node; see /usr/share/doc/meshd/docs/reference/DOCKER.md.
 #api-addr: 0.0.0.0:2376
 
 # PEM file with the CAs whose clients may use api-addr. meshd reads this and the next two files every two
@@ -82,7 +82,7 @@
 # The eBPF fast path. With "off", meshd forwards all overlay traffic in userspace. With "kernel", the kernel
 # forwards traffic between tasks, and from published ports to tasks, where it can. That is faster, and
 # continues while meshd restarts. A change applies to published ports and to new tasks, but not to running
-# tasks; see /usr/share/doc/meshd/docs/NETWORKING.md.
+# tasks; see /usr/share/doc/meshd/docs/reference/NETWORKING.md.
 #flow-cache: off
 
 # Whether VXLAN is sent and received in batches (UDP GSO and GRO), which saves CPU time. With "auto", meshd

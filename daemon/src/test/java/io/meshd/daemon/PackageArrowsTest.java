@@ -38,7 +38,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks the dependencies between the daemon's packages, which docs/ARCHITECTURE.md describes. */
+/**
+ * Checks the dependencies between the daemon's packages, which docs/development/ARCHITECTURE.md
+ * describes.
+ */
 class PackageArrowsTest {
   private static final String ROOT = "io.meshd.daemon";
 

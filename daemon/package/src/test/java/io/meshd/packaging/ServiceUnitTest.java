@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The settings of meshd.service on which docs/SECURITY.md relies. */
+/** The settings of meshd.service on which docs/reference/SECURITY.md relies. */
 class ServiceUnitTest {
   private static List<String> lines() throws IOException {
     return Files.readAllLines(Path.of("meshd.service"));

@@ -17,11 +17,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** The limits of port 2377 and their reports, as docs/SECURITY.md describes them. */
+/** The limits of port 2377 and their reports, as docs/reference/SECURITY.md describes them. */
 class ConnectionLimitsTest {
   @Test
   void securityPageHasTheLimitsAndEveryReason() throws IOException {
-    String page = Files.readString(Path.of("../docs/SECURITY.md"));
+    String page = Files.readString(Path.of("../docs/reference/SECURITY.md"));
     ConnectionLimits limits = ConnectionLimits.ORDINARY;
     for (String row :
         List.of(

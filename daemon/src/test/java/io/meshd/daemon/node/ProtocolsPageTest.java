@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compares the calls in docs/PROTOCOLS.md with the routes that a node has. */
+/** Compares the calls in docs/development/PROTOCOLS.md with the routes that a node has. */
 class ProtocolsPageTest {
   private static final Pattern ROW =
       Pattern.compile("\\| `([A-Z]+ /mesh/v1\\S*)` \\| ([^|]+) \\|.*");
@@ -48,7 +48,7 @@ class ProtocolsPageTest {
       DashboardRoutes.addNoneToSocket(recording);
     }
     String listed =
-        Files.readAllLines(Path.of("../docs/PROTOCOLS.md")).stream()
+        Files.readAllLines(Path.of("../docs/development/PROTOCOLS.md")).stream()
             .map(ROW::matcher)
             .filter(Matcher::matches)
             .map(row -> row.group(1) + " at " + row.group(2))

@@ -26,9 +26,9 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
  * compares the results after each. {@code -Dmeshd.rounds=N} sets the number of rounds, and {@code
  * -Dmeshd.seed=S} the seed of the first.
  *
- * <p>docs/DOCKER.md has the list of deliberate differences. The code that avoids one quotes its
- * title. For "Early refusal", all networks are attachable and no two containers choose one address.
- * "Assigned addresses" are compared by their owners.
+ * <p>docs/reference/DOCKER.md has the list of deliberate differences. The code that avoids one
+ * quotes its title. For "Early refusal", all networks are attachable and no two containers choose
+ * one address. "Assigned addresses" are compared by their owners.
  */
 @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
 class ContainerDifferentialTest {

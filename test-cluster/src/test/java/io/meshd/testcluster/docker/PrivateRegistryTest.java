@@ -246,7 +246,7 @@ class PrivateRegistryTest {
     await().atMost(TIMEOUT).until(() -> allHave("{{.Config.Labels.tag}}", "newer"));
   }
 
-  /** Client 29 asks no registry in {@code service update}, as docs/DOCKER.md says. */
+  /** Client 29 asks no registry in {@code service update}, as docs/reference/DOCKER.md says. */
   private boolean updateResolvesDigest() {
     return !stock.docker("--version").startsWith("Docker version 29.");
   }

@@ -24,7 +24,8 @@ import org.junit.jupiter.api.TestInstance;
 
 /**
  * Commands of Swarm's manual, typed with the stock docker command line against meshd's socket. The
- * image {@code process} makes the tasks processes. docs/DOCKER.md lists what differs from Docker.
+ * image {@code process} makes the tasks processes. docs/reference/DOCKER.md lists what differs from
+ * Docker.
  */
 @SharesCluster
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)

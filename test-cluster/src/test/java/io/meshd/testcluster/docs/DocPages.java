@@ -7,6 +7,7 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -56,15 +57,15 @@ public final class DocPages {
    */
   record Step(String place, String node, String command, List<String> answer) {}
 
-  /** Paths of all pages: the README, then docs/ by name. */
+  /** Paths of all pages: the README, then those below docs/ by file name. */
   static List<String> all() {
-    try (Stream<Path> files = Files.list(ROOT.resolve("docs"))) {
+    try (Stream<Path> files = Files.walk(ROOT.resolve("docs"))) {
       return Stream.concat(
               Stream.of("README.md"),
               files
-                  .map(file -> "docs/" + file.getFileName())
-                  .filter(page -> page.endsWith(".md"))
-                  .sorted())
+                  .sorted(Comparator.comparing(Path::getFileName))
+                  .map(file -> ROOT.relativize(file).toString())
+                  .filter(page -> page.endsWith(".md")))
           .toList();
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
     disabledReason = "the pages show traces of nodes with the default settings")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class DocSessionsTest {
-  private static final String TOUR = "docs/TOUR.md";
+  private static final String TOUR = "docs/manual/TOUR.md";
   private static final Pattern TOKEN = Pattern.compile("SWM(TKN|KEY)-1-[-0-9A-Za-z+/]+");
 
   /** Stands in a page for text that differs each time. */

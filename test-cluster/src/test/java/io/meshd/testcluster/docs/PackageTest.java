@@ -188,7 +188,7 @@ class PackageTest {
     assertEquals(2, Files.readAllLines(deb.resolveSibling("SHA256SUMS")).size());
   }
 
-  /** docs/SECURITY.md has the score and the reasons why it is not lower. */
+  /** docs/reference/SECURITY.md has the score and the reasons why it is not lower. */
   @Test
   @Order(3)
   void systemdUnitIsValidAndSandboxed() {

@@ -5,8 +5,8 @@ import io.meshd.testcluster.harness.SharedCluster;
 import java.util.stream.Stream;
 
 /**
- * Makes the images that docs/RECIPES.md names, because the nodes reach no registry. They have the
- * real servers, from conda-forge and Debian, and start them as Docker Hub's images do.
+ * Makes the images that docs/reference/RECIPES.md names, because the nodes reach no registry. They
+ * have the real servers, from conda-forge and Debian, and start them as Docker Hub's images do.
  */
 record RecipeImages(Cluster cluster) {
   private static final String NGINX =

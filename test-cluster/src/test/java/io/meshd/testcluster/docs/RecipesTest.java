@@ -30,14 +30,14 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
- * Saves the files of docs/RECIPES.md, types the commands that deploy them, and checks the page's
- * claims with traffic. Needs micromamba, for {@link RecipeImages}.
+ * Saves the files of docs/reference/RECIPES.md, types the commands that deploy them, and checks the
+ * page's claims with traffic. Needs micromamba, for {@link RecipeImages}.
  */
 @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class RecipesTest {
-  private static final String PAGE = "docs/RECIPES.md";
+  private static final String PAGE = "docs/reference/RECIPES.md";
   private static final String PROXY = "10.99.0.80";
   private static final String DNS = "10.99.0.53";
   private static final String HELLO = "curl -sS -m 20 https://hello.example.com";

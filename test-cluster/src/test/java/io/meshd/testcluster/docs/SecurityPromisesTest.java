@@ -20,7 +20,8 @@ class SecurityPromisesTest {
   private static final String INDEX = "test-cluster/src/test/resources/security-promises.txt";
   private static final String SEPARATOR = " | ";
 
-  private final Map<String, List<String>> page = sections(DocPages.lines("docs/SECURITY.md"));
+  private final Map<String, List<String>> page =
+      sections(DocPages.lines("docs/reference/SECURITY.md"));
   private final Map<String, List<String>> index = sections(DocPages.lines(INDEX));
 
   /** The lines under each heading of the first two levels, without those before the first. */

@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
  * @param fact the host's profile, the service and the fact, as in {@code ipv6/plain/mtu front}
  */
 record Deviation(String fact, String swarm, String meshd) {
-  private static final String PAGE = "docs/DOCKER.md";
+  private static final String PAGE = "docs/reference/DOCKER.md";
   private static final String ABSENT = "none";
 
   static List<Deviation> between(

@@ -23,8 +23,8 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
  * For each {@link HostProfile}, runs the same services on meshd and on a Docker Swarm, and compares
- * what their tasks see. The differences must be exactly those of the table in docs/DOCKER.md.
- * {@code -Dmeshd.profiles=REGEX} selects profiles.
+ * what their tasks see. The differences must be exactly those of the table in
+ * docs/reference/DOCKER.md. {@code -Dmeshd.profiles=REGEX} selects profiles.
  */
 @Tag("newest-engine")
 @EnabledIfSystemProperty(named = "meshd.long", matches = "true")

@@ -26,7 +26,9 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** The procedures of docs/OPERATING.md: audit log, backup and restore, certificate expiry. */
+/**
+ * The procedures of docs/manual/OPERATING.md: audit log, backup and restore, certificate expiry.
+ */
 @SharesCluster
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class OperatingTest {

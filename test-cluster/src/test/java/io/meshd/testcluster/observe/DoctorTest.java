@@ -163,7 +163,8 @@ class DoctorTest {
       assertReports(checkup, "n1", "vxlan", "packets of 1500 bytes do not reach n2");
       assertReports(checkup, "n1", "vxlan", "n3 does not respond on UDP 4789");
       assertReports(checkup, "n2", "firewall", "port 8080/tcp is not reachable from n1");
-      for (String words : DocPages.quotes("docs/TROUBLESHOOTING.md", "`meshctl doctor` says")) {
+      for (String words :
+          DocPages.quotes("docs/reference/TROUBLESHOOTING.md", "`meshctl doctor` says")) {
         assertTrue(
             checkup.json().path("Findings").findValuesAsText("Text").stream()
                 .anyMatch(text -> text.contains(words)),

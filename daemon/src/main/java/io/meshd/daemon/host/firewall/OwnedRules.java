@@ -2,7 +2,8 @@ package io.meshd.daemon.host.firewall;
 
 /**
  * Every nftables table and iptables chain that meshd owns in the host's namespace. The names are
- * released. A test compares them with the package's purge script and with docs/SECURITY.md.
+ * released. A test compares them with the package's purge script and with
+ * docs/reference/SECURITY.md.
  */
 public final class OwnedRules {
   /** The purge finds meshd's chains, which are all in the table filter, by this prefix. */

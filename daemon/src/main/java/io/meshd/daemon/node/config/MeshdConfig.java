@@ -25,11 +25,11 @@ import org.jspecify.annotations.Nullable;
  * @param logLevel {@code log-level}: the least severe message that is logged; default info
  * @param hostname {@code hostname}: this node's name in the cluster; default null, the machine's
  * @param healthAddr {@code health-addr}: literal IP:port where load balancers ask whether this node
- *     can serve (docs/NETWORKING.md); default null, not served
+ *     can serve (docs/reference/NETWORKING.md); default null, not served
  * @param metricsAddr {@code metrics-addr}: literal IP:port where Prometheus finds the metrics
- *     (docs/OBSERVING.md); default null, not served
+ *     (docs/reference/OBSERVING.md); default null, not served
  * @param pageAddr {@code page-addr}: literal IP:port of the page that shows the cluster in a
- *     browser (docs/OBSERVING.md); default null, not served
+ *     browser (docs/reference/OBSERVING.md); default null, not served
  * @param apiAddr {@code api-addr}: literal IP:port of the API over TCP; default null, not served
  * @param tlsFiles {@code tlscacert}, {@code tlscert} and {@code tlskey}: the files of that API,
  *     named as for dockerd; default in /etc/meshd/tls

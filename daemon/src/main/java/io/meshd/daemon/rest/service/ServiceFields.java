@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Refuses fields of a service's spec that would have no effect, by their path. The rest is checked
- * by {@code state}. docs/DOCKER.md describes the treatment of each field.
+ * by {@code state}. docs/reference/DOCKER.md describes the treatment of each field.
  */
 final class ServiceFields {
   private ServiceFields() {}

@@ -35,7 +35,8 @@ class OwnedRulesTest {
     Stream.of(Table.values()).map(OwnedRulesTest::name).forEach(owned::add);
     Stream.of(Chain.values()).map(Chain::label).forEach(owned::add);
     assertEquals(
-        owned, find("../docs/SECURITY.md", "(?m)^\\| `(\\w+ meshd\\w*|MESHD-[A-Z-]+)\\*?` \\|"));
+        owned,
+        find("../docs/reference/SECURITY.md", "(?m)^\\| `(\\w+ meshd\\w*|MESHD-[A-Z-]+)\\*?` \\|"));
   }
 
   @Test
