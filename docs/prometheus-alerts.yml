@@ -1,5 +1,5 @@
 # Example Prometheus alerts for meshd. They need rule_files: [prometheus-alerts.yml], and a job named
-# meshd that scrapes every node (docs/reference/OBSERVING.md).
+# meshd that scrapes every node (docs/manual/OPERATING.md).
 groups:
   - name: meshd
     rules:

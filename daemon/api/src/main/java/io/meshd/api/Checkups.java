@@ -33,7 +33,7 @@ public final class Checkups {
    * Result of a check.
    *
    * @param node hostname of the node that is healthy or needs the action
-   * @param check one word, such as vxlan; docs/reference/TROUBLESHOOTING.md lists them
+   * @param check one word, such as vxlan
    * @param code the word of a {@link FindingCode}, perhaps of a later version's
    * @param subject kind and name of what the finding is about, such as service/web or node/n2;
    *     empty from a node with 0.4

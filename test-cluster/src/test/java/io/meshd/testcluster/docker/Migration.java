@@ -8,7 +8,7 @@ import java.util.List;
 
 /**
  * The move from a Docker Swarm on the same machines, and its rollback, step by step as in
- * docs/manual/INSTALLING.md. The manager is n1, the worker n2.
+ * docs/manual/MIGRATING.md. The manager is n1, the worker n2.
  *
  * @param image busybox by its ID
  */

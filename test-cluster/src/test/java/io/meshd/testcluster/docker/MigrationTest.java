@@ -335,7 +335,7 @@ public class MigrationTest {
     }
   }
 
-  /** Follows docs/manual/INSTALLING.md for nodes that stay, up to the way back. */
+  /** Follows docs/manual/MIGRATING.md for nodes that stay, up to the way back. */
   @Test
   @Order(6)
   void meshdTakesDockerSwarmOver() throws IOException {

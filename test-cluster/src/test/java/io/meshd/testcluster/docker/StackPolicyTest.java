@@ -27,7 +27,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
- * Deploys the stack file of docs/reference/STACKS.md with the stock client: haproxy, an application
+ * Deploys the stack file of docs/manual/SERVICES.md with the stock client: haproxy, an application
  * and redis, which runs on the node with {@code flow-cache: kernel}. Clients that the file does not
  * list keep trying to write a key into redis, which must never appear.
  */
@@ -95,7 +95,7 @@ class StackPolicyTest {
                     node,
                     "docker load -q -i %s && docker tag shop-app haproxy && docker tag shop-app redis"
                         .formatted(archive)));
-    String page = Files.readString(Cluster.folder().resolveSibling("docs/reference/STACKS.md"));
+    String page = Files.readString(Cluster.folder().resolveSibling("docs/manual/SERVICES.md"));
     Path directory = Files.createDirectories(cluster.state().resolve("shop"));
     Files.writeString(directory.resolve("stack.yml"), page.split("```(yaml\n)?", -1)[1]);
     Files.writeString(directory.resolve("haproxy.cfg"), PROXY);
@@ -219,7 +219,7 @@ class StackPolicyTest {
   @Test
   @Order(0)
   void serviceAccessPrintsWhatThePageShows() throws IOException {
-    String page = Files.readString(Cluster.folder().resolveSibling("docs/reference/STACKS.md"));
+    String page = Files.readString(Cluster.folder().resolveSibling("docs/manual/SERVICES.md"));
     assertEquals(shopRows(page), shopRows(cluster.meshctl("n1", "service", "access").orFail()));
   }
 

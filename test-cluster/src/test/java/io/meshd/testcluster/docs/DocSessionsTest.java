@@ -26,8 +26,8 @@ import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 /**
  * Types the sessions of the README and of docs/, line by line, and compares the answers.
  *
- * <p>The tour comes first: it begins and ends with nodes that are in no cluster. The README then
- * makes the cluster for the other pages, each of which leaves it as it was.
+ * <p>The manual's first page comes first: it begins and ends with nodes that are in no cluster. The
+ * README then makes the cluster for the other pages, each of which leaves it as it was.
  */
 @DisabledIfSystemProperty(
     named = "meshd.flowCache",
@@ -35,7 +35,7 @@ import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
     disabledReason = "the pages show traces of nodes with the default settings")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class DocSessionsTest {
-  private static final String TOUR = "docs/manual/TOUR.md";
+  private static final String FIRST_PAGE = "docs/manual/INSTALLING.md";
   private static final Pattern TOKEN = Pattern.compile("SWM(TKN|KEY)-1-[-0-9A-Za-z+/]+");
 
   /** Stands in a page for text that differs each time. */
@@ -71,8 +71,8 @@ class DocSessionsTest {
   Stream<DynamicTest> commandsPrintWhatPagesShow() {
     SharedCluster.NODES.forEach(cluster::start);
     List<String> pages = new ArrayList<>(DocPages.all());
-    pages.remove(TOUR);
-    pages.addFirst(TOUR);
+    pages.remove(FIRST_PAGE);
+    pages.addFirst(FIRST_PAGE);
     return pages.stream()
         .filter(page -> !DocPages.steps(page).isEmpty())
         .map(page -> dynamicTest(page, () -> typeSession(DocPages.steps(page))));

@@ -42,8 +42,7 @@ class DocumentationTest {
               "n1# meshctl service create --name cache",
               "ContainerTasksTest, StackPolicyTest: have images"),
           Map.entry(
-              "n1# meshctl swarm init --advertise-addr 192.0.2.1",
-              "DocSessionsTest: makes the same cluster with the commands of the tour"),
+              "n1# meshctl secret create password-2", "SecretsTest: has a task with a secret"),
           Map.entry("DOCKER_HOST=tcp://", "TcpClientsTest: has certificates"),
           Map.entry(
               "docker network create --ipv6 --subnet 172.20",
@@ -69,9 +68,6 @@ class DocumentationTest {
               "n1# meshctl swarm import --dry-run",
               "MigrationTest: takes a Docker Swarm of two nodes over"),
           Map.entry("n1# docker network create --driver meshd-swarm", BESIDE_DOCKER_SWARM),
-          Map.entry(
-              "alice$ test-cluster/up --rootless",
-              "RootlessTest: runs as a user without privileges"),
           Map.entry("n1# docker stack deploy -c proxy.yml", RECIPES),
           Map.entry("n1# head -c 24 /dev/urandom", RECIPES),
           Map.entry("n1# docker stack deploy -c dns.yml", RECIPES),

@@ -11,10 +11,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
  * Keeps {@code security-promises.txt} in step with SECURITY.md and with the tests that it names.
+ * Two sections of that page continue in the manual.
  */
 class SecurityPromisesTest {
   private static final String INDEX = "test-cluster/src/test/resources/security-promises.txt";
@@ -23,6 +25,16 @@ class SecurityPromisesTest {
   private final Map<String, List<String>> page =
       sections(DocPages.lines("docs/reference/SECURITY.md"));
   private final Map<String, List<String>> index = sections(DocPages.lines(INDEX));
+
+  @BeforeEach
+  void addManualPages() {
+    continues("## Defaults", "docs/manual/SERVICES.md");
+    continues("## The host's firewall", "docs/manual/FIREWALL.md");
+  }
+
+  private void continues(String heading, String manual) {
+    page.computeIfAbsent(heading, _ -> new ArrayList<>()).addAll(DocPages.lines(manual));
+  }
 
   /** The lines under each heading of the first two levels, without those before the first. */
   private static Map<String, List<String>> sections(List<String> lines) {

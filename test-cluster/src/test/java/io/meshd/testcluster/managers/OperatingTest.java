@@ -26,9 +26,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/**
- * The procedures of docs/manual/OPERATING.md: audit log, backup and restore, certificate expiry.
- */
+/** An operator's procedures: audit log, backup and restore, certificate expiry. */
 @SharesCluster
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class OperatingTest {

@@ -42,7 +42,8 @@ import java.util.stream.Stream;
 
 /**
  * The rows of the failure matrix. A row without exceptions allows no failed request, no broken
- * connection and no replaced task on any node. The table in docs/manual/RECOVERY.md says the same.
+ * connection and no replaced task on any node. The table in docs/reference/FAILURES.md says the
+ * same.
  */
 final class FailureTable {
   /** Beyond the 15 s after which a silent node is Down. */

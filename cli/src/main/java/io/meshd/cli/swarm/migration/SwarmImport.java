@@ -99,7 +99,7 @@ public final class SwarmImport extends CliCommand {
           """
           %s is still a node of the Docker Swarm, which uses the names, ports and volumes that the
           imported services need. Save the Docker Swarm with --save FILE, stop it on all nodes, then
-          import FILE. See INSTALLING.md for the steps and how to roll back.\
+          import FILE. See MIGRATING.md for the steps and how to roll back.\
           """
               .formatted(hostname));
     }

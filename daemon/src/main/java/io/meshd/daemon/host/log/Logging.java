@@ -43,7 +43,7 @@ public final class Logging {
     // Atomix logs every append and every election step at info.
     context.getLogger("io.atomix").setLevel(Level.WARN);
     context.getLogger("io.netty").setLevel(Level.WARN);
-    // The audit log (docs/manual/OPERATING.md) is written at every log-level.
+    // The audit log (docs/reference/CLUSTER.md) is written at every log-level.
     context.getLogger(QueuedAppender.AUDIT).setLevel(Level.INFO);
   }
 

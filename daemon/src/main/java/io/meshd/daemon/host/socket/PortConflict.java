@@ -14,7 +14,7 @@ public final class PortConflict {
    * it restarts (moby: clusterLeave in libnetwork/networkdb/cluster.go).
    */
   private static final String END_SWARM =
-      "take this node out of its Docker Swarm (\"From a Docker Swarm\" in INSTALLING.md)"
+      "take this node out of its Docker Swarm (see docs/manual/MIGRATING.md)"
           + " and restart Docker";
 
   private PortConflict() {}
