@@ -188,6 +188,14 @@ class PackageTest {
     assertEquals(2, Files.readAllLines(deb.resolveSibling("SHA256SUMS")).size());
   }
 
+  @Test
+  @Order(3)
+  void packageHasThePagesThatThisAndEarlierConfigurationsName() {
+    run(
+        "cd /usr/share/doc/meshd/docs && ls -L NETWORKING.md OBSERVING.md SECURITY.md"
+            + " $(grep -o '/usr/share/doc/[A-Za-z/]*[.]md' /etc/meshd/meshd.yaml)");
+  }
+
   /** docs/reference/SECURITY.md has the score and the reasons why it is not lower. */
   @Test
   @Order(3)
