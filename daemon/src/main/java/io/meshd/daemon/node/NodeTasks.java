@@ -93,7 +93,7 @@ final class NodeTasks implements AutoCloseable {
                   config.hostPermissions(),
                   new BridgeSteps(
                       () -> egress.prepare(states.get()),
-                      plumbing.bridges().firewall()::coverNewBridges),
+                      plumbing.bridges().firewall()::coverBridges),
                   reports));
       tasks = new CombinedRuntime(processes, containers);
 
@@ -120,7 +120,8 @@ final class NodeTasks implements AutoCloseable {
               forwarding.loop().served(),
               new ContainerTaps(forwarding.dataplane(), plumbing.hostNetns()),
               forwarding.names(),
-              plumbing.bridges()::followEgressBridge);
+              plumbing.bridges()::followEgressBridge,
+              plumbing.bridges().firewall()::coverBridges);
     } catch (IOException | RuntimeException e) {
       opened.close();
       throw e;

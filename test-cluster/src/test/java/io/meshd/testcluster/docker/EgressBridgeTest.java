@@ -88,6 +88,26 @@ class EgressBridgeTest {
     }
   }
 
+  @Test
+  void bridgesOfEngineWithoutIptablesAreGuardedAndReported() {
+    try (Cluster cluster = Cluster.up(EgressBridgeTest.class, "--nodes", "1", "--docker")) {
+      configure(cluster, "n1", "{\"iptables\": false, \"bip\": \"192.168.77.1/24\"}");
+      String create = "docker network create -d bridge -o com.docker.network.bridge.name=";
+      cluster.sh("n1", create + "shop0 --scope swarm shop");
+      cluster.sh(
+          "n1",
+          SERVICE
+              + "web --network shop -p mode=host,published=8080,target=80"
+              + " -l io.meshd.port.8080.allow=192.0.2.7"
+              + IDLE);
+      new ServiceCommands(cluster).awaitConverged("web");
+      assertContains(cluster.sh("n1", "nft list table inet meshd_allow"), "shop0");
+
+      cluster.sh("n1", create + "own0 own && docker run -d --network own" + IDLE);
+      awaitOutput(cluster, "n1", "nft list table inet meshd_underlay", "own0");
+    }
+  }
+
   /**
    * With ip6tables the bridge has the defaults of any network, so only the policy isolates it.
    * Without, there is no policy.

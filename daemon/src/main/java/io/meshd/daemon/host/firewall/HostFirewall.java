@@ -135,6 +135,16 @@ public final class HostFirewall implements AutoCloseable {
     attempt(() -> refresh(false));
   }
 
+  /**
+   * Covers the bridges that the Engine's API lists. Without iptables, its rules name none of them.
+   */
+  public synchronized void coverBridges(Set<String> listed) {
+    dockerBridges.setListed(listed);
+    if (!dockerBridges.names().containsAll(listed)) {
+      coverNewBridges();
+    }
+  }
+
   /** Starts the thread that follows changes, until {@link #close}. */
   public HostFirewall watch() {
     watcher.start();

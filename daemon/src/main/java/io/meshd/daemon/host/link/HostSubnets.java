@@ -118,7 +118,25 @@ public final class HostSubnets {
     return routes;
   }
 
+  /** The devices of the default routes. */
+  public static List<String> uplinks(@Nullable Path netns) throws IOException {
+    List<String> devices = new ArrayList<>();
+    for (int family : new int[] {Libc.AF_INET, Libc.AF_INET6}) {
+      read(family, netns, HostSubnets::isDefault).forEach(route -> devices.add(route.device()));
+    }
+    return devices;
+  }
+
+  private static boolean isDefault(RouteMessages.Found route) {
+    return route.destination().length() <= DEFAULT_ROUTE;
+  }
+
   private static List<Route> ofFamily(
+      int family, @Nullable Path netns, Predicate<RouteMessages.Found> which) throws IOException {
+    return read(family, netns, which.and(route -> !isDefault(route)));
+  }
+
+  private static List<Route> read(
       int family, @Nullable Path netns, Predicate<RouteMessages.Found> which) throws IOException {
     return NetlinkSocket.call(
         netns,
@@ -131,7 +149,6 @@ public final class HostSubnets {
                       .collect(Collectors.toMap(Link::index, Link::name, (first, again) -> again));
           return all.stream()
               .filter(which)
-              .filter(route -> route.destination().length() > DEFAULT_ROUTE)
               .filter(route -> !route.destination().address().startsWith(MAPPED))
               .map(
                   route ->

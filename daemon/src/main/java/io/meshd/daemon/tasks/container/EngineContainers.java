@@ -3,6 +3,7 @@ package io.meshd.daemon.tasks.container;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.HostPermissions;
 import io.meshd.api.Networks;
+import io.meshd.daemon.tasks.engine.BridgeDevices;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.runtime.DesiredContainer;
 import io.meshd.daemon.tasks.runtime.DesiredTask;
@@ -138,7 +139,7 @@ final class EngineContainers {
       names.add(network.getValue().name());
     }
     if (!container.nodeLocal().isEmpty()) {
-      bridges.cover().run();
+      bridges.cover().accept(BridgeDevices.in(calls.get(BridgeDevices.LIST)));
     }
     CreateRequest request = new CreateRequest(task, container);
     String id = make(task, request.body(names.isEmpty() ? null : names.getFirst(), hostAccess));

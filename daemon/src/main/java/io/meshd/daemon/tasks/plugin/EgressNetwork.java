@@ -10,6 +10,7 @@ import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
+import io.meshd.daemon.tasks.engine.BridgeDevices;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.EngineAnswer;
 import io.meshd.ipam.Cidr;
@@ -90,18 +91,15 @@ public final class EgressNetwork {
     if (bridge != null && isInTheWay(bridge, overlays(state))) {
       place(state, false);
     }
-    return bridge == null ? NAME : device(bridge);
+    return bridge == null ? NAME : BridgeDevices.of(bridge);
   }
 
   /** The name of the bridge's device if it has IPv6, else null. */
   public @Nullable String ipv6Device() throws IOException {
     JsonNode bridge = engine.find(PATH);
-    return bridge != null && bridge.path("EnableIPv6").asBoolean() ? device(bridge) : null;
-  }
-
-  private static String device(JsonNode bridge) {
-    String named = bridge.path("Options").path(OPTION + "name").asText();
-    return named.isEmpty() ? "br-%.12s".formatted(bridge.path("Id").asText()) : named;
+    return bridge != null && bridge.path("EnableIPv6").asBoolean()
+        ? BridgeDevices.of(bridge)
+        : null;
   }
 
   private void place(ClusterState state, boolean needed) {
@@ -170,7 +168,7 @@ public final class EgressNetwork {
         && !bridge.path("EnableIPv6").asBoolean()
         && bridge.path("Labels").isEmpty()
         && bridge.path("Options").has(OPTION + "enable_icc")
-        && device(bridge).equals(NAME)
+        && BridgeDevices.of(bridge).equals(NAME)
         && bridge.path("Options").propertyStream().allMatch(EgressNetwork::isDefault);
   }
 

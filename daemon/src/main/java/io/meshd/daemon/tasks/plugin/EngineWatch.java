@@ -3,6 +3,7 @@ package io.meshd.daemon.tasks.plugin;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.meshd.daemon.http.ApiException;
+import io.meshd.daemon.tasks.engine.BridgeDevices;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.EngineEvents;
 import io.meshd.daemon.tasks.plugin.ContainerNames.Shown;
@@ -15,6 +16,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,6 +42,7 @@ final class EngineWatch implements AutoCloseable {
   private final MissedStarts missedStarts;
   private final WaitingContainers waiting;
   private final EgressNetwork.DeviceListener egressDevice;
+  private final Consumer<Set<String>> bridgeDevices;
   private final EngineEvents events;
   private final ControlLoop comparing =
       new ControlLoop("engine-look", "reconcile the Docker Engine's networks", this::look)
@@ -60,7 +63,9 @@ final class EngineWatch implements AutoCloseable {
       ClusterCalls cluster,
       HostsFiles hostsFiles,
       WaitingContainers waiting,
-      EgressNetwork.DeviceListener egressDevice) {
+      EgressNetwork.DeviceListener egressDevice,
+      Consumer<Set<String>> bridgeDevices) {
+    this.bridgeDevices = bridgeDevices;
     this.egressDevice = egressDevice;
     this.engine = engine;
     this.bindings = bindings;
@@ -126,6 +131,7 @@ final class EngineWatch implements AutoCloseable {
     }
     overlays.awaitState();
     try {
+      bridgeDevices.accept(BridgeDevices.in(engine.document(BridgeDevices.LIST)));
       String device = new EgressNetwork(engine).review(overlays.state());
       try {
         egressDevice.onDevice(device);

@@ -17,6 +17,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -52,6 +54,7 @@ public final class NetworkPlugin implements AutoCloseable {
    * @param states the cluster's state
    * @param served the state by which frames are forwarded
    * @param names serves the containers
+   * @param bridgeDevices gets the names of the Engine's bridges, which users can choose
    */
   public NetworkPlugin(
       String nodeId,
@@ -60,7 +63,8 @@ public final class NetworkPlugin implements AutoCloseable {
       StateHolder served,
       ContainerTaps taps,
       NodeNames names,
-      EgressNetwork.DeviceListener egressDevice)
+      EgressNetwork.DeviceListener egressDevice,
+      Consumer<Set<String>> bridgeDevices)
       throws IOException {
     this.socket = locations.plugin();
     this.taps = taps;
@@ -89,7 +93,16 @@ public final class NetworkPlugin implements AutoCloseable {
     WaitingContainers waiting = new WaitingContainers(engine, states, cluster);
     watch =
         new EngineWatch(
-            engine, bindings, overlays, orphans, lost, cluster, hostsFiles, waiting, egressDevice);
+            engine,
+            bindings,
+            overlays,
+            orphans,
+            lost,
+            cluster,
+            hostsFiles,
+            waiting,
+            egressDevice,
+            bridgeDevices);
     server = new PluginServer(watch::refused);
     AdoptedNetworkDriver swarmDriver =
         new AdoptedNetworkDriver(driver, bindings, overlays, cluster, removals, engine);

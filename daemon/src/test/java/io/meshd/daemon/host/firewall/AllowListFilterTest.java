@@ -159,6 +159,27 @@ class AllowListFilterTest {
   }
 
   @Test
+  void bridgeThatOnlyTheEnginesApiNamesIsCheckedUnlessItIsTheUplink() throws Exception {
+    try (FirewallHost node = new FirewallHost(Iptables.DEFAULT)) {
+      String container = "10.88.0.2:80";
+      String router = "10.77.0.2:80";
+      node.serve(node.behind("shop0", "10.88.0"), 80);
+      node.serve(node.behind("br0", "10.77.0"), 80);
+      node.sh("ip route replace default via 10.77.0.2");
+      FilteredBridges bridges = node.start(true);
+      try (AllowListFilter filter = AllowListFilter.beside(bridges, node.host, file(node))) {
+        filter.apply(lists(true, 8080, List.of("192.0.2.7")));
+        assertOpen(node.neighbour, container);
+
+        bridges.firewall().coverBridges(Set.of("shop0", "br0", "missing"));
+        assertEquals(Set.of("shop0"), bridges.firewall().dockerBridges());
+        assertOpen(node.neighbour, router);
+        assertClosed(node.neighbour, container);
+      }
+    }
+  }
+
+  @Test
   void changedListAppliesToOpenConnectionAndSparesOtherPrograms() throws Exception {
     try (FirewallHost node = new FirewallHost(Iptables.DEFAULT)) {
       Path task = task(node);

@@ -367,7 +367,7 @@ class ContainerTaskTest {
         new PayloadFolders(folder.resolve("payloads"), _ -> List.of()),
         new MountedSockets(engine, folder, socket, folder.resolve("own"), false),
         HostPermissions.NONE,
-        new BridgeSteps(() -> {}, () -> {}),
+        new BridgeSteps(() -> {}, _ -> {}),
         (_, _) -> {},
         new ContainerTask.Limits(PATIENT, PATIENT, PATIENT));
   }
@@ -427,7 +427,7 @@ class ContainerTaskTest {
                 new PayloadFolders(folder.resolve("payloads"), _ -> List.of()),
                 new MountedSockets(engine, folder, socket, folder.resolve("own"), false),
                 HostPermissions.NONE,
-                new BridgeSteps(() -> {}, () -> {})),
+                new BridgeSteps(() -> {}, _ -> {})),
             listener,
             new ContainerTask.Limits(limit, PATIENT, PATIENT));
     task.begin();

@@ -188,7 +188,7 @@ class EngineContainersTest {
         new PayloadFolders(folder.resolve("payloads"), _ -> List.of()),
         new MountedSockets(engine, folder, socket, folder.resolve("own"), false),
         HostPermissions.NONE,
-        new BridgeSteps(() -> {}, () -> {}));
+        new BridgeSteps(() -> {}, _ -> {}));
   }
 
   private static Map<String, Object> container(String id, List<String> names) {
