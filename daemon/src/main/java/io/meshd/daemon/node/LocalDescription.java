@@ -83,6 +83,7 @@ final class LocalDescription implements SelfDescription.Source {
     try {
       List<String> subnets = DockerBridges.withNodeBridges();
       labels.putAll(BridgeLabels.ofSubnets(subnets, state));
+      labels.putAll(BridgeLabels.ofEgress(DockerBridges.ofEgress()));
       boolean ipv6 = subnets.stream().anyMatch(subnet -> subnet.contains(":"));
       String device = ipv6 ? new EgressNetwork(engine).ipv6Device() : null;
       if (device != null) {

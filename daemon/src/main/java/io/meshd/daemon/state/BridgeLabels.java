@@ -1,8 +1,11 @@
 package io.meshd.daemon.state;
 
+import io.meshd.ipam.AddressSet;
 import io.meshd.ipam.Cidr;
+import io.meshd.ipam.Cidr6;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -13,6 +16,19 @@ public final class BridgeLabels {
    * Others are left out, so that most nodes do not change with each new bridge.
    */
   public static final String SUBNETS = "meshd.bridge-subnets";
+
+  /**
+   * The subnets of the tasks' egress bridges, with commas between them. Those that are where meshd
+   * and the Engine put them by default are left out, so most nodes have no such label.
+   */
+  public static final String EGRESS_SUBNETS = "meshd.egress-subnets";
+
+  /** Where meshd and the Engine look first for subnets of {@link #USUAL_PREFIX} bits. */
+  public static final Cidr USUAL_EGRESS = Cidr.parse("172.16.0.0/12");
+
+  public static final int USUAL_PREFIX = 16;
+  public static final Cidr6 USUAL_EGRESS_IPV6 = Cidr6.parse("fc00::/7");
+  public static final int USUAL_PREFIX_IPV6 = 64;
 
   /** Set if docker_gwbridge has IPv6: {@link #IP6TABLES} or {@link #ROUTED}. */
   public static final String IPV6_EGRESS = "meshd.ipv6-egress";
@@ -39,6 +55,43 @@ public final class BridgeLabels {
             .sorted()
             .collect(Collectors.joining(","));
     return value.isEmpty() ? Map.of() : Map.of(SUBNETS, value);
+  }
+
+  /** The label {@link #EGRESS_SUBNETS}, or none. {@code subnets}: of both families. */
+  public static Map<String, String> ofEgress(List<String> subnets) {
+    String value =
+        subnets.stream()
+            .filter(subnet -> !isUsual(subnet))
+            .sorted()
+            .collect(Collectors.joining(","));
+    return value.isEmpty() ? Map.of() : Map.of(EGRESS_SUBNETS, value);
+  }
+
+  private static boolean isUsual(String subnet) {
+    if (subnet.contains(":")) {
+      Cidr6 ipv6 = Cidr6.parse(subnet);
+      return ipv6.prefix() <= USUAL_PREFIX_IPV6 && ipv6.overlaps(USUAL_EGRESS_IPV6);
+    }
+    Cidr ipv4 = Cidr.parse(subnet);
+    return ipv4.prefix() <= USUAL_PREFIX && ipv4.overlaps(USUAL_EGRESS);
+  }
+
+  /** The first of a node's {@link #EGRESS_SUBNETS} that has one of the addresses. */
+  public static Optional<String> egressAmong(AddressSet addresses, NodeRecord node) {
+    return Stream.ofNullable(node.engineLabels().get(EGRESS_SUBNETS))
+        .flatMap(value -> Stream.of(value.split(",", -1)).limit(MAX_SUBNETS))
+        .filter(subnet -> overlaps(addresses, subnet))
+        .findFirst();
+  }
+
+  private static boolean overlaps(AddressSet addresses, String subnet) {
+    try {
+      return subnet.contains(":")
+          ? addresses.ipv6().stream().anyMatch(Cidr6.parse(subnet)::overlaps)
+          : addresses.ipv4().stream().anyMatch(Cidr.parse(subnet)::overlaps);
+    } catch (IllegalArgumentException _) {
+      return false; // a worker can report anything
+    }
   }
 
   /** The IPv4 subnets among {@code own}, and those that the nodes have reported. */

@@ -21,6 +21,14 @@ class BridgeLabelsTest {
             List.of("10.0.3.0/24", "fd00::/64", "172.17.0.0/16", "10.0.1.0/24"), cluster.state()));
   }
 
+  @Test
+  void nodeReportsOnlyUnusualEgressSubnets() {
+    assertEquals(Map.of(), BridgeLabels.ofEgress(List.of("172.18.0.0/16", "fd00:a::/64")));
+    assertEquals(
+        Map.of(BridgeLabels.EGRESS_SUBNETS, "10.200.0.0/24,2001:db8::/64"),
+        BridgeLabels.ofEgress(List.of("2001:db8::/64", "172.17.0.0/16", "10.200.0.0/24")));
+  }
+
   @ParameterizedTest
   @CsvSource({
     "'',                        172.17.0.0/16, 10.0.1.0/24",

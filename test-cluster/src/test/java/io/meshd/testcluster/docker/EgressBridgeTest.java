@@ -105,6 +105,7 @@ class EgressBridgeTest {
 
       cluster.sh("n1", create + "own0 own && docker run -d --network own" + IDLE);
       awaitOutput(cluster, "n1", "nft list table inet meshd_underlay", "own0");
+      awaitOutput(cluster, "n1", "meshctl node inspect n1", "192.168.77.0/24");
     }
   }
 

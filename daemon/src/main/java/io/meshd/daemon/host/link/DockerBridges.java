@@ -46,6 +46,14 @@ public final class DockerBridges {
                 || name.equals(NodeBridges.GATEWAY));
   }
 
+  /** Reads the subnets of the bridges that give tasks their egress. */
+  public static List<String> ofEgress() throws IOException {
+    return subnetsOf(
+        null,
+        Set.of("docker0", NodeBridges.DOCKER_GATEWAY, NodeBridges.LOCAL, NodeBridges.GATEWAY)
+            ::contains);
+  }
+
   /** Reads the IPv4 and IPv6 subnets of the devices with such a name. */
   public static List<String> subnetsOf(@Nullable Path netns, Predicate<String> names)
       throws IOException {

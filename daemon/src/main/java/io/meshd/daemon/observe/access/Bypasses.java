@@ -23,12 +23,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Finds the ways into a service that undo its policy, an allow-list or encryption. Pure. */
 final class Bypasses {
-  /** Where meshd and the Engine look first for the subnets of the tasks' egress bridges. */
-  private static final Cidr BRIDGES = Cidr.parse("172.16.0.0/12");
-
-  private static final int BRIDGE_PREFIX = 16;
-  private static final Cidr6 BRIDGES_IPV6 = Cidr6.parse("fc00::/7");
-  private static final int BRIDGE_PREFIX_IPV6 = 64;
   private static final String POLICY = "policy";
 
   private final ClusterState state;
@@ -142,14 +136,27 @@ final class Bypasses {
     if (own != null && listed.contains(InetAddress.ofLiteral(own))) {
       return Optional.of("the subnet of " + own + ", in which nodes have addresses");
     }
+    Optional<String> egress =
+        state.nodes().values().stream()
+            .flatMap(
+                each ->
+                    BridgeLabels.egressAmong(listed, each).stream()
+                        .map(
+                            subnet ->
+                                "the tasks of node %s (%s)".formatted(each.hostname(), subnet)))
+            .min(String::compareTo);
+    if (egress.isPresent()) {
+      return egress;
+    }
     boolean ipv6 = state.nodes().values().stream().anyMatch(BridgeLabels::hasIpv6Egress);
     return Stream.concat(
             listed.ipv4().stream()
-                .filter(block -> block.prefix() <= BRIDGE_PREFIX && block.overlaps(BRIDGES))
+                .filter(block -> block.prefix() <= BridgeLabels.USUAL_PREFIX)
+                .filter(BridgeLabels.USUAL_EGRESS::overlaps)
                 .map(Cidr::toString),
             listed.ipv6().stream()
-                .filter(block -> ipv6 && block.prefix() <= BRIDGE_PREFIX_IPV6)
-                .filter(BRIDGES_IPV6::overlaps)
+                .filter(block -> ipv6 && block.prefix() <= BridgeLabels.USUAL_PREFIX_IPV6)
+                .filter(BridgeLabels.USUAL_EGRESS_IPV6::overlaps)
                 .map(Cidr6::toString))
         .findFirst()
         .map(block -> block + ", in which tasks usually have their egress addresses");

@@ -140,6 +140,25 @@ class AccessReportTest {
     assertEquals("policy", flags());
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "192.168.0.0/16, 192.168.240.0/20, policy",
+    "172.20.0.0/22,  172.20.1.0/24,    policy",
+    "2001:db8::/32,  2001:db8:1::/64,  policy",
+    "192.168.1.0/24, 192.168.240.0/20, ''"
+  })
+  void listWithAnUnusualEgressSubnetOfANodeIsFlagged(String allow, String egress, String expected) {
+    start(spec("open", "app", port(8080, "ingress", allow)));
+    Map<String, String> labels = new HashMap<>(CommandFormat.labels());
+    labels.put(BridgeLabels.EGRESS_SUBNETS, "junk,1/99,::/x,");
+    cluster.describe("n1", labels);
+    assertEquals("", flags());
+
+    labels.putAll(BridgeLabels.ofEgress(List.of("172.17.0.0/16", egress)));
+    cluster.describe("n2", labels);
+    assertEquals(expected, flags());
+  }
+
   @Test
   void secondPortToTheSameTargetUndoesTheAllowList() {
     start(spec("open", null, port(8080, "ingress", "203.0.113.0/24"), port(8081, "host", null)));
