@@ -33,6 +33,9 @@ final class BackendHealth {
   private volatile long ipv4OnlyUntilNanos = System.nanoTime();
   private volatile boolean hasAcceptedIpv6;
 
+  /** The first failure of UDP over IPv6 since the last reply. Used on the UDP port's loop only. */
+  private @Nullable Long ipv6FailsSinceNanos;
+
   BackendHealth(Backend backend) {
     this.backend = backend;
     this.address = new SocketAddress(InetAddress.ofLiteral(backend.address()), backend.port());
@@ -86,6 +89,25 @@ final class BackendHealth {
   /** If not, the backend may drop IPv6, so a timeout over IPv6 does not eject it. */
   boolean hasAcceptedIpv6() {
     return hasAcceptedIpv6;
+  }
+
+  /** A UDP server has replied over IPv6. */
+  void repliedOverIpv6() {
+    acceptedIpv6();
+    ipv6FailsSinceNanos = null;
+  }
+
+  /**
+   * Notes that a datagram over IPv6 has failed. A server that has replied over IPv6 is probably
+   * restarting, and a session that went to IPv4 now would keep its stand-in address. After a minute
+   * it counts as one that has come back without IPv6.
+   *
+   * @return whether the backend may lack IPv6
+   */
+  boolean datagramFailedOverIpv6(long nowNanos) {
+    long since = ipv6FailsSinceNanos == null ? nowNanos : ipv6FailsSinceNanos;
+    ipv6FailsSinceNanos = since;
+    return !hasAcceptedIpv6 || nowNanos - since >= IPV4_ONLY_NANOS;
   }
 
   /** Connections open or being opened. */

@@ -455,13 +455,14 @@ final class UdpServer implements EpollIoHandle {
   /** Ends a session. Returns whether its backend is worth another attempt, over IPv4. */
   private boolean unreachable(UdpSession session, int errno, long now) {
     counters.count(IngressCounter.UDP_BACKEND_UNREACHABLE);
-    if (!session.overIpv6()) {
+    boolean lacksIpv6 = session.overIpv6() && session.backend().datagramFailedOverIpv6(now);
+    if (!lacksIpv6) {
       session.backend().failed(errno, now);
     }
     sessions.remove(session.peer(), session);
     retired.remove(session);
     end(session);
-    return session.overIpv6() && preservation.retriesOverIpv4(session.backend(), errno);
+    return lacksIpv6 && preservation.retriesOverIpv4(session.backend(), errno);
   }
 
   // 3. Back to the client.

@@ -131,6 +131,9 @@ final class UdpSession implements EpollIoHandle {
       answered = true;
       backend.answered();
     }
+    if (overIpv6()) {
+      backend.repliedOverIpv6();
+    }
     if (!retired) {
       lastSeen = now;
     }

@@ -2,9 +2,11 @@ package io.meshd.daemon.network.ingress;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.daemon.host.linux.ScratchNamespaces;
 import io.meshd.daemon.network.ingress.IngressPort.Backend;
@@ -236,6 +238,46 @@ class StandInTest extends PublishedUdpPort {
         namespaces.node(), "route del blackhole " + OUTSIDER_IPV6 + " table local");
 
     assertEquals(own, seen(Protocol.TCP, OUTSIDER_IPV6, 1));
+  }
+
+  @Test
+  void ipv6ClientKeepsItsAddressAfterARestartOfTheUdpServer() throws Exception {
+    restartUdpOnAllAddresses();
+    preserve(Protocol.UDP, SLICE, false, "::1");
+    DatagramSocket client = client("::1", OUTSIDER_IPV6);
+    DatagramPacket received = new DatagramPacket(new byte[1], 1);
+    client.send(new DatagramPacket(new byte[1], 1));
+    udp.receive(received);
+    udp.send(received);
+    client.receive(new DatagramPacket(new byte[1], 1));
+
+    udp.close();
+    client.send(new DatagramPacket(new byte[1], 1));
+    await().until(() -> counter(IngressCounter.UDP_BACKEND_UNREACHABLE) == 1);
+    restartUdpOnAllAddresses();
+
+    client.send(new DatagramPacket(new byte[1], 1));
+    udp.receive(received);
+    assertEquals(InetAddress.ofLiteral(OUTSIDER_IPV6), received.getAddress());
+  }
+
+  private void restartUdpOnAllAddresses() throws Exception {
+    udp.close();
+    udp = Netns.call(namespaces.node(), () -> new DatagramSocket(TARGET));
+    opened.add(udp);
+    udp.setSoTimeout(TIMEOUT_MILLIS);
+  }
+
+  @Test
+  void udpServerLacksIpv6IfItNeverRepliedThereOrKeepsFailing() {
+    var backend = new BackendHealth(new Backend("task", OVERLAY, "::1", TARGET, 100, true, 0));
+    long minute = Duration.ofMinutes(1).toNanos();
+    assertTrue(backend.datagramFailedOverIpv6(0));
+
+    backend.repliedOverIpv6();
+    assertFalse(backend.datagramFailedOverIpv6(minute));
+    assertFalse(backend.datagramFailedOverIpv6(2 * minute - 1));
+    assertTrue(backend.datagramFailedOverIpv6(2 * minute));
   }
 
   @Test
