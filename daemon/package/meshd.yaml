@@ -26,8 +26,9 @@
 
 # Number of threads that forward overlay traffic, from 1 to 64. Default: one per CPU, at most 4.
 # Use fewer to leave CPUs to tasks, and more on large machines. The threads share received traffic and
-# published ports by flow; one thread forwards everything that one task sends. meshd lowers this
-# and ingress-loops to 24, and further if it may open fewer than 3072 files, and logs a warning.
+# published ports by flow, and one of them forwards a task's bulk transfers and UDP. A further thread
+# forwards the requests of all tasks while it has capacity. meshd lowers this and ingress-loops to 24,
+# and further if it may open fewer than 3072 files, and logs a warning.
 #data-loops: 4
 
 # Number of threads that proxy connections to published ports, from 1 to 64. Default: same as data-loops.

@@ -25,6 +25,8 @@ policies() {
     awk -v name="($1" 'index($2, name) == 1 {sub(/.*\) /, ""); print $39}' | sort -u | xargs
 }
 
+one_batches() { [[ " $(policies "$1") " = *" $SCHED_BATCH "* ]]; } # PREFIX
+
 loops_are_idle() { prints "data $SCHED_RR, proxy $SCHED_OTHER." echo "data $(policies $DATA_LOOPS), proxy $(policies $PROXY_LOOPS)."; }
 
 # Prints the VXLAN datagrams that the guest has sent, and the number of their batches.
@@ -33,8 +35,8 @@ sent() {
 }
 has_sent() { (($(sent | cut -d' ' -f1) >= $1)); } # DATAGRAMS
 
-# serve_load CONNECTIONS [PREFIX...]: sends keep-alive requests until those loops are SCHED_BATCH, and for 100 datagrams
-# per connection. None may fail. Sets REQUESTS, and PER_100_BATCHES to the datagrams in 100 batches.
+# serve_load CONNECTIONS [PREFIX...]: sends keep-alive requests until one of each kind of loops is SCHED_BATCH, and for
+# 100 datagrams per connection. None may fail. Sets REQUESTS, and PER_100_BATCHES to the datagrams in 100 batches.
 serve_load() {
   local before loops report=$RUN/client/wrk.log
   eventually prints nginx on client curl -s -m 120 "http://$GUEST_IP:8080/"
@@ -42,7 +44,7 @@ serve_load() {
   before=$(sent)
   rm -f "$report"
   start_program client wrk wrk -t1 -c"$1" -d1h --timeout 60s "http://$GUEST_IP:8080/"
-  for loops in "${@:2}"; do eventually prints $SCHED_BATCH policies "$loops"; done
+  for loops in "${@:2}"; do eventually one_batches "$loops"; done
   eventually has_sent $((${before% *} + 100 * $1))
   end_program client wrk INT
   cat "$report"
@@ -78,6 +80,7 @@ turn_fast_path_off() { guest 'echo "flow-cache: off" >/etc/meshd/meshd.yaml && s
 check_load_in_userspace() {
   local alone
   serve_load 1
+  [[ $(guest 'ss -Huln') = *:65400* ]] || die "there is no light loop: the kernel has refused its steering program"
   alone=$PER_100_BATCHES
   serve_load 64 $DATA_LOOPS $PROXY_LOOPS
   ((PER_100_BATCHES >= 2 * alone)) || die "batches did not double under load"

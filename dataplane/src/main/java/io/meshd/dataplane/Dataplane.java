@@ -44,6 +44,14 @@ public interface Dataplane extends AutoCloseable {
    */
   boolean attachNodePort(TapAttachment port) throws IOException;
 
+  /**
+   * Restores what the kernel forgets when another program moves a new TAP out of the namespace in
+   * which it was attached.
+   *
+   * @return false if that is not done yet, and this is to be called again
+   */
+  boolean followMove(String port);
+
   /** Stops reading the port's TAP and removes the device. */
   void detachTap(String port);
 
@@ -148,7 +156,10 @@ public interface Dataplane extends AutoCloseable {
     void close();
   }
 
-  /** The data loops. A task given to one runs between two frames, on the loop's thread. */
+  /**
+   * The main loops, and then the light loop if there is one. A task given to one runs between two
+   * frames, on the loop's thread.
+   */
   List<Executor> loops();
 
   /** What each of the {@link #loops} has read so far. */

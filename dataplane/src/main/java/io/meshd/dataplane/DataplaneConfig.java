@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param local where it receives, and the outer source of what it sends: the same address, unless
  *     it is translated between the nodes (NAT)
  * @param vxlanPort UDP port, 4789 by default (RFC 7348)
- * @param loops number of data loops, at least 1. They share the underlay and the node's ports by
- *     flow, and the other TAPs by device.
+ * @param loops number of main loops, at least 1. They share the underlay and the node's ports by
+ *     flow, and the other TAPs by device. One more takes {@link LightTraffic} if BPF is permitted.
  * @param flowTable file that keeps the balanced flows over a restart; the replay state of encrypted
  *     networks is beside it, with the suffix {@code .replay}. Null: both end with this data plane.
  * @param flowCapacity number of flows, rounded up to a power of two; each takes 72 bytes once used

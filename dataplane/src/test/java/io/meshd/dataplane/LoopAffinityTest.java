@@ -67,13 +67,12 @@ class LoopAffinityTest {
     needBpf();
     List<Integer> processors = processors();
     Assumptions.assumeTrue(processors.size() > 1, "skipped: there is one processor only");
+    Path lightLoop =
+        CompletableFuture.supplyAsync(LoopAffinityTest::thread, node.dataplane().loops().getLast())
+            .get();
     for (int processor : List.of(processors.getLast(), processors.getFirst(), processors.get(1))) {
-      await()
-          .untilAsserted(
-              () -> {
-                pingFrom(processor);
-                assertEquals("" + processor, statOfLoop(CPU_FIELD));
-              });
+      awaitFollowing(lightLoop, processor, 56);
+      awaitFollowing(loopOfTask, processor, 2000); // fragments take a main loop
     }
     String all = allowed(Path.of("/proc/self/status"));
     Path loop = loopOfTask.resolve("status");
@@ -91,20 +90,22 @@ class LoopAffinityTest {
 
   @Test
   void loopBatchesConcurrentFlowsAndIsRealtimeAgainWhenIdle() throws Exception {
-    await().until(() -> statOfLoop(POLICY_FIELD), SCHED_RR::equals);
+    await().until(() -> stat(loopOfTask, POLICY_FIELD), SCHED_RR::equals);
     AtomicBoolean done = new AtomicBoolean();
     try (ExecutorService beside = Executors.newSingleThreadExecutor()) {
       Future<?> traffic = beside.submit(() -> sendUntil(done));
       try {
         await()
             .atMost(Duration.ofMinutes(2))
-            .until(() -> statOfLoop(POLICY_FIELD), SCHED_BATCH::equals);
+            .until(() -> stat(loopOfTask, POLICY_FIELD), SCHED_BATCH::equals);
       } finally {
         done.set(true);
         traffic.get();
       }
     }
-    await().atMost(Duration.ofMinutes(2)).until(() -> statOfLoop(POLICY_FIELD), SCHED_RR::equals);
+    await()
+        .atMost(Duration.ofMinutes(2))
+        .until(() -> stat(loopOfTask, POLICY_FIELD), SCHED_RR::equals);
   }
 
   /**
@@ -133,7 +134,16 @@ class LoopAffinityTest {
     }
   }
 
-  private void pingFrom(int processor) {
+  private void awaitFollowing(Path loop, int processor, int pingBytes) {
+    await()
+        .untilAsserted(
+            () -> {
+              pingFrom(processor, pingBytes);
+              assertEquals("" + processor, stat(loop, CPU_FIELD));
+            });
+  }
+
+  private void pingFrom(int processor, int bytes) {
     TestNamespaces.in(
         task,
         "taskset",
@@ -141,6 +151,7 @@ class LoopAffinityTest {
         "" + processor,
         "ping",
         "-q",
+        "-s" + bytes,
         "-c",
         "100",
         "-i",
@@ -162,8 +173,8 @@ class LoopAffinityTest {
   }
 
   /** A field of proc_pid_stat(5). */
-  private String statOfLoop(int field) throws IOException {
-    String stat = Files.readString(loopOfTask.resolve("stat"));
+  private static String stat(Path loop, int field) throws IOException {
+    String stat = Files.readString(loop.resolve("stat"));
     return stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1)[field - 3];
   }
 

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Four loops share the flows between one node's own port and a task on another node. */
+/** Four main loops share the UDP flows between one node's own port and a task on another node. */
 @Timeout(300)
 @Tag("root")
 class LoopBalanceTest {
@@ -97,6 +97,7 @@ class LoopBalanceTest {
             () -> {
               exchangeInOrder();
               return other.dataplane().loopLoads().stream()
+                  .limit(8)
                   .allMatch(load -> load.fromUnderlay() >= DATAGRAMS);
             });
   }
@@ -111,7 +112,7 @@ class LoopBalanceTest {
         .until(
             () ->
                 TestNamespaces.in(entry.namespace, "ss", "-Huln", "src 127.0.0.1").lines().count()
-                    == 3);
+                    == 4);
     FrameFilter none = new FrameFilter(Set.of(), Set.of(), 1, 1);
     try (Dataplane.Watch _ = entry.dataplane().watch(none)) {
       awaitBalance();
@@ -122,11 +123,13 @@ class LoopBalanceTest {
   void nextDaemonAdoptsTasksAndReplacesANodePortWithOneQueue() throws Exception {
     try (InProcessKeeper keeper = new InProcessKeeper()) {
       entry.keepBy(keeper);
-      entry.loops(1);
       entry.restart();
       connect();
+      entry.dataplane().detachTap("node");
+      var _ =
+          entry.dataplane().attachTap(new TapAttachment("node", TestNamespaces.path(node), "eth0"));
+      entry.configureNodePort(node, NODE);
       try (TcpPair open = TcpPair.connect(node, task, TASK, TASK)) {
-        entry.loops(4);
         entry.restart();
         assertTrue(entry.attachNodePort(node, NODE));
         entry.apply();
@@ -198,7 +201,7 @@ class LoopBalanceTest {
     }
   }
 
-  private static void burst(DatagramSocket from, DatagramSocket to) throws IOException {
+  static void burst(DatagramSocket from, DatagramSocket to) throws IOException {
     to.setSoTimeout(60_000);
     for (int i = 0; i < DATAGRAMS; i++) {
       byte[] data = ByteBuffer.allocate(i % 3 == 1 ? 3000 : 64).putInt(i).array();

@@ -209,6 +209,11 @@ final class TestNode implements AutoCloseable {
     if (!dataplane.attachNodePort(new TapAttachment("node", TestNamespaces.path(ns), "eth0"))) {
       return false;
     }
+    configureNodePort(ns, ip);
+    return true;
+  }
+
+  void configureNodePort(String ns, @Nullable String ip) {
     nodePort = TestSpecs.nodePort("node", mac(GATEWAY), ip == null ? null : endpoint(ip));
     List<String> lines = new ArrayList<>();
     lines.add("link set eth0 address " + mac(GATEWAY) + " mtu 1450 up");
@@ -223,7 +228,6 @@ final class TestNode implements AutoCloseable {
     TestNamespaces.ip(ns, lines);
     TestNamespaces.in(
         ns, "sysctl", "-qw", "net.ipv4.conf.all.arp_ignore=1", "net.ipv4.conf.all.arp_announce=2");
-    return true;
   }
 
   void remote(String ip, String vtep, boolean node) {

@@ -1,14 +1,5 @@
 package io.meshd.dataplane.flowcache;
 
-import static io.meshd.dataplane.flowcache.Assembler.Register.ARG1;
-import static io.meshd.dataplane.flowcache.Assembler.Register.ARG2;
-import static io.meshd.dataplane.flowcache.Assembler.Register.ARG3;
-import static io.meshd.dataplane.flowcache.Assembler.Register.ARG4;
-import static io.meshd.dataplane.flowcache.Assembler.Register.ARG5;
-import static io.meshd.dataplane.flowcache.Assembler.Register.RESULT;
-import static io.meshd.dataplane.flowcache.Assembler.Register.STACK;
-import static io.meshd.dataplane.flowcache.Assembler.Size.HALF;
-import static io.meshd.dataplane.flowcache.Assembler.Size.WORD;
 import static io.meshd.dataplane.flowcache.FrameProgram.FRAME;
 import static io.meshd.dataplane.flowcache.FrameProgram.INVITED;
 import static io.meshd.dataplane.flowcache.FrameProgram.IP;
@@ -16,10 +7,16 @@ import static io.meshd.dataplane.flowcache.FrameProgram.KEY;
 import static io.meshd.dataplane.flowcache.FrameProgram.RECEIVER;
 import static io.meshd.dataplane.flowcache.FrameProgram.SENDER;
 import static io.meshd.dataplane.flowcache.FrameProgram.TCP_FLAGS;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.ARG1;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.ARG2;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.ARG3;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.ARG4;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.ARG5;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.RESULT;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.STACK;
+import static io.meshd.dataplane.sys.bpf.Assembler.Size.HALF;
+import static io.meshd.dataplane.sys.bpf.Assembler.Size.WORD;
 
-import io.meshd.dataplane.flowcache.Assembler.Field;
-import io.meshd.dataplane.flowcache.Assembler.Is;
-import io.meshd.dataplane.flowcache.Assembler.Register;
 import io.meshd.dataplane.flowcache.Fields.Endpoint;
 import io.meshd.dataplane.flowcache.Fields.EndpointKey;
 import io.meshd.dataplane.flowcache.Fields.Ethernet;
@@ -28,6 +25,10 @@ import io.meshd.dataplane.flowcache.Fields.Ipv6;
 import io.meshd.dataplane.flowcache.Fields.Udp;
 import io.meshd.dataplane.switching.FlowDirections;
 import io.meshd.dataplane.switching.FlowDirections.Region;
+import io.meshd.dataplane.sys.bpf.Assembler;
+import io.meshd.dataplane.sys.bpf.Assembler.Field;
+import io.meshd.dataplane.sys.bpf.Assembler.Is;
+import io.meshd.dataplane.sys.bpf.Assembler.Register;
 import io.meshd.dataplane.wire.Ipv4Header;
 import io.meshd.dataplane.wire.TcpHeader;
 

@@ -1,6 +1,6 @@
 package io.meshd.dataplane.flowcache;
 
-import io.meshd.dataplane.flowcache.Assembler.Field;
+import io.meshd.dataplane.sys.bpf.Assembler.Field;
 
 /** Where the programs find the fields of the packets and of the maps' entries. */
 final class Fields {

@@ -1,17 +1,13 @@
 package io.meshd.dataplane.flowcache;
 
-import static io.meshd.dataplane.flowcache.Assembler.Register.ARG1;
-import static io.meshd.dataplane.flowcache.Assembler.Register.ARG2;
-import static io.meshd.dataplane.flowcache.Assembler.Register.ARG3;
-import static io.meshd.dataplane.flowcache.Assembler.Register.ARG4;
-import static io.meshd.dataplane.flowcache.Assembler.Register.ARG5;
-import static io.meshd.dataplane.flowcache.Assembler.Register.RESULT;
-import static io.meshd.dataplane.flowcache.Assembler.Register.STACK;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.ARG1;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.ARG2;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.ARG3;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.ARG4;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.ARG5;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.RESULT;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.STACK;
 
-import io.meshd.dataplane.flowcache.Assembler.Field;
-import io.meshd.dataplane.flowcache.Assembler.Helper;
-import io.meshd.dataplane.flowcache.Assembler.Is;
-import io.meshd.dataplane.flowcache.Assembler.Register;
 import io.meshd.dataplane.flowcache.Fields.Endpoint;
 import io.meshd.dataplane.flowcache.Fields.EndpointKey;
 import io.meshd.dataplane.flowcache.Fields.Ethernet;
@@ -19,6 +15,10 @@ import io.meshd.dataplane.flowcache.Fields.Flow;
 import io.meshd.dataplane.flowcache.Fields.FlowKey;
 import io.meshd.dataplane.flowcache.Fields.Ipv4;
 import io.meshd.dataplane.flowcache.Fields.Ipv6;
+import io.meshd.dataplane.sys.bpf.Assembler.Field;
+import io.meshd.dataplane.sys.bpf.Assembler.Helper;
+import io.meshd.dataplane.sys.bpf.Assembler.Is;
+import io.meshd.dataplane.sys.bpf.Assembler.Register;
 
 /**
  * Readdresses frames of flows through virtual IPs: finds the address that the switch has chosen,

@@ -1,22 +1,18 @@
 package io.meshd.dataplane.flowcache;
 
-import static io.meshd.dataplane.flowcache.Assembler.Register.ARG1;
-import static io.meshd.dataplane.flowcache.Assembler.Register.ARG2;
-import static io.meshd.dataplane.flowcache.Assembler.Register.ARG3;
-import static io.meshd.dataplane.flowcache.Assembler.Register.ARG4;
-import static io.meshd.dataplane.flowcache.Assembler.Register.ARG5;
-import static io.meshd.dataplane.flowcache.Assembler.Register.KEPT1;
-import static io.meshd.dataplane.flowcache.Assembler.Register.KEPT2;
-import static io.meshd.dataplane.flowcache.Assembler.Register.KEPT3;
-import static io.meshd.dataplane.flowcache.Assembler.Register.KEPT4;
-import static io.meshd.dataplane.flowcache.Assembler.Register.RESULT;
-import static io.meshd.dataplane.flowcache.Assembler.Register.STACK;
-import static io.meshd.dataplane.flowcache.Assembler.Size.HALF;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.ARG1;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.ARG2;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.ARG3;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.ARG4;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.ARG5;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.KEPT1;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.KEPT2;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.KEPT3;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.KEPT4;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.RESULT;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.STACK;
+import static io.meshd.dataplane.sys.bpf.Assembler.Size.HALF;
 
-import io.meshd.dataplane.flowcache.Assembler.Field;
-import io.meshd.dataplane.flowcache.Assembler.Helper;
-import io.meshd.dataplane.flowcache.Assembler.Is;
-import io.meshd.dataplane.flowcache.Assembler.Register;
 import io.meshd.dataplane.flowcache.Fields.Endpoint;
 import io.meshd.dataplane.flowcache.Fields.EndpointKey;
 import io.meshd.dataplane.flowcache.Fields.Ethernet;
@@ -24,6 +20,11 @@ import io.meshd.dataplane.flowcache.Fields.Ipv4;
 import io.meshd.dataplane.flowcache.Fields.Ipv6;
 import io.meshd.dataplane.flowcache.Fields.Packet;
 import io.meshd.dataplane.flowcache.SharedState.Counter;
+import io.meshd.dataplane.sys.bpf.Assembler;
+import io.meshd.dataplane.sys.bpf.Assembler.Field;
+import io.meshd.dataplane.sys.bpf.Assembler.Helper;
+import io.meshd.dataplane.sys.bpf.Assembler.Is;
+import io.meshd.dataplane.sys.bpf.Assembler.Register;
 
 /**
  * Writes what the BPF programs for sent and for received frames have in common: the program finds

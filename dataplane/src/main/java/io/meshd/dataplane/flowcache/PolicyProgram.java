@@ -1,23 +1,24 @@
 package io.meshd.dataplane.flowcache;
 
-import static io.meshd.dataplane.flowcache.Assembler.Register.ARG1;
-import static io.meshd.dataplane.flowcache.Assembler.Register.ARG2;
-import static io.meshd.dataplane.flowcache.Assembler.Register.ARG3;
-import static io.meshd.dataplane.flowcache.Assembler.Register.RESULT;
-import static io.meshd.dataplane.flowcache.Assembler.Register.STACK;
-import static io.meshd.dataplane.flowcache.Assembler.Size.HALF;
 import static io.meshd.dataplane.flowcache.FrameProgram.RECEIVER;
 import static io.meshd.dataplane.flowcache.FrameProgram.SENDER;
 import static io.meshd.dataplane.flowcache.FrameProgram.SWITCH;
 import static io.meshd.dataplane.flowcache.FrameProgram.TCP_FLAGS;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.ARG1;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.ARG2;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.ARG3;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.RESULT;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.STACK;
+import static io.meshd.dataplane.sys.bpf.Assembler.Size.HALF;
 
-import io.meshd.dataplane.flowcache.Assembler.Field;
-import io.meshd.dataplane.flowcache.Assembler.Helper;
-import io.meshd.dataplane.flowcache.Assembler.Is;
-import io.meshd.dataplane.flowcache.Assembler.Register;
 import io.meshd.dataplane.flowcache.Fields.Endpoint;
 import io.meshd.dataplane.flowcache.Fields.Grant;
 import io.meshd.dataplane.switching.FlowDirections;
+import io.meshd.dataplane.sys.bpf.Assembler;
+import io.meshd.dataplane.sys.bpf.Assembler.Field;
+import io.meshd.dataplane.sys.bpf.Assembler.Helper;
+import io.meshd.dataplane.sys.bpf.Assembler.Is;
+import io.meshd.dataplane.sys.bpf.Assembler.Register;
 
 /**
  * Writes the checks of the network's policy into a {@link FrameProgram}, after its {@code

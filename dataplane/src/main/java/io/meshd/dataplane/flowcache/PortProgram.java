@@ -1,17 +1,14 @@
 package io.meshd.dataplane.flowcache;
 
-import static io.meshd.dataplane.flowcache.Assembler.Register.ARG1;
-import static io.meshd.dataplane.flowcache.Assembler.Register.ARG2;
-import static io.meshd.dataplane.flowcache.Assembler.Register.ARG3;
-import static io.meshd.dataplane.flowcache.Assembler.Register.ARG4;
-import static io.meshd.dataplane.flowcache.Assembler.Register.ARG5;
-import static io.meshd.dataplane.flowcache.Assembler.Register.RESULT;
-import static io.meshd.dataplane.flowcache.Assembler.Register.STACK;
-import static io.meshd.dataplane.flowcache.Assembler.Size.HALF;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.ARG1;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.ARG2;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.ARG3;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.ARG4;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.ARG5;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.RESULT;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.STACK;
+import static io.meshd.dataplane.sys.bpf.Assembler.Size.HALF;
 
-import io.meshd.dataplane.flowcache.Assembler.Field;
-import io.meshd.dataplane.flowcache.Assembler.Helper;
-import io.meshd.dataplane.flowcache.Assembler.Is;
 import io.meshd.dataplane.flowcache.Fields.Endpoint;
 import io.meshd.dataplane.flowcache.Fields.EndpointKey;
 import io.meshd.dataplane.flowcache.Fields.Ethernet;
@@ -22,6 +19,10 @@ import io.meshd.dataplane.flowcache.Fields.Port;
 import io.meshd.dataplane.flowcache.Fields.Udp;
 import io.meshd.dataplane.flowcache.Fields.Vxlan;
 import io.meshd.dataplane.flowcache.SharedState.Counter;
+import io.meshd.dataplane.sys.bpf.Assembler;
+import io.meshd.dataplane.sys.bpf.Assembler.Field;
+import io.meshd.dataplane.sys.bpf.Assembler.Helper;
+import io.meshd.dataplane.sys.bpf.Assembler.Is;
 
 /**
  * Sees each frame that an endpoint of this node sends, at the host end of its veth. A frame to an
@@ -43,8 +44,11 @@ final class PortProgram extends FlowProgram {
   private static final int TTL = 64;
   private static final int PROTOCOL_UDP = 17;
 
-  /** Source ports are the dynamic ones, from 49152 on (RFC 7348 section 5). */
-  private static final int FIRST_SOURCE_PORT = 0xc000;
+  /**
+   * Set in every source port. These are dynamic ones, from 49152 on (RFC 7348 section 5), and never
+   * {@link io.meshd.dataplane.LightTraffic#SOURCE_PORT}.
+   */
+  private static final int SOURCE_PORT_BITS = 0xc080;
 
   // Flags of bpf_skb_adjust_room: what the room is for, so that devices can segment the packet.
   private static final int AFTER_ETHERNET = 1;
@@ -216,7 +220,7 @@ final class PortProgram extends FlowProgram {
     // UDP: the source port tells flows apart; no checksum, as the frame has its own.
     a.set(ARG1, PACKET)
         .call(Helper.GET_HASH_RECALC)
-        .or(RESULT, FIRST_SOURCE_PORT)
+        .or(RESULT, SOURCE_PORT_BITS)
         .swap(RESULT, HALF)
         .store(STACK, Udp.SOURCE.in(OUTER_UDP), RESULT)
         .store(STACK, Udp.CHECKSUM.in(OUTER_UDP), 0)

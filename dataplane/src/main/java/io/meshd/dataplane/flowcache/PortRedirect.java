@@ -1,6 +1,7 @@
 package io.meshd.dataplane.flowcache;
 
 import io.meshd.dataplane.IpAddress;
+import io.meshd.dataplane.sys.socket.SocketChoice;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -65,10 +66,10 @@ public final class PortRedirect {
   }
 
   /** Spreads the redirected datagrams over the sockets on these loopback ports too. */
-  public void spreadOver(List<Integer> loopbackPorts) {
+  public void spreadOver(List<Integer> loopbackPorts, SocketChoice choice) {
     Programs loaded = loader.programs();
     if (loaded != null) {
-      loaded.shared.otherSockets(loopbackPorts);
+      loaded.shared.otherSockets(loopbackPorts, choice);
     }
   }
 

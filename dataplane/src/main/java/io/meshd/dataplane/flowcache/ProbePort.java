@@ -50,7 +50,7 @@ final class ProbePort implements AutoCloseable {
   ProbePort(Path host, Programs programs, DeviceSocket devices) throws IOException {
     this.host = host;
     this.programs = programs;
-    TapDevice opened = TapDevice.open(host, DEVICE);
+    TapDevice opened = TapDevice.open(host, DEVICE, false);
     opened.deleteOnClose();
     tap = opened;
     try {

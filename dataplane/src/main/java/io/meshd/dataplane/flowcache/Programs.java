@@ -5,6 +5,7 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 import io.meshd.dataplane.flowcache.Fields.Port;
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
+import io.meshd.dataplane.sys.bpf.Assembler;
 import io.meshd.dataplane.sys.bpf.Bpf;
 import io.meshd.dataplane.vxlan.PathTable;
 import java.io.IOException;

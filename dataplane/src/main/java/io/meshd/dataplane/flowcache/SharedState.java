@@ -5,10 +5,13 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 
-import io.meshd.dataplane.flowcache.Assembler.Field;
+import io.meshd.dataplane.LightTraffic;
 import io.meshd.dataplane.switching.FlowDirections;
 import io.meshd.dataplane.sys.Libc;
+import io.meshd.dataplane.sys.bpf.Assembler;
+import io.meshd.dataplane.sys.bpf.Assembler.Field;
 import io.meshd.dataplane.sys.bpf.Bpf;
+import io.meshd.dataplane.sys.socket.SocketChoice;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.VarHandle;
@@ -95,14 +98,17 @@ final class SharedState implements AutoCloseable {
   /** Offset of the ports' marks: not 0 if a protected endpoint of this node is a server there. */
   static final int SERVER_PORTS = FLOWS + (Integer.BYTES << HASH_BITS);
 
-  /** The low bits of a datagram's source port are its lane; there are no more loops than lanes. */
+  /**
+   * The low bits of a datagram's source port are its lane; there are no more loops than lanes. The
+   * buckets of {@link LightTraffic} follow as further lanes.
+   */
   static final int LANES = 64;
 
   /** Offset of the loopback ports of the sockets that get the lanes; 0 for the first socket. */
   static final int LANE_PORTS = SERVER_PORTS + (1 << Short.SIZE);
 
   /** Offset of the {@link FlowDirections}. */
-  static final int DIRECTIONS = LANE_PORTS + LANES * Short.BYTES;
+  static final int DIRECTIONS = LANE_PORTS + 2 * LANES * Short.BYTES;
 
   /** Offset of the numbers that {@link BackendGenerations} raises. */
   static final int GENERATIONS = DIRECTIONS + FlowDirections.BYTES;
@@ -152,9 +158,9 @@ final class SharedState implements AutoCloseable {
   }
 
   /** Spreads the lanes over the first socket and those with these loopback ports. */
-  void otherSockets(List<Integer> ports) {
-    for (int lane = 0; lane < LANES; lane++) {
-      int socket = lane % (1 + ports.size());
+  void otherSockets(List<Integer> ports, SocketChoice choice) {
+    for (int lane = 0; lane < LANES + LightTraffic.BUCKETS; lane++) {
+      int socket = lane < LANES ? choice.ofPort(lane) : choice.ofLightBucket(lane - LANES);
       int port = socket == 0 ? 0 : ports.get(socket - 1);
       memory.set(JAVA_SHORT, LANE_PORTS + (long) lane * Short.BYTES, (short) Wire.order16(port));
     }

@@ -1,17 +1,18 @@
 package io.meshd.dataplane.flowcache;
 
-import static io.meshd.dataplane.flowcache.Assembler.Register.ARG1;
-import static io.meshd.dataplane.flowcache.Assembler.Register.ARG2;
-import static io.meshd.dataplane.flowcache.Assembler.Register.KEPT1;
-import static io.meshd.dataplane.flowcache.Assembler.Register.KEPT2;
-import static io.meshd.dataplane.flowcache.Assembler.Register.RESULT;
-import static io.meshd.dataplane.flowcache.Assembler.Register.STACK;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.ARG1;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.ARG2;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.KEPT1;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.KEPT2;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.RESULT;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.STACK;
 
-import io.meshd.dataplane.flowcache.Assembler.Field;
-import io.meshd.dataplane.flowcache.Assembler.Helper;
-import io.meshd.dataplane.flowcache.Assembler.Is;
 import io.meshd.dataplane.flowcache.Fields.Packet;
 import io.meshd.dataplane.flowcache.Fields.Port;
+import io.meshd.dataplane.sys.bpf.Assembler;
+import io.meshd.dataplane.sys.bpf.Assembler.Field;
+import io.meshd.dataplane.sys.bpf.Assembler.Helper;
+import io.meshd.dataplane.sys.bpf.Assembler.Is;
 
 /** Moves each frame that the switch writes to a port's TAP into the endpoint's namespace. */
 final class TapProgram {

@@ -1,18 +1,15 @@
 package io.meshd.dataplane.flowcache;
 
-import static io.meshd.dataplane.flowcache.Assembler.Register.ARG1;
-import static io.meshd.dataplane.flowcache.Assembler.Register.ARG2;
-import static io.meshd.dataplane.flowcache.Assembler.Register.ARG3;
-import static io.meshd.dataplane.flowcache.Assembler.Register.ARG4;
-import static io.meshd.dataplane.flowcache.Assembler.Register.ARG5;
-import static io.meshd.dataplane.flowcache.Assembler.Register.RESULT;
-import static io.meshd.dataplane.flowcache.Assembler.Register.STACK;
-import static io.meshd.dataplane.flowcache.Assembler.Size.HALF;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.ARG1;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.ARG2;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.ARG3;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.ARG4;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.ARG5;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.RESULT;
+import static io.meshd.dataplane.sys.bpf.Assembler.Register.STACK;
+import static io.meshd.dataplane.sys.bpf.Assembler.Size.HALF;
 
-import io.meshd.dataplane.flowcache.Assembler.Field;
-import io.meshd.dataplane.flowcache.Assembler.Helper;
-import io.meshd.dataplane.flowcache.Assembler.Is;
-import io.meshd.dataplane.flowcache.Assembler.Register;
+import io.meshd.dataplane.LightTraffic;
 import io.meshd.dataplane.flowcache.Fields.Endpoint;
 import io.meshd.dataplane.flowcache.Fields.EndpointKey;
 import io.meshd.dataplane.flowcache.Fields.Ethernet;
@@ -23,6 +20,11 @@ import io.meshd.dataplane.flowcache.Fields.Tuple;
 import io.meshd.dataplane.flowcache.Fields.Udp;
 import io.meshd.dataplane.flowcache.Fields.Vxlan;
 import io.meshd.dataplane.flowcache.SharedState.Counter;
+import io.meshd.dataplane.sys.bpf.Assembler;
+import io.meshd.dataplane.sys.bpf.Assembler.Field;
+import io.meshd.dataplane.sys.bpf.Assembler.Helper;
+import io.meshd.dataplane.sys.bpf.Assembler.Is;
+import io.meshd.dataplane.sys.bpf.Assembler.Register;
 
 /**
  * Sees each packet that the underlay's interface receives. A VXLAN datagram with a frame to an
@@ -354,7 +356,14 @@ final class UnderlayProgram extends FlowProgram {
     a.label(SWITCH)
         .load(ARG1, STACK, Udp.SOURCE.in(OUTER_UDP))
         .swap(ARG1, HALF)
+        .jumpIf(ARG1, Is.EQUAL, LightTraffic.SOURCE_PORT, "light")
         .and(ARG1, SharedState.LANES - 1)
+        .jump("lane")
+        .label("light")
+        .load(ARG1, STACK, Field.byteAt(OUTER + Ipv4.SOURCE.offset() + 3))
+        .and(ARG1, LightTraffic.BUCKETS - 1)
+        .plus(ARG1, SharedState.LANES)
+        .label("lane")
         .shiftLeft(ARG1, 1)
         .shared(ARG2, shared)
         .plus(ARG2, SharedState.LANE_PORTS)

@@ -53,7 +53,7 @@
  * io.meshd.dataplane.flowcache.VxlanPort}).
  *
  * <p>Needs Linux 5.13 (GRO on veths) and CAP_BPF, CAP_NET_ADMIN. The programs are written with
- * {@link io.meshd.dataplane.flowcache.Assembler}, so that neither the build nor a node needs a
+ * {@link io.meshd.dataplane.sys.bpf.Assembler}, so that neither the build nor a node needs a
  * compiler.
  */
 @NullMarked

@@ -11,6 +11,7 @@ import io.meshd.dataplane.switching.LoopCounters;
 import io.meshd.dataplane.switching.VirtualSwitch;
 import io.meshd.dataplane.sys.bpf.ProducerCpu;
 import io.meshd.dataplane.sys.thread.CpuSet;
+import io.meshd.dataplane.tap.QueueSteering;
 import io.meshd.dataplane.tap.TapDevice;
 import io.meshd.dataplane.underlay.PathProber;
 import io.meshd.dataplane.underlay.UnderlayReceiver;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,29 +55,35 @@ final class DataLoop {
    * What all loops share.
    *
    * @param hold how long a datagram of an unknown sender waits
+   * @param steering null if there is no light loop
    */
   record Shared(
       LoadBalancer balancer,
       ReplayWindowStore windows,
       PathProber prober,
       PathTable firstPaths,
-      Duration hold) {}
+      Duration hold,
+      @Nullable QueueSteering steering) {}
 
   DataLoop(
       IoEventLoop eventLoop,
       UnderlaySender sender,
       UnderlayReceiver receiver,
       Shared shared,
+      boolean light,
       LoopCounters counters) {
     this.receiver = receiver;
     this.eventLoop = eventLoop;
     this.counters = counters;
-    scheduler = LoopScheduler.ofDataLoop(eventLoop);
+    scheduler = LoopScheduler.ofDataLoop(eventLoop, counters.concurrency());
     producer = new CpuSet().count() > 1 ? producer() : null;
     virtualSwitch = new VirtualSwitch(ForwardingTables.EMPTY, shared.balancer, counters);
-    ports = new PortWriter(counters);
+    ports = new PortWriter(shared.steering, counters);
     sealed = new SealedFrames(sender, counters);
     framesOut = new FramesOut(virtualSwitch, ports, sender, shared.firstPaths, sealed, counters);
+    if (shared.steering != null && !light) {
+      framesOut.holdMovingFlows(shared.steering, eventLoop);
+    }
     opener = new Opener(shared.windows);
     early = new EarlyDatagrams(shared.hold);
     framesIn =
@@ -89,9 +97,12 @@ final class DataLoop {
             early,
             shared.firstPaths,
             counters);
-    receiving =
-        new UnderlayHandle(
-            eventLoop, scheduler, counters.concurrency(), receiver, framesIn, producer);
+    receiving = new UnderlayHandle(eventLoop, scheduler, receiver, framesIn, producer);
+  }
+
+  /** See {@link LoopScheduler#onWindow}. */
+  void onWindow(IntConsumer action) {
+    eventLoop.execute(() -> scheduler.onWindow(action));
   }
 
   /** Reads this loop's socket, once it is registered. */
@@ -106,8 +117,7 @@ final class DataLoop {
 
   /** Creates the handle of a TAP's queue, not reading yet. */
   TapHandle tap(TapDevice queue, int slot, @Nullable ProducerCpu watching, Runnable onGone) {
-    return new TapHandle(
-        eventLoop, scheduler, counters.concurrency(), queue, slot, framesOut, watching, onGone);
+    return new TapHandle(eventLoop, scheduler, queue, slot, framesOut, watching, onGone);
   }
 
   /**

@@ -1,6 +1,5 @@
 package io.meshd.dataplane.loop;
 
-import io.meshd.dataplane.switching.ConcurrencyCounter;
 import io.netty.channel.IoEvent;
 import io.netty.channel.IoEventLoop;
 import io.netty.channel.IoRegistration;
@@ -31,9 +30,6 @@ abstract class DrainingHandle implements EpollIoHandle {
    */
   static final int BUDGET_BYTES = 256 * 1024;
 
-  /** The result of a turn that {@link #BUDGET_BYTES} has ended. */
-  private static final int BULK = Integer.MAX_VALUE;
-
   /** Turns after which {@link #exchange} goes on; no socket's buffer has so many frames. */
   private static final int MOST_TURNS = 1000;
 
@@ -47,21 +43,15 @@ abstract class DrainingHandle implements EpollIoHandle {
 
   private final IoEventLoop eventLoop;
   private final LoopScheduler scheduler;
-  private final ConcurrencyCounter concurrency;
   private final FileDescriptor descriptor;
   private @Nullable IoRegistration registration;
   private boolean behind;
   private long failures;
   private long failedAt;
 
-  DrainingHandle(
-      IoEventLoop eventLoop,
-      LoopScheduler scheduler,
-      ConcurrencyCounter concurrency,
-      int descriptor) {
+  DrainingHandle(IoEventLoop eventLoop, LoopScheduler scheduler, int descriptor) {
     this.eventLoop = eventLoop;
     this.scheduler = scheduler;
-    this.concurrency = concurrency;
     this.descriptor = new FileDescriptor(descriptor);
   }
 
@@ -71,11 +61,6 @@ abstract class DrainingHandle implements EpollIoHandle {
    * @return frames read if nothing is left; otherwise at least {@link #BUDGET}
    */
   abstract int drain();
-
-  /** What {@link #drain} returns if it has used up a budget, and read so many bytes. */
-  static int unfinished(long bytes) {
-    return bytes >= BUDGET_BYTES ? BULK : BUDGET;
-  }
 
   /** The CPU that the last frame to be read came from; -1 if unknown. */
   abstract int producer();
@@ -102,17 +87,26 @@ abstract class DrainingHandle implements EpollIoHandle {
           eventLoop.submit(
               () -> {
                 reading.set(registration != null);
-                stop();
-                int turns = 0;
-                while (drainSafely() >= BUDGET && turns < MOST_TURNS) {
-                  turns++;
-                }
+                readRest();
                 change.run();
               }));
     } finally {
       if (reading.get()) {
         register();
       }
+    }
+  }
+
+  /** Reads what is there, and then no more. Not to be called on a loop. */
+  final void finish() {
+    await(eventLoop.submit(this::readRest));
+  }
+
+  private void readRest() {
+    stop();
+    int turns = 0;
+    while (drainSafely() >= BUDGET && turns < MOST_TURNS) {
+      turns++;
     }
   }
 
@@ -140,7 +134,7 @@ abstract class DrainingHandle implements EpollIoHandle {
     long from = System.nanoTime();
     int found = drainSafely();
     long to = System.nanoTime();
-    scheduler.turn(from, to, concurrency.endTurn());
+    scheduler.turn(from, to);
     IoRegistration still = registration;
     if (still == null) {
       return; // its device is gone
@@ -148,7 +142,7 @@ abstract class DrainingHandle implements EpollIoHandle {
     boolean more = found >= BUDGET;
     if (more) {
       still.submit(NEXT_TURN);
-      scheduler.hasMore(behind && found == BULK, to);
+      scheduler.hasMore();
     } else {
       if (behind) {
         still.submit(READABLE);

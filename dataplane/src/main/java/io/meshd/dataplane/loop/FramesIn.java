@@ -1,6 +1,7 @@
 package io.meshd.dataplane.loop;
 
 import io.meshd.dataplane.IpAddress;
+import io.meshd.dataplane.LightTraffic;
 import io.meshd.dataplane.lb.AddressRewriter;
 import io.meshd.dataplane.offload.Coalescer;
 import io.meshd.dataplane.offload.MssClamp;
@@ -352,6 +353,10 @@ final class FramesIn {
       }
       at += length;
     }
+    if (at - first > LightTraffic.LARGE_FRAME) {
+      counters.concurrency().addLargeFrame();
+    }
+    ports.announce(virtualSwitch.frame(), at - first);
     ports.writeJoined(decision, coalescer, memory);
     return at;
   }
@@ -379,6 +384,7 @@ final class FramesIn {
     if (decision.sourceMac() != 0) {
       writeSource(decision, view, partial);
     }
+    ports.announce(view, length);
     int start = (int) (view.transport() - view.at());
     if (isJoined()) {
       int headers = view.headersLength();

@@ -13,6 +13,7 @@ import io.meshd.dataplane.switching.PacketTooBig;
 import io.meshd.dataplane.switching.TrafficCounter;
 import io.meshd.dataplane.switching.VirtualSwitch;
 import io.meshd.dataplane.sys.Errno;
+import io.meshd.dataplane.tap.QueueSteering;
 import io.meshd.dataplane.tap.TapDevice;
 import io.meshd.dataplane.tap.VirtioNetHeader;
 import io.meshd.dataplane.underlay.UnderlaySender;
@@ -26,6 +27,9 @@ import io.meshd.dataplane.wire.VxlanHeader;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.util.List;
+import java.util.concurrent.ScheduledExecutorService;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Forwards frames from TAPs, in the order of the methods below:
@@ -66,6 +70,7 @@ final class FramesOut {
   private final PacketTooBig tooBig = new PacketTooBig();
   private final FragmentTable fragmentHashes = new FragmentTable();
   private final LoopCounters counters;
+  private @Nullable MovingFlows moving;
   private PathTable paths;
   private long used;
 
@@ -85,6 +90,11 @@ final class FramesOut {
     underlay.sealWith(sealed);
   }
 
+  /** Has this main loop hold the flows that come from the light loop, until that has caught up. */
+  void holdMovingFlows(QueueSteering steering, ScheduledExecutorService loop) {
+    moving = new MovingFlows(steering, loop, this::forwardHeld);
+  }
+
   /** Replaces the path table, from the next frame on. */
   void use(PathTable paths) {
     this.paths = paths;
@@ -102,12 +112,25 @@ final class FramesOut {
     long at = used;
     long read = tap.read(slab.address() + at, LARGEST_READ);
     if (read > 0) {
-      forward(slot, at, (int) read);
+      if (moving == null || !moving.take(slot, slab, at, (int) read)) {
+        forward(slot, at, (int) read);
+      }
     } else if (read == -Errno.EINVAL) {
       counters.frames().begin(virtualSwitch.frame(), false, 0, slot, 0);
       counters.drop(DropReason.UNSUPPORTED_OFFLOAD);
     }
     return read;
+  }
+
+  private void forwardHeld(int slot, List<MemorySegment> frames) {
+    for (MemorySegment frame : frames) {
+      if (used + LARGEST_READ > SLAB) {
+        flush();
+      }
+      MemorySegment.copy(frame, 0, slab, used, frame.byteSize());
+      forward(slot, used, (int) frame.byteSize());
+    }
+    flush();
   }
 
   private void forward(int slot, long at, int read) {
@@ -166,6 +189,7 @@ final class FramesOut {
     if (decision.destinationMac() != 0) {
       EthernetHeader.destination(slab, at + VirtioNetHeader.LENGTH, decision.destinationMac());
     }
+    ports.announce(virtualSwitch.frame(), read);
     for (int i = 0; i < decision.slotCount(); i++) {
       ports.write(decision.slot(i), slab, at, read);
     }

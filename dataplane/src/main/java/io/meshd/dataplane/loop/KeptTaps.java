@@ -45,12 +45,12 @@ final class KeptTaps {
   }
 
   /** Opens a TAP; if it is busy, a descriptor dropped a moment ago may still be kept. */
-  TapDevice open(TapAttachment asked) throws IOException {
+  TapDevice open(TapAttachment asked, boolean multiQueue) throws IOException {
     try {
-      return TapDevice.open(asked.netns(), asked.device());
+      return TapDevice.open(asked.netns(), asked.device(), multiQueue);
     } catch (TapDevice.BusyException e) {
       keeper.letGo();
-      return TapDevice.open(asked.netns(), asked.device());
+      return TapDevice.open(asked.netns(), asked.device(), multiQueue);
     }
   }
 

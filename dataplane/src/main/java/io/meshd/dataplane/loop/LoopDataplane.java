@@ -27,6 +27,7 @@ import io.meshd.dataplane.switching.LoopCounters;
 import io.meshd.dataplane.switching.PolicyState;
 import io.meshd.dataplane.switching.TrafficCounter;
 import io.meshd.dataplane.sys.thread.PeriodicCheck;
+import io.meshd.dataplane.tap.QueueSteering;
 import io.meshd.dataplane.tap.TapDevice;
 import io.meshd.dataplane.underlay.PathProber;
 import io.meshd.dataplane.underlay.UdpUnderlay;
@@ -53,12 +54,15 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The data plane on event loops. Any thread may make changes, one at a time; a change compiles new
  * tables and waits until every loop uses them. {@link PortTaps} has the devices.
  */
 public final class LoopDataplane implements Dataplane {
+  private static final Logger LOG = LoggerFactory.getLogger(LoopDataplane.class);
 
   private final MultiThreadIoEventLoopGroup group;
   private final UdpUnderlay underlay;
@@ -76,6 +80,7 @@ public final class LoopDataplane implements Dataplane {
 
   // Guarded by this.
   private final PortTaps taps;
+  private final @Nullable LightLoop light;
   private final SealTable.Compiler sealTables;
   private ForwardingSpec spec = ForwardingSpec.EMPTY;
 
@@ -97,7 +102,7 @@ public final class LoopDataplane implements Dataplane {
       DataLoop.Shared shared,
       LoopCounters proberCounters,
       FlowCache flowCache,
-      List<DataLoop> loops) {
+      DataLoops all) {
 
     this.flowCache = flowCache;
     this.group = group;
@@ -106,8 +111,8 @@ public final class LoopDataplane implements Dataplane {
     replayWindows = shared.windows();
     prober = shared.prober();
     this.proberCounters = proberCounters;
-    this.loops = loops;
-    taps = new PortTaps(new KeptTaps(config.keeper()), loops, flowCache, this, this::swapTables);
+    loops = all.all();
+    taps = new PortTaps(new KeptTaps(config.keeper()), all, flowCache, this, this::swapTables);
     timer = loops.getFirst().timer(shared, loops);
     Path flows = config.flowTable();
     policies =
@@ -119,6 +124,10 @@ public final class LoopDataplane implements Dataplane {
         new PortExchange(underlay, flowCache, loops.stream().map(DataLoop::receiving).toList());
     prober.onOffloadResult(
         () -> Thread.ofVirtual().name("meshd-peer-check").start(this::checkPeers));
+    light = all.steering() == null ? null : new LightLoop(all.steering(), portExchange, this);
+    if (light != null) {
+      loops.getLast().onWindow(light::load);
+    }
     check = PeriodicCheck.startLast(this::everySecond);
   }
 
@@ -170,11 +179,11 @@ public final class LoopDataplane implements Dataplane {
       underlay.close();
       throw e;
     }
+    QueueSteering steering = steering(config.loops());
+    int count = config.loops() + (steering == null ? 0 : 1);
     MultiThreadIoEventLoopGroup group =
         new MultiThreadIoEventLoopGroup(
-            config.loops(),
-            new DefaultThreadFactory("meshd-data", true),
-            EpollIoHandler.newFactory());
+            count, new DefaultThreadFactory("meshd-data", true), EpollIoHandler.newFactory());
     EventLoopGuard.exitOnDeath("forwarding", group);
     try {
       List<DataLoop> loops = new ArrayList<>();
@@ -190,33 +199,59 @@ public final class LoopDataplane implements Dataplane {
               proberCounters);
       DataLoop.Shared shared =
           new DataLoop.Shared(
-              balancer, replayWindows, prober, PathTable.unknown(underlay.link()), config.hold());
-      for (int i = 0; i < config.loops(); i++) {
+              balancer,
+              replayWindows,
+              prober,
+              PathTable.unknown(underlay.link()),
+              config.hold(),
+              steering);
+      for (int i = 0; i < count; i++) {
+        boolean light = i == config.loops();
         IoEventLoop eventLoop = group.next();
         IdleLoops.letSleep(eventLoop);
         LoopCounters counters = new LoopCounters();
         loops.add(
             new DataLoop(
                 eventLoop,
-                underlay.sender(config.loops(), counters),
-                underlay.receiver(i),
+                light ? underlay.lightSender(counters) : underlay.sender(config.loops(), counters),
+                light ? underlay.lightReceiver() : underlay.receiver(i),
                 shared,
+                light,
                 counters));
       }
       LoopDataplane dataplane =
           new LoopDataplane(
-              config, group, underlay, shared, proberCounters, flowCache, List.copyOf(loops));
+              config,
+              group,
+              underlay,
+              shared,
+              proberCounters,
+              flowCache,
+              new DataLoops(List.copyOf(loops), steering));
       loops.getFirst().executor().execute(dataplane.timer);
       dataplane.takeOverTaps();
       flowCache.onIpsecChange(dataplane::checkPeers);
       return dataplane;
     } catch (IOException e) {
       stop(group);
+      if (steering != null) {
+        steering.close();
+      }
       flowCache.close();
       balancer.close();
       replayWindows.close();
       underlay.close();
       throw e;
+    }
+  }
+
+  private static @Nullable QueueSteering steering(int mainLoops) {
+    try {
+      return QueueSteering.open(mainLoops);
+    } catch (IOException e) {
+      LOG.debug(
+          "requests share the data loops with bulk flows (needs CAP_BPF): {}", e.getMessage());
+      return null;
     }
   }
 
@@ -234,17 +269,22 @@ public final class LoopDataplane implements Dataplane {
 
   @Override
   public synchronized boolean attachTap(TapAttachment asked) throws IOException {
-    return taps.attach(asked, false, false);
+    return taps.attach(asked, PortTaps.Kind.PLAIN);
   }
 
   @Override
   public synchronized boolean attachEndpoint(TapAttachment endpoint) throws IOException {
-    return taps.attach(endpoint, true, false);
+    return taps.attach(endpoint, PortTaps.Kind.ENDPOINT);
   }
 
   @Override
   public synchronized boolean attachNodePort(TapAttachment port) throws IOException {
     return taps.attachNodePort(port);
+  }
+
+  @Override
+  public synchronized boolean followMove(String port) {
+    return taps.followMove(port);
   }
 
   @Override
@@ -271,8 +311,12 @@ public final class LoopDataplane implements Dataplane {
       orphansRemoved = true;
       flowCache.removeOrphans();
     }
+    if (light != null) {
+      light.everySecond();
+    }
     policies.tick();
     taps.forgetDeletedNamespaces();
+    taps.openLightQueues();
     checkPeers();
     // Before the first tables the kernel goes on with those of the process before.
     if (applied && flowCache.isUsed() && flowCache.renew(vteps, received())) {
@@ -530,6 +574,10 @@ public final class LoopDataplane implements Dataplane {
     }
     closed = true;
     check.close();
+    if (light != null) {
+      light.close();
+      taps.closeLightQueues();
+    }
     portExchange.unshare();
     stop(group);
     loops.forEach(DataLoop::close);

@@ -7,6 +7,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntConsumer;
 
 /** Applies {@link SchedulingPolicy} to the thread of one loop. Used by that thread only. */
 public final class LoopScheduler {
@@ -17,44 +18,56 @@ public final class LoopScheduler {
   private final SchedulingPolicy policy;
   private final CpuAffinity affinity = new CpuAffinity();
   private final Runnable pause = this::pause;
-  private Mode mode = Mode.LIGHT;
+  private IntConsumer onWindow = _ -> {};
+  private Mode mode = Mode.FOLLOW;
   private boolean realtime;
   private boolean timerSet;
   private boolean pausePlanned;
   private boolean skipPause;
 
-  private LoopScheduler(ScheduledExecutorService loop, boolean realtimeWanted, LongAdder worked) {
+  private LoopScheduler(
+      ScheduledExecutorService loop,
+      ConcurrencyCounter work,
+      boolean realtimeWanted,
+      LongAdder worked) {
     this.loop = loop;
     this.realtimeWanted = realtimeWanted;
     int cpus = Runtime.getRuntime().availableProcessors();
-    policy = new SchedulingPolicy(Scheduling.cpuTime(), worked, cpus, System.nanoTime());
+    policy = new SchedulingPolicy(work, Scheduling.cpuTime(), worked, cpus, System.nanoTime());
   }
 
-  static LoopScheduler ofDataLoop(ScheduledExecutorService loop) {
-    LoopScheduler scheduler = new LoopScheduler(loop, true, DATA_LOOPS_WORKED);
+  static LoopScheduler ofDataLoop(ScheduledExecutorService loop, ConcurrencyCounter work) {
+    LoopScheduler scheduler = new LoopScheduler(loop, work, true, DATA_LOOPS_WORKED);
     loop.execute(scheduler::apply);
     return scheduler;
   }
 
-  public static LoopScheduler ofProxyLoop(ScheduledExecutorService loop) {
-    return new LoopScheduler(loop, false, new LongAdder());
+  public static LoopScheduler ofProxyLoop(ScheduledExecutorService loop, ConcurrencyCounter work) {
+    return new LoopScheduler(loop, work, false, new LongAdder());
+  }
+
+  /** Has an action get the percent of a CPU that the loop has used, after each window. */
+  public void onWindow(IntConsumer action) {
+    onWindow = action;
   }
 
   /**
    * Counts a turn of the loop, and changes the mode if the policy says so.
    *
    * @param from when the turn began, by {@link System#nanoTime}
-   * @param concurrency from {@link ConcurrencyCounter#endTurn}
    */
-  public void turn(long from, long to, int concurrency) {
-    policy.turn(from, to, concurrency);
+  public void turn(long from, long to) {
+    int cpuPercent = policy.turn(from, to);
+    if (cpuPercent >= 0) {
+      onWindow.accept(cpuPercent);
+    }
     update(to);
   }
 
   /** Tells which CPU the frames of a turn came from. */
   void wokenFrom(int cpu, long now) {
     // An ordinary thread would wait on that CPU until the sender sleeps.
-    if (realtime && mode == Mode.LIGHT) {
+    if (realtime && mode == Mode.FOLLOW) {
       affinity.woken(cpu, now);
     }
   }
@@ -67,17 +80,9 @@ public final class LoopScheduler {
     }
   }
 
-  /**
-   * Tells that a turn has left frames to read.
-   *
-   * @param backlog as {@link SchedulingPolicy#backlog} defines it
-   */
-  void hasMore(boolean backlog, long now) {
+  /** Tells that a turn has left frames to read. */
+  void hasMore() {
     skipPause = true;
-    if (backlog) {
-      policy.backlog(now);
-      update(now);
-    }
   }
 
   private void pause() {

@@ -1,7 +1,9 @@
 package io.meshd.dataplane.loop;
 
+import io.meshd.dataplane.LightTraffic;
 import io.meshd.dataplane.flowcache.FlowCache;
 import io.meshd.dataplane.sys.Netns;
+import io.meshd.dataplane.sys.socket.SocketChoice;
 import io.meshd.dataplane.underlay.UdpUnderlay;
 import java.io.IOException;
 import java.util.HashSet;
@@ -43,6 +45,11 @@ final class PortExchange {
 
   private boolean shared;
 
+  /** Of the sockets of all loops but the first, while they share the datagrams. */
+  private List<Integer> ports = List.of();
+
+  private int lightBuckets = LightTraffic.BUCKETS;
+
   /** {@code handles}: of all loops. */
   PortExchange(UdpUnderlay underlay, FlowCache flowCache, List<UnderlayHandle> handles) {
     this.underlay = underlay;
@@ -63,10 +70,32 @@ final class PortExchange {
   private void share() {
     shared = true; // also after a failure, which may leave some sockets open
     try {
-      List<Integer> ports = Netns.callIo(flowCache.namespace(), () -> underlay.share(this::unread));
-      flowCache.redirect().spreadOver(underlay.isBeside() ? ports : List.of());
+      ports = Netns.callIo(flowCache.namespace(), () -> underlay.share(this::unread));
+      steer();
     } catch (IOException e) {
       LOG.warn("one data loop receives all VXLAN: {}", e.getMessage());
+    }
+  }
+
+  /** Has the light loop receive from the senders in so many buckets. */
+  void lightShare(int buckets) {
+    lightBuckets = buckets;
+    try {
+      steer();
+    } catch (IOException e) {
+      LOG.warn("cannot change which data loop receives light traffic: {}", e.getMessage());
+    }
+  }
+
+  private void steer() throws IOException {
+    if (ports.isEmpty()) {
+      return;
+    }
+    SocketChoice choice = underlay.choice(lightBuckets);
+    if (underlay.isBeside()) {
+      flowCache.redirect().spreadOver(ports, choice);
+    } else {
+      underlay.steer(choice);
     }
   }
 
@@ -76,7 +105,8 @@ final class PortExchange {
       return;
     }
     shared = false;
-    flowCache.redirect().spreadOver(List.of());
+    ports = List.of();
+    flowCache.redirect().spreadOver(ports, SocketChoice.FIRST);
     try {
       var _ =
           Netns.callIo(

@@ -4,13 +4,14 @@ import io.meshd.dataplane.TapAttachment;
 import io.meshd.dataplane.flowcache.FlowCache;
 import io.meshd.dataplane.flowcache.VethPorts;
 import io.meshd.dataplane.switching.ForwardingTables;
-import io.meshd.dataplane.sys.Libc;
 import io.meshd.dataplane.sys.netlink.Link;
 import io.meshd.dataplane.tap.TapDevice;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.BitSet;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,21 +30,34 @@ final class PortTaps implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PortTaps.class);
 
   /**
-   * Time for the removal of ports in one turn of the periodic checks. With the last port, for which
-   * the kernel may need long, the turn still ends before the next one is due.
+   * Time for adding queues, or removing ports, in one turn of the periodic checks. With the last
+   * port, for which the kernel may need long, the turn still ends before the next one is due.
    */
-  private static final long REMOVAL_NANOS = Duration.ofMillis(250).toNanos();
+  private static final long TURN_NANOS = Duration.ofMillis(250).toNanos();
+
+  /** What a port is for, which decides its device. */
+  enum Kind {
+    /** A TAP with one queue. */
+    PLAIN,
+    /** A task or another endpoint: a veth if the kernel may forward its frames, else a TAP. */
+    ENDPOINT,
+    /** As an endpoint, but all main loops read it. It ends with its last descriptor. */
+    NODE
+  }
 
   private final KeptTaps kept;
-  private final List<DataLoop> loops;
+  private final DataLoops loops;
   private final FlowCache flowCache;
   private final Object lock;
   private final Runnable swapTables;
 
-  /** The program of {@link TapReaders#loadSteering}; -1 if node ports have one queue. */
-  private final int steering;
-
   private final Map<String, AttachedTap> taps = new HashMap<>();
+
+  /**
+   * Of TAPs from the previous process. A queue takes a millisecond, which would delay the start.
+   */
+  private final Deque<TapReaders> withoutLightQueue = new ArrayDeque<>();
+
   private final BitSet slots = new BitSet();
   private final ChangedFolders namespaceFolders = new ChangedFolders();
 
@@ -58,14 +72,12 @@ final class PortTaps implements AutoCloseable {
    * @param lock the data plane's
    * @param swapTables has all loops use the present TAPs before it returns
    */
-  PortTaps(
-      KeptTaps kept, List<DataLoop> loops, FlowCache flowCache, Object lock, Runnable swapTables) {
+  PortTaps(KeptTaps kept, DataLoops loops, FlowCache flowCache, Object lock, Runnable swapTables) {
     this.kept = kept;
     this.loops = loops;
     this.flowCache = flowCache;
     this.lock = lock;
     this.swapTables = swapTables;
-    steering = loops.size() > 1 ? TapReaders.loadSteering() : -1;
   }
 
   /** Has the loops read all TAPs, and later ones as they are attached. */
@@ -84,7 +96,12 @@ final class PortTaps implements AutoCloseable {
                 if (VethPorts.isBesideVeth(device.name())) {
                   flowCache.ports().connect(attachment.port());
                 }
-                addTap(attachment, namespace, device);
+                TapReaders readers = addTap(attachment, namespace, device).readers();
+                if (device.isPersistent()) {
+                  withoutLightQueue.add(readers);
+                } else {
+                  readers.openQueues(); // later, a node port's UDP flows would change loops
+                }
               } catch (IOException e) {
                 LOG.debug("{}: {}", attachment, e.getMessage());
                 kept.drop(attachment);
@@ -94,6 +111,14 @@ final class PortTaps implements AutoCloseable {
                 device.close();
               }
             });
+  }
+
+  /** Gives the TAPs of the previous process their light queues; to be called every second. */
+  void openLightQueues() {
+    long start = System.nanoTime();
+    while (reading && !withoutLightQueue.isEmpty() && System.nanoTime() - start < TURN_NANOS) {
+      withoutLightQueue.remove().openQueues();
+    }
   }
 
   boolean attachNodePort(TapAttachment port) throws IOException {
@@ -106,22 +131,18 @@ final class PortTaps implements AutoCloseable {
       detachTap(port.port());
       Link.delete(port.netns(), port.device());
     }
-    return attach(port, true, steering >= 0);
+    return attach(port, Kind.NODE);
   }
 
   /** Whether a new node port would get another kind of device. */
   private boolean isOutdated(TapDevice device) {
     boolean veth = VethPorts.isBesideVeth(device.name());
     return (veth ? flowCache.lease().isZero() : flowCache.ports().canCreateVeth())
-        || (steering >= 0 && !device.isMultiQueue());
+        || (loops.steering() != null && !device.isMultiQueue());
   }
 
-  /**
-   * @param mayBeVeth whether the kernel may forward frames of this port
-   * @param multiQueue whether a new TAP gets a queue for each loop
-   * @return whether the device was opened, and not only found in place
-   */
-  boolean attach(TapAttachment asked, boolean mayBeVeth, boolean multiQueue) throws IOException {
+  /** Returns whether the device was opened, and not only found in place. */
+  boolean attach(TapAttachment asked, Kind kind) throws IOException {
     if (closed) {
       throw new IOException("the data plane is closed");
     }
@@ -130,7 +151,7 @@ final class PortTaps implements AutoCloseable {
     if (old != null && old.serves(asked) && flowCache.ports().isWhole(asked.port())) {
       return false;
     }
-    TapAttachment beside = mayBeVeth ? flowCache.ports().prepare(asked) : null;
+    TapAttachment beside = kind != Kind.PLAIN ? flowCache.ports().prepare(asked) : null;
     TapAttachment place = beside == null ? asked : beside;
     if (old != null && old.device().isAt(place.netns(), place.device())) {
       kept.drop(old.attachment());
@@ -146,11 +167,12 @@ final class PortTaps implements AutoCloseable {
     if (old != null) {
       release(old);
     }
-    TapDevice device =
-        multiQueue
-            ? TapDevice.openMultiQueue(place.netns(), place.device(), steering)
-            : kept.open(place);
+    TapDevice device = kept.open(place, kind != Kind.PLAIN && loops.steering() != null);
+    if (kind == Kind.NODE && device.isMultiQueue()) {
+      device.deleteOnClose();
+    }
     AttachedTap tap = addTap(asked, namespace, device);
+    tap.readers().openQueues();
     kept.keep(asked, device);
     if (beside != null) {
       flowCache.ports().connect(asked.port());
@@ -166,13 +188,31 @@ final class PortTaps implements AutoCloseable {
   private AttachedTap addTap(TapAttachment asked, String namespace, TapDevice device) {
     int slot = slots.nextClearBit(0);
     slots.set(slot);
-    Path netns = VethPorts.isBesideVeth(device.name()) ? flowCache.namespace() : asked.netns();
-    TapReaders readers =
-        new TapReaders(loops, netns, device, slot, () -> gone(asked.port(), device));
+    TapReaders readers = new TapReaders(loops, device, slot, () -> gone(asked.port(), device));
     AttachedTap tap = new AttachedTap(asked, namespace, slot, device, readers);
     taps.put(asked.port(), tap);
     namespaceParents = null;
     return tap;
+  }
+
+  /** See {@link io.meshd.dataplane.Dataplane#followMove}. */
+  boolean followMove(String port) {
+    AttachedTap tap = taps.get(port);
+    if (tap == null
+        || !tap.device().isMultiQueue()
+        || VethPorts.isBesideVeth(tap.device().name())) {
+      return true;
+    }
+    if (tap.device().isAt(tap.attachment().netns(), tap.device().name())) {
+      return false;
+    }
+    try {
+      tap.device().removeQdisc();
+      return true;
+    } catch (IOException e) {
+      LOG.debug("port {}: {}", port, e.getMessage()); // Docker renames it just after the move
+      return !tap.device().exists();
+    }
   }
 
   void detachTap(String port) {
@@ -229,7 +269,7 @@ final class PortTaps implements AutoCloseable {
       return;
     }
     for (AttachedTap tap : List.copyOf(taps.values())) {
-      if (removeIfGone(tap) && System.nanoTime() - start >= REMOVAL_NANOS) {
+      if (removeIfGone(tap) && System.nanoTime() - start >= TURN_NANOS) {
         namespaceFolders.forget();
         return;
       }
@@ -264,6 +304,7 @@ final class PortTaps implements AutoCloseable {
     taps.remove(tap.attachment().port());
     namespaceParents = null;
     kept.drop(tap.attachment());
+    withoutLightQueue.remove(tap.readers());
     tap.readers().unregister();
     swapTables.run();
     slots.clear(tap.slot());
@@ -295,14 +336,18 @@ final class PortTaps implements AutoCloseable {
     return lostPorts;
   }
 
+  /** Leaves all frames to the main loops, and loses none. */
+  void closeLightQueues() {
+    if (reading) {
+      taps.values().forEach(tap -> tap.readers().closeLastQueue());
+    }
+  }
+
   /** Closes the descriptors, after the loops have stopped. */
   @Override
   public void close() {
     closed = true;
     taps.values().forEach(AttachedTap::close);
-    if (steering >= 0) {
-      Libc.close(steering);
-    }
     taps.clear();
   }
 }

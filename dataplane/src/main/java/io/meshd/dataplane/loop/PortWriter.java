@@ -1,5 +1,6 @@
 package io.meshd.dataplane.loop;
 
+import io.meshd.dataplane.LightTraffic;
 import io.meshd.dataplane.lb.AddressRewriter;
 import io.meshd.dataplane.offload.Coalescer;
 import io.meshd.dataplane.switching.DropReason;
@@ -7,9 +8,12 @@ import io.meshd.dataplane.switching.ForwardingDecision;
 import io.meshd.dataplane.switching.LoopCounters;
 import io.meshd.dataplane.switching.TrafficCounter;
 import io.meshd.dataplane.sys.socket.Iovecs;
+import io.meshd.dataplane.tap.QueueSteering;
 import io.meshd.dataplane.tap.TapDevice;
 import io.meshd.dataplane.tap.VirtioNetHeader;
 import io.meshd.dataplane.wire.EthernetHeader;
+import io.meshd.dataplane.wire.FrameView;
+import io.meshd.dataplane.wire.TcpHeader;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
@@ -21,12 +25,14 @@ import org.jspecify.annotations.Nullable;
 final class PortWriter {
   private static final int HEADERS_ROOM = 192;
 
+  private final @Nullable QueueSteering steering;
   private final LoopCounters counters;
   private final MemorySegment headers = Arena.ofAuto().allocate(HEADERS_ROOM, 64);
   private final Iovecs iovecs = new Iovecs(Coalescer.MAX_SEGMENTS + 1);
   private @Nullable TapDevice[] taps = new TapDevice[0];
 
-  PortWriter(LoopCounters counters) {
+  PortWriter(@Nullable QueueSteering steering, LoopCounters counters) {
+    this.steering = steering;
     this.counters = counters;
   }
 
@@ -43,6 +49,16 @@ final class PortWriter {
     TapDevice tap = taps[slot];
     if (tap != null) {
       count(tap.write(memory.address() + at, length), length - VirtioNetHeader.LENGTH);
+    }
+  }
+
+  /** Tells the steering of a frame that is about to be written, with the bytes joined to it. */
+  void announce(FrameView frame, long bytes) {
+    if (steering != null && frame.hasTcpHeader()) {
+      steering.delivering(
+          frame.ports(),
+          TcpHeader.acknowledgment(frame.memory(), frame.transport()),
+          bytes > LightTraffic.LARGE_FRAME);
     }
   }
 

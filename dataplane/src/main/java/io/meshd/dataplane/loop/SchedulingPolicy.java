@@ -14,20 +14,20 @@ import java.util.function.LongSupplier;
  *
  * <pre>
  * mode    data loop                                      proxy loop
- * LIGHT   SCHED_RR on the sender's CPU                   SCHED_OTHER
+ * FOLLOW  SCHED_RR on the sender's CPU                   SCHED_OTHER
  * STREAM  SCHED_RR on any CPU, with a PAUSE after bursts SCHED_OTHER
  * BATCH   SCHED_BATCH                                    SCHED_BATCH
  * </pre>
  *
- * <p>The load is measured in each {@link #WINDOW}. The first of these that was seen recently
- * selects the mode, which otherwise is LIGHT:
+ * <p>The load is measured in each {@link #WINDOW}, and {@link ConcurrencyCounter} defines its
+ * kinds. The first of these that was seen recently selects the mode, which otherwise is FOLLOW:
  *
  * <ol>
  *   <li>Overload: BATCH. The loop uses most of a CPU, or all loops most of all CPUs. As a realtime
  *       thread it would starve the tasks.
- *   <li>A {@link #backlog} of large frames: STREAM. Bulk senders do not sleep, so a loop that
- *       waited for them would let a queue grow in front of all other flows.
- *   <li>Concurrent flows, as {@link ConcurrencyCounter} defines them: BATCH.
+ *   <li>Datagrams among large frames: STREAM. Bulk senders do not sleep, so a loop that waited for
+ *       them would let a queue grow in front of the datagrams, which cannot change loops.
+ *   <li>Concurrent flows or large frames: BATCH.
  *   <li>All loops together use more than a third of a CPU: STREAM.
  * </ol>
  *
@@ -38,7 +38,7 @@ import java.util.function.LongSupplier;
  */
 final class SchedulingPolicy {
   enum Mode {
-    LIGHT,
+    FOLLOW,
     STREAM,
     BATCH
   }
@@ -48,29 +48,26 @@ final class SchedulingPolicy {
   /** How long a mode lasts after the last window that called for it. */
   static final long HOLD = Duration.ofMillis(250).toNanos();
 
-  /** Longer, because a realtime loop rarely has a backlog, so it takes a new queue to find one. */
-  static final long BACKLOG_HOLD = Duration.ofSeconds(1).toNanos();
-
   /** Lets more frames of a stream arrive, as a network card waits before it interrupts. */
   static final long PAUSE = 100_000;
 
-  private static final int CONCURRENT_PER_WINDOW = 50;
+  private static final int MANY_PER_WINDOW = 50;
   private static final int BATCH_CPU_PERCENT = 10;
-  private static final int LIGHT_PERCENT = 33;
+  private static final int BUSY_PERCENT = 33;
   private static final int OVERLOAD_PERCENT = 80;
 
+  private final ConcurrencyCounter work;
   private final LongSupplier cpuTime;
   private final LongAdder allWorked;
   private final int cpus;
   private long overloadUntil;
-  private long backlogUntil;
-  private long concurrentUntil;
+  private long mixedUntil;
+  private long batchableUntil;
   private long busyUntil;
 
   // The current window.
   private long start;
   private long worked;
-  private long concurrent;
   private long allWorkedBefore;
   private long cpuTimeBefore;
 
@@ -78,13 +75,15 @@ final class SchedulingPolicy {
    * @param cpuTime of the loop's thread, which starts at 0
    * @param allWorked shared by all loops: the time of their turns outside BATCH
    */
-  SchedulingPolicy(LongSupplier cpuTime, LongAdder allWorked, int cpus, long now) {
+  SchedulingPolicy(
+      ConcurrencyCounter work, LongSupplier cpuTime, LongAdder allWorked, int cpus, long now) {
+    this.work = work;
     this.cpuTime = cpuTime;
     this.allWorked = allWorked;
     this.cpus = cpus;
     overloadUntil = now;
-    backlogUntil = now;
-    concurrentUntil = now;
+    mixedUntil = now;
+    batchableUntil = now;
     busyUntil = now;
     start = now;
     allWorkedBefore = allWorked.sum();
@@ -94,13 +93,13 @@ final class SchedulingPolicy {
     if (now - overloadUntil < 0) {
       return Mode.BATCH;
     }
-    if (now - backlogUntil < 0) {
+    if (now - mixedUntil < 0) {
       return Mode.STREAM;
     }
-    if (now - concurrentUntil < 0) {
+    if (now - batchableUntil < 0) {
       return Mode.BATCH;
     }
-    return now - busyUntil < 0 ? Mode.STREAM : Mode.LIGHT;
+    return now - busyUntil < 0 ? Mode.STREAM : Mode.FOLLOW;
   }
 
   /** Frames that come one at a time, as requests and responses do, cause no pause. */
@@ -108,43 +107,44 @@ final class SchedulingPolicy {
     return mode == Mode.STREAM && frames > 1;
   }
 
-  /** Tells that a descriptor had another turn's worth of bytes after an unfinished turn. */
-  void backlog(long now) {
-    backlogUntil = now + BACKLOG_HOLD;
-  }
-
-  /** Counts one turn, which includes any time for which the thread was preempted. */
-  void turn(long from, long to, int concurrency) {
+  /**
+   * Counts one turn, which includes any time for which the thread was preempted.
+   *
+   * @return the percent of a CPU that the loop used in the window that the turn ends; else -1
+   */
+  int turn(long from, long to) {
     worked += to - from;
-    concurrent += concurrency;
+    work.endTurn();
     if (mode(from) != Mode.BATCH) {
       allWorked.add(to - from);
     }
-    if (to - start >= WINDOW) {
-      endWindow(to, allWorked.sum(), cpuTime.getAsLong());
-    }
+    return to - start >= WINDOW ? endWindow(to, allWorked.sum(), cpuTime.getAsLong()) : -1;
   }
 
-  private void endWindow(long now, long allWorkedNow, long cpuTimeNow) {
+  private int endWindow(long now, long allWorkedNow, long cpuTimeNow) {
     long percent = (now - start) / 100;
-    long own = worked / percent;
     long all = (allWorkedNow - allWorkedBefore) / percent;
     long cpu = (cpuTimeNow - cpuTimeBefore) / percent;
-    boolean overloaded = Math.max(Math.min(own, cpu), all / cpus) > OVERLOAD_PERCENT;
-    boolean manyFlows = concurrent * WINDOW / (now - start) >= CONCURRENT_PER_WINDOW;
-    if (Math.max(own, all) > LIGHT_PERCENT) {
-      busyUntil = now + HOLD;
-    }
-    if (manyFlows && cpu >= BATCH_CPU_PERCENT) {
-      concurrentUntil = now + HOLD;
-    }
-    if (overloaded && cpu >= BATCH_CPU_PERCENT) {
+    long own = worked / percent;
+    long many = MANY_PER_WINDOW * (now - start) / WINDOW;
+    boolean mayBatch = cpu >= BATCH_CPU_PERCENT;
+    if (mayBatch && Math.max(Math.min(own, cpu), all / cpus) > OVERLOAD_PERCENT) {
       overloadUntil = now + HOLD;
     }
+    if (work.largeFrames() >= many && work.hasDatagrams()) {
+      mixedUntil = now + HOLD;
+    }
+    if (mayBatch && work.largeFrames() + work.concurrent() >= many) {
+      batchableUntil = now + HOLD;
+    }
+    if (Math.max(own, all) > BUSY_PERCENT) {
+      busyUntil = now + HOLD;
+    }
+    work.reset();
     start = now;
     worked = 0;
-    concurrent = 0;
     allWorkedBefore = allWorkedNow;
     cpuTimeBefore = cpuTimeNow;
+    return (int) cpu;
   }
 }

@@ -1,6 +1,5 @@
 package io.meshd.dataplane.loop;
 
-import io.meshd.dataplane.switching.ConcurrencyCounter;
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.bpf.ProducerCpu;
 import io.meshd.dataplane.tap.TapDevice;
@@ -22,13 +21,12 @@ final class TapHandle extends DrainingHandle {
   TapHandle(
       IoEventLoop eventLoop,
       LoopScheduler scheduler,
-      ConcurrencyCounter concurrency,
       TapDevice tap,
       int slot,
       FramesOut frames,
       @Nullable ProducerCpu producer,
       Runnable onGone) {
-    super(eventLoop, scheduler, concurrency, tap.fd());
+    super(eventLoop, scheduler, tap.fd());
     this.tap = tap;
     this.slot = slot;
     this.frames = frames;
@@ -58,6 +56,6 @@ final class TapHandle extends DrainingHandle {
       bytes += Math.max(read, 0);
     }
     frames.flush();
-    return unfinished(bytes);
+    return BUDGET;
   }
 }

@@ -1,19 +1,20 @@
 package io.meshd.dataplane.loop;
 
-import io.meshd.dataplane.sys.bpf.Bpf;
 import io.meshd.dataplane.sys.bpf.ProducerCpu;
+import io.meshd.dataplane.tap.QueueSteering;
 import io.meshd.dataplane.tap.TapDevice;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The loops that read one TAP. A task's TAP has one queue, and so one loop: a device with more
- * takes a descriptor for each and 200 KiB. A node port's has a queue for every loop. Only the first
- * queue outlives this process, and then gets all frames.
+ * The loops that read one TAP. A task's TAP has a queue for one main loop, and a node port's for
+ * each. The last queue of both is the light loop's. Only the first queue outlives this process, and
+ * then gets all frames. It is the only one where BPF is not permitted, and in a TAP that was made
+ * without queues.
  */
 final class TapReaders {
   private static final Logger LOG = LoggerFactory.getLogger(TapReaders.class);
@@ -21,49 +22,74 @@ final class TapReaders {
   private final List<TapDevice> otherQueues = new ArrayList<>();
   private final List<TapHandle> handles = new ArrayList<>();
 
+  private final DataLoops loops;
+  private final TapDevice device;
+  private final int slot;
+  private final @Nullable ProducerCpu producer;
+  private final Runnable onGone;
+  private boolean reading;
+
   /**
-   * @param netns where the device is
+   * Begins with the first queue.
+   *
    * @param onGone runs on a loop when the device does not exist any more
    */
-  TapReaders(List<DataLoop> loops, Path netns, TapDevice device, int slot, Runnable onGone) {
-    DataLoop first = loops.get(slot % loops.size());
-    ProducerCpu producer = first.watch(device);
-    handles.add(first.tap(device, slot, producer, onGone));
-    int queues = device.isMultiQueue() ? loops.size() : 1;
+  TapReaders(DataLoops loops, TapDevice device, int slot, Runnable onGone) {
+    this.loops = loops;
+    this.device = device;
+    this.slot = slot;
+    this.onGone = onGone;
+    producer = mainLoop(0).watch(device);
+    add(device, mainLoop(0));
+  }
+
+  private DataLoop mainLoop(int queue) {
+    return loops.main().get((slot + queue) % loops.main().size());
+  }
+
+  private void add(TapDevice queue, DataLoop loop) {
+    TapHandle handle = loop.tap(queue, slot, producer, onGone);
+    handles.add(handle);
+    if (reading) {
+      handle.register();
+    }
+  }
+
+  /** Opens the other queues, if the device can have any; to be called once. */
+  void openQueues() {
+    QueueSteering steering = loops.steering();
+    if (steering == null || !device.isMultiQueue()) {
+      return;
+    }
+    boolean nodePort = !device.isPersistent();
+    int mainQueues = nodePort ? loops.main().size() : 1;
     try {
-      for (int i = 1; i < queues; i++) {
-        TapDevice queue = TapDevice.openQueue(netns, device.name());
-        otherQueues.add(queue);
-        handles.add(loops.get((slot + i) % queues).tap(queue, slot, producer, onGone));
+      device.steer(steering.program(nodePort));
+      for (int i = 1; i <= mainQueues; i++) {
+        otherQueues.add(device.openQueue());
+        add(otherQueues.getLast(), i < mainQueues ? mainLoop(i) : loops.all().getLast());
       }
     } catch (IOException e) {
       LOG.warn("only {} data loops read {}: {}", handles.size(), device.name(), e.getMessage());
     }
   }
 
-  /**
-   * Loads the program that chooses a frame's queue by the hash of its socket, which fragments have
-   * too. The kernel's own choice moves a flow to the queue of its last reply, and so reorders it.
-   *
-   * @return its descriptor, or -1 if BPF is not permitted
-   */
-  static int loadSteering() {
-    long loadHash = 0x0044_1061L; // r0 = *(u32 *) (r1 + 68)
-    long exit = 0x95;
-    try {
-      return Bpf.socketFilter("meshd_queue", new long[] {loadHash, exit});
-    } catch (IOException e) {
-      LOG.debug("one data loop sends each network's published traffic: {}", e.getMessage());
-      return -1;
-    }
-  }
-
   void register() {
+    reading = true;
     handles.forEach(TapHandle::register);
   }
 
   void unregister() {
+    reading = false;
     handles.forEach(TapHandle::unregister);
+  }
+
+  /** Forwards what waits in the last queue and closes it, unless it is the only one. */
+  void closeLastQueue() {
+    if (!otherQueues.isEmpty()) {
+      handles.removeLast().finish();
+      otherQueues.removeLast().close();
+    }
   }
 
   /** Closes all queues but the device's own; no loop may read them any more. */

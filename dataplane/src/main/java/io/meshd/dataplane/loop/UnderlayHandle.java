@@ -1,6 +1,5 @@
 package io.meshd.dataplane.loop;
 
-import io.meshd.dataplane.switching.ConcurrencyCounter;
 import io.meshd.dataplane.sys.bpf.ProducerCpu;
 import io.meshd.dataplane.underlay.UnderlayReceiver;
 import io.netty.channel.IoEventLoop;
@@ -15,11 +14,10 @@ final class UnderlayHandle extends DrainingHandle {
   UnderlayHandle(
       IoEventLoop eventLoop,
       LoopScheduler scheduler,
-      ConcurrencyCounter concurrency,
       UnderlayReceiver receiver,
       FramesIn frames,
       @Nullable ProducerCpu producer) {
-    super(eventLoop, scheduler, concurrency, receiver.descriptor());
+    super(eventLoop, scheduler, receiver.descriptor());
     this.receiver = receiver;
     this.producer = producer != null && receiver.reportTo(producer) ? producer : null;
     this.frames = frames;
@@ -53,6 +51,6 @@ final class UnderlayHandle extends DrainingHandle {
       }
       bytes += frames.receivedBytes();
     }
-    return unfinished(bytes);
+    return BUDGET;
   }
 }

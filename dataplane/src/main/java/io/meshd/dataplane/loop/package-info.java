@@ -4,10 +4,13 @@
  *
  * <p>A loop processes each frame to completion: it reads a batch, lets the switch decide, delivers
  * or encapsulates, and flushes. It never waits and allocates nothing per frame, except a copy of
- * one that it holds (EarlyDatagrams). SchedulingPolicy says when and where it runs. A BPF program
- * on the TAPs and the underlay's socket reports which CPU its frames come from.
+ * one that it holds (EarlyDatagrams, MovingFlows). SchedulingPolicy says when and where it runs. A
+ * BPF program on the TAPs and the underlay's socket reports which CPU its frames come from.
  *
- * <p>Every loop has a socket on VXLAN's port and a queue of each node port. A flow keeps to one
+ * <p>Every loop has a socket on VXLAN's port and a queue of each node port. The main loops share
+ * the flows by their hashes, and the other TAPs by device. Where BPF is permitted, one more loop
+ * takes the {@link io.meshd.dataplane.LightTraffic} of all TAPs, as much as LightShare allows. Only
+ * unfragmented TCP and ICMP change between it and the main loops. Every other flow keeps to one
  * loop in each direction, so it keeps its order, and tables of fragments need no lock.
  *
  * <p>These change too little to be worth their code: a nice value or a shorter slice in place of

@@ -1,16 +1,19 @@
 package io.meshd.dataplane.switching;
 
+import io.meshd.dataplane.LightTraffic;
 import io.meshd.dataplane.wire.FrameView;
 
 /**
- * Counts the work of a loop that a lone client or a single TCP stream would not cause, and that
- * could therefore be done in batches. Used by one thread.
+ * Counts the work of a loop that a lone client's requests would not cause, and that could therefore
+ * be done in batches. Used by one thread.
  */
 public final class ConcurrencyCounter {
   private int last;
   private int beforeLast;
   private boolean turnHasBegun;
   private int count;
+  private int largeFrames;
+  private boolean hasDatagrams;
 
   /**
    * Counts a change to a flow other than the last two, which may be the two directions of one
@@ -29,20 +32,47 @@ public final class ConcurrencyCounter {
     turnHasBegun = true;
   }
 
-  /** Also counts a datagram that has queued behind another of its flow. TCP batches by itself. */
+  /**
+   * Also counts a datagram that has queued behind another of its flow. TCP batches by itself, in
+   * large frames.
+   */
   public void add(FrameView frame) {
     int flow = frame.flowHash();
-    if (turnHasBegun && flow == last && !frame.hasTcpHeader()) {
-      count++;
+    if (frame.length() > LightTraffic.LARGE_FRAME) {
+      largeFrames++;
+    } else if (!frame.hasTcpHeader()) {
+      hasDatagrams |= !frame.isArp();
+      count += turnHasBegun && flow == last ? 1 : 0;
     }
     add(flow);
   }
 
-  /** Returns the count of this turn. */
-  public int endTurn() {
-    int ofTurn = count;
-    count = 0;
+  /** Counts a large frame that was coalesced, or a large piece of a proxied stream. */
+  public void addLargeFrame() {
+    largeFrames++;
+  }
+
+  public void endTurn() {
     turnHasBegun = false;
-    return ofTurn;
+  }
+
+  /** The work of concurrent flows since the last {@link #reset}. */
+  public int concurrent() {
+    return count;
+  }
+
+  public int largeFrames() {
+    return largeFrames;
+  }
+
+  /** Whether there was a small frame that is not TCP. */
+  public boolean hasDatagrams() {
+    return hasDatagrams;
+  }
+
+  public void reset() {
+    count = 0;
+    largeFrames = 0;
+    hasDatagrams = false;
   }
 }

@@ -6,6 +6,8 @@ import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
 import io.meshd.dataplane.sys.Netns;
+import io.meshd.dataplane.sys.netlink.LinkMessages;
+import io.meshd.dataplane.sys.netlink.NetlinkSocket;
 import io.meshd.dataplane.sys.netlink.TrafficControl;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -19,18 +21,20 @@ import java.nio.file.Path;
  * since Linux 6.2, of UDP. Its descriptor is non-blocking.
  *
  * <p>A closed device stays in its namespace, without carrier. A later {@link #open} attaches to it
- * again, with its addresses and routes unchanged. A device from {@link #openMultiQueue} ends with
- * its last descriptor instead.
+ * again, with its addresses and routes unchanged. After {@link #deleteOnClose} it ends with its
+ * last descriptor instead.
  */
 public final class TapDevice implements AutoCloseable {
   private static final int IFNAMSIZ = 16;
   private static final int IFREQ_SIZE = 40;
   private static final int IFF_TAP = 0x0002;
   private static final int IFF_MULTI_QUEUE = 0x0100;
+  private static final int IFF_PERSIST = 0x0800;
   private static final int IFF_NO_PI = 0x1000;
   private static final int IFF_VNET_HDR = 0x4000;
   private static final long TUNSETIFF = 0x400454caL;
   private static final long TUNSETPERSIST = 0x400454cbL;
+  private static final long TUNSETOWNER = 0x400454ccL;
   private static final long TUNSETOFFLOAD = 0x400454d0L;
   private static final long TUNGETIFF = 0x800454d2L;
   private static final long TUNSETSTEERINGEBPF = 0x800454e0L;
@@ -49,6 +53,12 @@ public final class TapDevice implements AutoCloseable {
   /** The kernel accepts only both together. */
   private static final long DATAGRAM_OFFLOADS = TUN_F_USO4 | TUN_F_USO6;
 
+  /**
+   * The owner of a device with queues, a user ID that nobody has. Any process in its namespace may
+   * add a queue to a device without an owner; with this one that takes CAP_NET_ADMIN.
+   */
+  private static final long NO_USER = 0xffff_fffeL;
+
   private final String name;
   private final int fd;
   private final boolean segmentsUdp;
@@ -60,40 +70,94 @@ public final class TapDevice implements AutoCloseable {
   }
 
   /**
-   * Creates the device in the namespace, or attaches to an existing one.
+   * Creates the device in the namespace, or attaches to an existing one of either kind.
    *
+   * @param multiQueue whether a new one can get more queues, which takes 200 KiB
    * @throws IOException if /dev/net/tun or the namespace is missing, or the device is in use
    */
-  public static TapDevice open(Path netns, String name) throws IOException {
-    return open(netns, name, 0);
-  }
-
-  /**
-   * Creates a device that can have several queues, with its first.
-   *
-   * @param steering BPF program whose result chooses a frame's queue
-   */
-  public static TapDevice openMultiQueue(Path netns, String name, int steering) throws IOException {
-    TapDevice first = openQueue(netns, name);
-    try (Arena arena = Arena.ofConfined()) {
-      Errno.check(
-          Libc.ioctl(first.fd, TUNSETSTEERINGEBPF, arena.allocateFrom(JAVA_INT, steering)),
-          "cannot steer frames to the queues of " + name);
-      // Otherwise the kernel makes 256 qdiscs, which take megabytes.
-      new TrafficControl(netns).removeQdisc(name);
-      return first;
+  public static TapDevice open(Path netns, String name, boolean multiQueue) throws IOException {
+    TapDevice device;
+    try {
+      device = attach(netns, name, multiQueue ? IFF_MULTI_QUEUE : 0);
+    } catch (OtherKindException _) {
+      device = attach(netns, name, multiQueue ? 0 : IFF_MULTI_QUEUE);
+    }
+    try {
+      if (device.isMultiQueue()) {
+        device.claim(netns);
+      }
+      Errno.check(Libc.ioctl(device.fd, TUNSETPERSIST, 1L), "cannot make " + name + " persistent");
+      return device;
     } catch (IOException e) {
-      first.close();
+      device.close();
       throw e;
     }
   }
 
-  /** Adds a queue to a device of {@link #openMultiQueue}, until the result is closed. */
-  public static TapDevice openQueue(Path netns, String name) throws IOException {
-    return open(netns, name, IFF_MULTI_QUEUE);
+  /** The kernel lets several processes attach to a device with queues; this one wants it alone. */
+  private void claim(Path netns) throws IOException {
+    String what = "device " + name + " in " + netns;
+    if (NetlinkSocket.call(netns, "cannot read " + what, s -> new LinkMessages(s).tapQueues(name))
+        > 1) {
+      throw new BusyException(what + " is in use by another process");
+    }
+    if (Libc.ioctl(fd, TUNSETOWNER, NO_USER) < 0) { // a user namespace does not have that ID
+      Errno.check(Libc.ioctl(fd, TUNSETOWNER, 0L), "cannot set the owner of " + what);
+    }
+    new TrafficControl(netns).removeQdisc(name);
   }
 
-  private static TapDevice open(Path netns, String name, int flags) throws IOException {
+  /**
+   * Has a device with queues send without a qdisc. Otherwise the kernel makes 256 qdiscs, which
+   * take 6 MiB, when the device comes up. It forgets this when the device changes its namespace.
+   */
+  public void removeQdisc() throws IOException {
+    var _ =
+        whereItIs(
+            (netns, device) -> {
+              new TrafficControl(netns).removeQdisc(device);
+              return true;
+            });
+  }
+
+  /** Has the result of a BPF program choose each frame's queue, modulo the number of queues. */
+  public void steer(int program) throws IOException {
+    try (Arena arena = Arena.ofConfined()) {
+      Errno.check(
+          Libc.ioctl(fd, TUNSETSTEERINGEBPF, arena.allocateFrom(JAVA_INT, program)),
+          "cannot steer frames to the queues of " + name);
+    }
+  }
+
+  /** Adds a queue, until the result is closed. */
+  public TapDevice openQueue() throws IOException {
+    return whereItIs(
+        (netns, device) -> {
+          TapDevice queue = attach(netns, device, IFF_MULTI_QUEUE);
+          if (!isAt(netns, device)) {
+            queue.close(); // it is a new device's
+            throw new IOException("device " + device + " has just been moved or renamed");
+          }
+          return queue;
+        });
+  }
+
+  @FunctionalInterface
+  private interface AtPlace<T> {
+    T run(Path netns, String device) throws IOException;
+  }
+
+  /** Runs an action with the device's present namespace and name, which others may have changed. */
+  private <T> T whereItIs(AtPlace<T> action) throws IOException {
+    int namespace = Errno.check(Libc.ioctl(fd, TUNGETDEVNETNS, 0L), "cannot find device " + name);
+    try {
+      return action.run(Path.of("/proc/self/fd/" + namespace), deviceOf(fd));
+    } finally {
+      Libc.close(namespace);
+    }
+  }
+
+  private static TapDevice attach(Path netns, String name, int flags) throws IOException {
     byte[] bytes = name.getBytes(StandardCharsets.US_ASCII);
     if (bytes.length == 0 || bytes.length >= IFNAMSIZ) {
       throw new IOException("a device name must be 1 to 15 bytes: " + name);
@@ -141,6 +205,15 @@ public final class TapDevice implements AutoCloseable {
     }
   }
 
+  /** The device is no TAP, or differs in whether it can have several queues. */
+  private static final class OtherKindException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    OtherKindException(String message) {
+      super(message);
+    }
+  }
+
   private static TapDevice openHere(String name, int flags, String what) throws IOException {
     int fd =
         Errno.check(
@@ -168,7 +241,7 @@ public final class TapDevice implements AutoCloseable {
         throw new BusyException(what + " is in use by another process");
       }
       if (result == -Errno.EINVAL) {
-        throw new IOException(what + " already exists and is not a TAP device of meshd");
+        throw new OtherKindException(what + " already exists and is not a TAP device of meshd");
       }
       Errno.check(result, "cannot attach " + what);
       MemorySegment size = arena.allocateFrom(JAVA_INT, VirtioNetHeader.LENGTH);
@@ -176,11 +249,7 @@ public final class TapDevice implements AutoCloseable {
           Libc.ioctl(fd, TUNSETVNETHDRSZ, size),
           "cannot set the virtio-net header size of " + what);
     }
-    boolean segmentsUdp = setOffloads(fd, what);
-    if (flags != IFF_MULTI_QUEUE) {
-      Errno.check(Libc.ioctl(fd, TUNSETPERSIST, 1L), "cannot make " + what + " persistent");
-    }
-    return segmentsUdp;
+    return setOffloads(fd, what);
   }
 
   private static boolean setOffloads(int fd, String what) throws IOException {
@@ -212,28 +281,30 @@ public final class TapDevice implements AutoCloseable {
     }
   }
 
-  /** Whether the device is from {@link #openMultiQueue}. */
+  /** Whether the device can have several queues. */
   public boolean isMultiQueue() {
+    return hasFlag(IFF_MULTI_QUEUE);
+  }
+
+  /** False after {@link #deleteOnClose}. */
+  public boolean isPersistent() {
+    return hasFlag(IFF_PERSIST);
+  }
+
+  private boolean hasFlag(int flag) {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment request = arena.allocate(IFREQ_SIZE, 8);
       return Libc.ioctl(fd, TUNGETIFF, request) >= 0
-          && (request.get(JAVA_SHORT, IFNAMSIZ) & IFF_MULTI_QUEUE) != 0;
+          && (request.get(JAVA_SHORT, IFNAMSIZ) & flag) != 0;
     }
   }
 
   /** Whether the device has this namespace and name now; others may have moved or renamed it. */
   public boolean isAt(Path netns, String device) {
-    int namespace = Libc.ioctl(fd, TUNGETDEVNETNS, 0L);
-    if (namespace < 0) {
-      return false;
-    }
     try {
-      return Files.isSameFile(Path.of("/proc/self/fd/" + namespace), netns)
-          && deviceOf(fd).equals(device);
+      return whereItIs((now, named) -> Files.isSameFile(now, netns) && named.equals(device));
     } catch (IOException e) {
       return false;
-    } finally {
-      Libc.close(namespace);
     }
   }
 

@@ -1,6 +1,6 @@
 /**
- * TAP devices: opening and re-attaching them, and the virtio header before each of their frames.
- * Knows no tables.
+ * TAP devices: opening and re-attaching them, the choice of a frame's queue, and the virtio header
+ * before each frame. Knows no tables.
  */
 @NullMarked
 package io.meshd.dataplane.tap;

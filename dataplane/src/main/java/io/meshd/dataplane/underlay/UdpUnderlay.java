@@ -3,11 +3,13 @@ package io.meshd.dataplane.underlay;
 import io.meshd.dataplane.DataplaneConfig;
 import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.Ipv6Address;
+import io.meshd.dataplane.LightTraffic;
 import io.meshd.dataplane.PathTiming;
 import io.meshd.dataplane.Underlay;
 import io.meshd.dataplane.switching.LoopCounters;
 import io.meshd.dataplane.sys.DescriptorKeeper;
 import io.meshd.dataplane.sys.bpf.VxlanSocketFilter;
+import io.meshd.dataplane.sys.socket.SocketChoice;
 import io.meshd.dataplane.sys.socket.UdpSocket;
 import io.meshd.dataplane.vxlan.PathTable;
 import java.io.IOException;
@@ -21,15 +23,20 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The sockets of a VTEP: each loop has one to receive on the node's address and VXLAN's port, and a
- * few to send. Only the first loop's receiving socket outlives the process, and then gets all
- * datagrams. A sending socket is chosen by the hash of the inner flow, so that routers and receive
- * queues spread flows by its source port (RFC 7348 section 5). All sockets are in the network
- * namespace of the thread that opened them. Outer DF is not set, as in the kernel's VXLAN.
+ * few to send; the light loop has one. Only the first loop's receiving socket outlives the process,
+ * and then gets all datagrams. A sending socket is chosen by the hash of the inner flow, so that
+ * routers and receive queues spread flows by its source port (RFC 7348 section 5). All sockets are
+ * in the network namespace of the thread that opened them. Outer DF is not set, as in the kernel's
+ * VXLAN.
  */
 public final class UdpUnderlay implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(UdpUnderlay.class);
+
   /** The MTU if no device shows the address, as with most loopback addresses. */
   private static final int DEFAULT_MTU = 1500;
 
@@ -77,6 +84,7 @@ public final class UdpUnderlay implements AutoCloseable {
   private final boolean offload;
   private int nextSourcePort = HIGHEST_SOURCE_PORT;
   private boolean joining;
+  private boolean hasLightLoop;
 
   /** Whether the receiving socket has another port than VXLAN's. */
   private boolean beside;
@@ -193,8 +201,20 @@ public final class UdpUnderlay implements AutoCloseable {
     if (joining != join) {
       joining = join;
       receiving.joinDatagrams(join);
-      others.forEach(other -> other.joinDatagrams(join));
+      for (int i = 0; i < others.size(); i++) {
+        others.get(i).joinDatagrams(joins(i));
+      }
     }
+  }
+
+  /**
+   * Whether one of the {@link #others} joins datagrams. Beside VXLAN's port the light loop's always
+   * does: no network card coalesces for that socket, but it takes a batch that a virtual link
+   * delivers whole. The others must not, or they would take a fast path's tunnelled batch of
+   * datagrams for a batch of VXLAN.
+   */
+  private boolean joins(int other) {
+    return joining || (offload && beside && hasLightLoop && other == others.size() - 1);
   }
 
   /** Whether the socket that receives has another port than VXLAN's. */
@@ -269,13 +289,39 @@ public final class UdpUnderlay implements AutoCloseable {
   public UnderlaySender sender(int loops, LoopCounters counters) throws IOException {
     int[] descriptors = new int[Math.clamp(loops, MIN_PORTS, MAX_PORTS)];
     for (int i = 0; i < descriptors.length; i++) {
-      UdpSocket socket = socket();
-      socket.allowFragments();
-      socket.sendBuffer(SEND_BUFFER);
-      socket.receiveBuffer(UNREAD_BUFFER);
-      descriptors[i] = socket.fd();
+      descriptors[i] = sending(socket());
     }
     return new UnderlaySender(descriptors, port, offload, addresses, counters);
+  }
+
+  /**
+   * Opens the one sending socket of the light loop. If another program has its port, receivers give
+   * this node's light traffic to a main loop.
+   */
+  public UnderlaySender lightSender(LoopCounters counters) throws IOException {
+    UdpSocket socket;
+    try {
+      socket =
+          UdpSocket.bind(
+              local.toInetAddress(),
+              LightTraffic.SOURCE_PORT,
+              name(local, LightTraffic.SOURCE_PORT));
+      sockets.add(socket);
+    } catch (IOException e) {
+      socket = socket();
+      LOG.info(
+          "{}; sending requests from port {}, so they can wait behind bulk transfers on other nodes",
+          e.getMessage(),
+          socket.port());
+    }
+    return new UnderlaySender(new int[] {sending(socket)}, port, offload, addresses, counters);
+  }
+
+  private static int sending(UdpSocket socket) throws IOException {
+    socket.allowFragments();
+    socket.sendBuffer(SEND_BUFFER);
+    socket.receiveBuffer(UNREAD_BUFFER);
+    return socket.fd();
   }
 
   /** Opens a socket to send from. */
@@ -324,11 +370,17 @@ public final class UdpUnderlay implements AutoCloseable {
     return new UnderlayReceiver(socket, port, addresses);
   }
 
+  /** Creates the light loop's receiver, after all others. */
+  public UnderlayReceiver lightReceiver() throws IOException {
+    hasLightLoop = true;
+    return receiver(1 + others.size());
+  }
+
   /**
    * Gives the other loops sockets that can receive; to be called in the namespace of {@link #open}.
-   * On VXLAN's port they get their share from now on. If {@link #isBeside}, they are on loopback,
-   * where only a BPF program can send them datagrams from other nodes. A port of their own works on
-   * any kernel; bpf_sk_assign accepts SO_REUSEPORT sockets only since Linux 6.6.
+   * They get nothing before {@link #steer}. If {@link #isBeside}, they are on loopback, where only
+   * a BPF program can send them datagrams from other nodes. A port of their own works on any
+   * kernel; bpf_sk_assign accepts SO_REUSEPORT sockets only since Linux 6.6.
    *
    * @param unread runs an exchange while the loop with this number does not read
    * @return the sockets' ports
@@ -342,9 +394,9 @@ public final class UdpUnderlay implements AutoCloseable {
               : receiving.share(local.toInetAddress());
       try {
         if (!beside) {
-          receiving.steer(1);
+          receiving.steer(SocketChoice.FIRST);
         }
-        prepare(opened, joining);
+        prepare(opened, joins(i));
         ports.add(opened.port());
       } catch (IOException e) {
         opened.close();
@@ -352,21 +404,28 @@ public final class UdpUnderlay implements AutoCloseable {
       }
       replace(i, opened, unread);
     }
-    steer(1 + others.size());
     return ports;
   }
 
   /** Ends {@link #share}: the other loops read what they have, and close their sockets. */
   public void unshare(ObjIntConsumer<Runnable> unread) throws IOException {
-    steer(1);
+    steer(SocketChoice.FIRST);
     for (int i = 0; i < others.size(); i++) {
       replace(i, UdpSocket.unbound(local.toInetAddress()), unread);
     }
   }
 
-  private void steer(int count) throws IOException {
+  /** The choice among all receiving sockets, with this share for the light loop's. */
+  public SocketChoice choice(int lightBuckets) {
+    return hasLightLoop
+        ? new SocketChoice(others.size(), lightBuckets)
+        : new SocketChoice(1 + others.size(), 0);
+  }
+
+  /** Spreads the datagrams over the sockets, if they have VXLAN's port. */
+  public void steer(SocketChoice choice) throws IOException {
     if (!beside && !others.isEmpty()) {
-      receiving.steer(count);
+      receiving.steer(choice);
     }
   }
 

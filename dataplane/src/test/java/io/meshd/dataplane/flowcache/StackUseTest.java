@@ -4,6 +4,7 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.dataplane.sys.bpf.Assembler;
 import java.lang.foreign.Arena;
 import java.util.BitSet;
 import java.util.HashMap;

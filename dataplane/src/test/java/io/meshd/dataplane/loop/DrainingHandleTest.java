@@ -28,7 +28,7 @@ class DrainingHandleTest {
   private final MultiThreadIoEventLoopGroup group =
       new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
   private final IoEventLoop loop = group.next();
-  private final LoopScheduler scheduler = LoopScheduler.ofDataLoop(loop);
+  private final LoopScheduler scheduler = LoopScheduler.ofDataLoop(loop, new ConcurrencyCounter());
 
   @AfterEach
   void end() {
@@ -48,7 +48,7 @@ class DrainingHandleTest {
     }
 
     private Counter(DrainingHandleTest test, IntSupplier drain, int descriptor) {
-      super(test.loop, test.scheduler, new ConcurrencyCounter(), descriptor);
+      super(test.loop, test.scheduler, descriptor);
       this.descriptor = descriptor;
       this.drain = drain;
     }

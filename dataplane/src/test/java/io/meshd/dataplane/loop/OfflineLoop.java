@@ -115,7 +115,7 @@ final class OfflineLoop implements AutoCloseable {
     PathTable paths =
         new PathTable(
             new int[] {PEER.vtepKey()}, new int[] {1280}, new boolean[] {true}, new int[0], link);
-    PortWriter ports = new PortWriter(counters);
+    PortWriter ports = new PortWriter(null, counters);
     @Nullable TapDevice[] taps = new TapDevice[2 * SLOTS];
     Arrays.fill(taps, tap(-1));
     ports.use(taps);

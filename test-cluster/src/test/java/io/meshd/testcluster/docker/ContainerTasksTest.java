@@ -163,7 +163,9 @@ class ContainerTasksTest {
     for (String node : NODES) {
       awaitTrue(node + " answers", () -> cluster.page(node, 8090).startsWith("task "));
     }
-    String link = sh(services.awaitTask("only"), "ip addr show dev eth0");
+    var only = services.awaitTask("only");
+    awaitTrue("eth0 has no qdisc", () -> sh(only, "ip link show dev eth0").contains("noqueue"));
+    String link = sh(only, "ip addr show dev eth0");
     assertTrue(link.contains("inet 10.77.0.") && link.contains("mtu 1350"), link);
     removeServices("only");
   }

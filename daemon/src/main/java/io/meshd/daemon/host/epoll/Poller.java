@@ -16,8 +16,10 @@ import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -98,9 +100,19 @@ public final class Poller implements IoHandler {
     }
   }
 
-  /** Reports each batch of events as a turn from now on. */
-  public void reportTo(LoopScheduler scheduler) {
-    this.scheduler = scheduler;
+  /**
+   * Schedules the thread as a proxy loop from now on, with each batch of events as a turn.
+   *
+   * @param onWindow see {@link LoopScheduler#onWindow}
+   */
+  public void schedule(ScheduledExecutorService loop, IntConsumer onWindow) {
+    scheduler = LoopScheduler.ofProxyLoop(loop, concurrency);
+    scheduler.onWindow(onWindow);
+  }
+
+  /** Tells the scheduler that this turn relays a large piece of a stream. */
+  public void countBulk() {
+    concurrency.addLargeFrame();
   }
 
   /** Reserves a slot for {@code ready}, until {@link #release}. */
@@ -185,7 +197,7 @@ public final class Poller implements IoHandler {
     }
     runAgain();
     if (scheduler != null) {
-      scheduler.turn(from, System.nanoTime(), concurrency.endTurn());
+      scheduler.turn(from, System.nanoTime());
     }
     return Math.max(count, 0);
   }

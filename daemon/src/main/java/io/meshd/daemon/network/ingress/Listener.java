@@ -124,7 +124,7 @@ final class Listener {
         return;
       }
       SocketTuning.resetOnClose(client.fd(), true);
-      ProxyLoop target = loops.lightestOr(loop);
+      ProxyLoop target = loops.forNew(loop);
       if (target == loop) {
         ProxiedConnection.begin(loop, port, client);
       } else {

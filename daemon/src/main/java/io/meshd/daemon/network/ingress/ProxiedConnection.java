@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's connection and its connection to a backend. Lives on one loop; no other thread touches
- * it.
+ * A client's connection and its connection to a backend. Lives on one loop at a time; no other
+ * thread touches it.
  *
  * <p>States:
  *
@@ -71,10 +71,10 @@ final class ProxiedConnection implements Poller.Ready {
     OVER
   }
 
-  private final ProxyLoop loop;
+  private ProxyLoop loop;
   private final PortContext port;
   private final Client client;
-  private final int slot;
+  private int slot;
   private final Side clientSide;
   private final StreamRelay toBackend;
   private final StreamRelay toClient;
@@ -124,8 +124,8 @@ final class ProxiedConnection implements Poller.Ready {
     clientSide = new Side(client.fd(), CLIENT_TAG);
     clientSide.writable = true;
     clientSide.readable = true;
-    toBackend = new StreamRelay(this, loop, loop.bytesToBackend);
-    toClient = new StreamRelay(this, loop, loop.bytesToClient);
+    toBackend = new StreamRelay(this, loop.bytesToBackend);
+    toClient = new StreamRelay(this, loop.bytesToClient);
     slot = loop.poller().slot(this);
   }
 
@@ -231,6 +231,44 @@ final class ProxiedConnection implements Poller.Ready {
             upstream,
             up,
             down));
+  }
+
+  ProxyLoop loop() {
+    return loop;
+  }
+
+  /**
+   * Continues on another loop, unless it holds a buffer, a pipe or a turn of this one.
+   *
+   * @return whether it does; this thread must not touch it any more then
+   */
+  boolean moveTo(ProxyLoop other) {
+    Side side = backendSide;
+    if (state != State.OPEN
+        || side == null
+        || queued
+        || toBackend.hasPending()
+        || toClient.hasPending()) {
+      return false;
+    }
+    loop.poller().remove(clientSide.fd);
+    loop.poller().remove(side.fd);
+    loop.poller().release(slot);
+    loop.remove(this);
+    loop = other;
+    other.executor().execute(() -> Poller.guard(this, () -> arrive(side)));
+    return true;
+  }
+
+  private void arrive(Side side) {
+    slot = loop.poller().slot(this);
+    loop.add(this);
+    for (Side each : List.of(side, clientSide)) {
+      if (state == State.OPEN) {
+        watch(each, each.watchedForWrite ? READ_WRITE_EVENTS : READ_EVENTS);
+      }
+    }
+    pump();
   }
 
   /** Nothing is relayed any more. */
@@ -458,9 +496,10 @@ final class ProxiedConnection implements Poller.Ready {
       }
     }
     if (state == State.OPEN) {
-      if (tag != Poller.AGAIN && (toClient.isBulk() || toBackend.isBulk())) {
+      boolean bulk = toClient.isBulk() || toBackend.isBulk();
+      if (bulk && tag != Poller.AGAIN) {
         again(); // behind those whose events have just come too
-      } else {
+      } else if (!bulk || !loop.passOnBulk(this)) {
         pump();
       }
     } else if (state == State.DRAINING && (events & EpollEvents.ERR) != 0 && isDrainTarget(tag)) {

@@ -13,12 +13,18 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** One thread that proxies connections, with its own buffers, pipes, connection list and timer. */
-final class ProxyLoop {
+final class ProxyLoop implements LoopPlacement.Load {
   /** Timer interval while a connection waits with a time-out. */
   private static final long WAITING_TICK_MILLIS = 100;
 
   /** Timer interval otherwise. A connection this old is worth the system calls for keep-alive. */
   private static final long OPEN_TICK_MILLIS = 20_000;
+
+  /** How long a loop counts as saturated, or as having bulk, after the last sign of it. */
+  private static final long LOAD_HOLD_NANOS = 500_000_000L;
+
+  /** Connections that leave a saturated loop at a time, at most. */
+  private static final int MOST_LEAVING = 64;
 
   final LongAdder bytesToBackend;
   final LongAdder bytesToClient;
@@ -41,6 +47,9 @@ final class ProxyLoop {
   /** Copy of {@link #count} for other threads. */
   private volatile int size;
 
+  private volatile long saturatedUntil = System.nanoTime();
+  private volatile long bulkUntil = saturatedUntil;
+  private List<ProxyLoop> all = List.of();
   private long nextTickNanos;
   private boolean ticking;
 
@@ -68,6 +77,65 @@ final class ProxyLoop {
     this.counters = counters;
     bytesToBackend = counters.adder(IngressCounter.BYTES_TO_BACKEND);
     bytesToClient = counters.adder(IngressCounter.BYTES_TO_CLIENT);
+  }
+
+  /**
+   * Begins to measure the load; on the loop.
+   *
+   * @param all the loops, of which this is one
+   */
+  void start(List<ProxyLoop> all) {
+    this.all = all;
+    poller.schedule(executor, this::load);
+  }
+
+  private boolean isFirst() {
+    return all.indexOf(this) == 0;
+  }
+
+  /** The loop for a connection that is to leave this one; null if it must stay. */
+  private @Nullable ProxyLoop successor() {
+    return isFirst() ? LoopPlacement.forLeaving(all) : null;
+  }
+
+  /** Moves a quarter of the connections to other loops if this one is saturated. */
+  void load(int cpuPercent) {
+    if (cpuPercent <= LoopPlacement.SATURATED_PERCENT) {
+      return;
+    }
+    saturatedUntil = System.nanoTime() + LOAD_HOLD_NANOS;
+    int leaving = Math.min((count + 2) / 4, MOST_LEAVING);
+    ProxiedConnection connection = first;
+    while (connection != null && leaving > 0) {
+      ProxyLoop to = successor();
+      if (to == null) {
+        return;
+      }
+      ProxiedConnection after = connection.next;
+      leaving -= connection.moveTo(to) ? 1 : 0;
+      connection = after;
+    }
+  }
+
+  /** Called before a turn of a bulk connection; returns whether it has left for another loop. */
+  boolean passOnBulk(ProxiedConnection connection) {
+    if (!isFirst()) {
+      poller.countBulk(); // SCHED_BATCH would delay the first loop's requests
+    }
+    ProxyLoop to = successor();
+    boolean left = to != null && connection.moveTo(to);
+    (to != null && left ? to : this).bulkUntil = System.nanoTime() + LOAD_HOLD_NANOS;
+    return left;
+  }
+
+  @Override
+  public boolean isSaturated() {
+    return System.nanoTime() - saturatedUntil < 0;
+  }
+
+  @Override
+  public boolean hasBulk() {
+    return System.nanoTime() - bulkUntil < 0;
   }
 
   IoEventLoop executor() {
@@ -129,8 +197,8 @@ final class ProxyLoop {
     return localAddress;
   }
 
-  /** Number of connections; any thread. */
-  int size() {
+  @Override
+  public int size() {
     return size;
   }
 
@@ -159,6 +227,7 @@ final class ProxyLoop {
 
   void add(ProxiedConnection connection) {
     ProxiedConnection head = first;
+    connection.previous = null;
     connection.next = head;
     if (head != null) {
       head.previous = connection;

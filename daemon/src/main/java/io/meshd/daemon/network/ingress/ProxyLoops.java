@@ -3,7 +3,6 @@ package io.meshd.daemon.network.ingress;
 import io.meshd.daemon.host.epoll.Poller;
 import io.meshd.dataplane.loop.EventLoopGuard;
 import io.meshd.dataplane.loop.IdleLoops;
-import io.meshd.dataplane.loop.LoopScheduler;
 import io.netty.channel.IoEventLoop;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.util.concurrent.EventExecutor;
@@ -18,8 +17,6 @@ import java.util.function.Consumer;
 
 /** The threads that carry connections; sockets made on them belong to the node namespace. */
 final class ProxyLoops {
-  /** Connections that a loop may have more than the lightest before it hands new ones over. */
-  private static final int HYSTERESIS = 4;
 
   private final MultiThreadIoEventLoopGroup group;
   private final List<ProxyLoop> loops = new ArrayList<>();
@@ -69,7 +66,7 @@ final class ProxyLoops {
               new Pipes(count)));
     }
     // Starts the threads now, so that a namespace that cannot be entered is reported at once.
-    onEach(loop -> loop.poller().reportTo(LoopScheduler.ofProxyLoop(loop.executor())));
+    onEach(loop -> loop.start(loops));
     sourcePorts = group.next().submit(SourcePorts::ofThisThread).syncUninterruptibly().getNow();
     group.forEach(IdleLoops::letSleep);
   }
@@ -100,7 +97,10 @@ final class ProxyLoops {
     return sourcePorts;
   }
 
-  /** Runs a task on each loop in turn and waits for it. */
+  /**
+   * Runs a task on each loop in turn and waits for it. It misses no connection that changes loops
+   * meanwhile, because those leave the first loop for a later one, but it may see one twice.
+   */
   void onEach(Consumer<ProxyLoop> task) {
     for (ProxyLoop loop : loops) {
       loop.executor().submit(() -> task.accept(loop)).syncUninterruptibly();
@@ -117,18 +117,9 @@ final class ProxyLoops {
     return watchers;
   }
 
-  /** The loop for a connection that {@code loop} accepted: itself, unless it is clearly busier. */
-  ProxyLoop lightestOr(ProxyLoop loop) {
-    ProxyLoop lightest = loop;
-    int fewest = loop.size() - loop.size() / 8 - HYSTERESIS;
-    for (ProxyLoop other : loops) {
-      int size = other.size();
-      if (size < fewest) {
-        lightest = other;
-        fewest = size;
-      }
-    }
-    return lightest;
+  /** The loop for a connection that {@code accepting} has accepted. */
+  ProxyLoop forNew(ProxyLoop accepting) {
+    return LoopPlacement.forNew(loops, accepting);
   }
 
   /** Resets every connection and ends the threads; waits 5 s at most. */

@@ -40,7 +40,6 @@ final class StreamRelay {
   private static final int SPLICE = Libc.SPLICE_F_MOVE | Libc.SPLICE_F_NONBLOCK;
 
   private final ProxiedConnection connection;
-  private final ProxyLoop loop;
   private final LongAdder bytes;
 
   private long buffer = BufferPool.NONE;
@@ -58,10 +57,13 @@ final class StreamRelay {
   private boolean endRead;
   private boolean endPassed;
 
-  StreamRelay(ProxiedConnection connection, ProxyLoop loop, LongAdder bytes) {
+  StreamRelay(ProxiedConnection connection, LongAdder bytes) {
     this.connection = connection;
-    this.loop = loop;
     this.bytes = bytes;
+  }
+
+  private ProxyLoop loop() {
+    return connection.loop();
   }
 
   boolean hasPending() {
@@ -97,7 +99,7 @@ final class StreamRelay {
         return true;
       }
       if (bulk) {
-        pipe = streak < SMALL_PORTIONS ? loop.pipes().take() : null;
+        pipe = streak < SMALL_PORTIONS ? loop().pipes().take() : null;
         if (pipe == null) {
           bulk = false;
           streak = 0;
@@ -105,7 +107,7 @@ final class StreamRelay {
       }
       if (pipe != null) {
         splice(pipe, from);
-      } else if (loop.hasSpare()) {
+      } else if (loop().hasSpare()) {
         copy(from, to);
       } else if (to.writable) {
         copyUnbuffered(from, to);
@@ -123,7 +125,7 @@ final class StreamRelay {
    * @return 0, or {@code -errno} if the client is gone
    */
   int readAhead(Side from, int header) {
-    long result = Libc.recv(from.fd, loop.buffer() + header, BufferPool.SIZE - header, 0);
+    long result = Libc.recv(from.fd, loop().buffer() + header, BufferPool.SIZE - header, 0);
     if (result == 0) {
       endRead = true;
     } else if (result < 0 && result != -Errno.EAGAIN && result != -Errno.EINTR) {
@@ -155,7 +157,7 @@ final class StreamRelay {
    * @return whether it was taken whole, as it is by a socket that has sent nothing yet
    */
   boolean sendProxyHeader(Side to, int length) {
-    return send(to, loop.buffer(), length, 0) == length;
+    return send(to, loop().buffer(), length, 0) == length;
   }
 
   /** Writes what is held; returns true when nothing is left. */
@@ -190,14 +192,14 @@ final class StreamRelay {
     }
     heldFrom += n;
     if (heldFrom == heldTo) {
-      loop.giveBack(buffer);
+      loop().giveBack(buffer);
       buffer = BufferPool.NONE;
       heldFrom = heldTo = 0;
     }
   }
 
   private void copy(Side from, Side to) {
-    long n = Libc.recv(from.fd, loop.buffer(), BufferPool.SIZE, 0);
+    long n = Libc.recv(from.fd, loop().buffer(), BufferPool.SIZE, 0);
     if (n <= 0) {
       nothingRead(from, n);
       return;
@@ -211,15 +213,21 @@ final class StreamRelay {
     }
     // The FIN follows at once: MSG_MORE lets it share the segment of the last bytes.
     boolean last = n < BufferPool.SIZE && from.endReceived;
-    long sent = send(to, loop.buffer(), n, last ? Libc.MSG_MORE : 0);
+    long sent = send(to, loop().buffer(), n, last ? Libc.MSG_MORE : 0);
     if (sent < n) {
       if (sent >= 0 || isWritableAfter(to, sent)) {
         hold((int) Math.max(sent, 0), (int) n);
       }
     } else if (streak >= BULK_BUFFERS) {
-      bulk = true;
-      streak = 0;
+      becomeBulk();
     }
+  }
+
+  /** Also ends the turn, because the connection can change loops only while it holds no bytes. */
+  private void becomeBulk() {
+    bulk = true;
+    streak = 0;
+    turn = TURN_BYTES;
   }
 
   /**
@@ -227,20 +235,20 @@ final class StreamRelay {
    * sender's socket.
    */
   private void copyUnbuffered(Side from, Side to) {
-    long n = Libc.recv(from.fd, loop.buffer(), BufferPool.SIZE, MSG_PEEK);
+    long n = Libc.recv(from.fd, loop().buffer(), BufferPool.SIZE, MSG_PEEK);
     if (n <= 0) {
       nothingRead(from, n);
       return;
     }
-    loop.counters().count(IngressCounter.BUFFERS_SHORT);
-    long sent = send(to, loop.buffer(), n, 0);
+    loop().counters().count(IngressCounter.BUFFERS_SHORT);
+    long sent = send(to, loop().buffer(), n, 0);
     if (sent <= 0) {
       isWritableAfter(to, sent);
       return;
     }
     long left = sent;
     while (left > 0) {
-      long out = Libc.recv(from.fd, loop.buffer(), left, MSG_TRUNC);
+      long out = Libc.recv(from.fd, loop().buffer(), left, MSG_TRUNC);
       if (out <= 0 && out != -Errno.EINTR) {
         connection.failed(IngressCounter.FAILED_INTERNAL); // else bytes would be sent twice
         return;
@@ -251,8 +259,7 @@ final class StreamRelay {
     if (sent == n && n < BufferPool.SIZE) {
       from.readable = from.endPending;
     } else if (sent == n && ++streak >= BULK_BUFFERS) {
-      bulk = true;
-      streak = 0;
+      becomeBulk();
     }
   }
 
@@ -286,7 +293,7 @@ final class StreamRelay {
 
   /** Keeps the loop's buffer, with the bytes that the receiver did not take. */
   private void hold(int from, int to) {
-    buffer = loop.keep();
+    buffer = loop().keep();
     heldFrom = from;
     heldTo = to;
   }
@@ -322,7 +329,7 @@ final class StreamRelay {
   Handover.@Nullable Relay handOver(@Nullable Side to) {
     int held = heldTo - heldFrom;
     if (held > 0) {
-      pipe = loop.pipes().create();
+      pipe = loop().pipes().create();
       piped = held;
       if (pipe == null || Libc.write(pipe.in(), buffer + heldFrom, held) != held) {
         return null;
@@ -341,7 +348,9 @@ final class StreamRelay {
   void resume(Handover.Relay relay, @Nullable Side to, HandoverReader from) {
     if (relay.unsent() > 0) {
       pipe =
-          loop.pipes().adopt(new Pipes.Pipe(from.take(relay.pipeOut()), from.take(relay.pipeIn())));
+          loop()
+              .pipes()
+              .adopt(new Pipes.Pipe(from.take(relay.pipeOut()), from.take(relay.pipeIn())));
       piped = relay.unsent();
     }
     endRead = relay.endRead();
@@ -353,12 +362,12 @@ final class StreamRelay {
 
   void release() {
     if (buffer != BufferPool.NONE) {
-      loop.giveBack(buffer);
+      loop().giveBack(buffer);
       buffer = BufferPool.NONE;
       heldFrom = heldTo = 0;
     }
     if (pipe != null) {
-      loop.pipes().giveBack(pipe, piped == 0);
+      loop().pipes().giveBack(pipe, piped == 0);
       pipe = null;
       piped = 0;
     }

@@ -42,6 +42,9 @@ public final class ContainerTaps {
 
   private static final Duration MOVE_POLL = Duration.ofMillis(100);
 
+  /** Short, so that a TAP is ready before the container's process starts. */
+  private static final Duration TAP_POLL = Duration.ofMillis(5);
+
   private static final Path OWN_NETNS = Path.of("/proc/self/ns/net");
 
   private final Dataplane dataplane;
@@ -111,25 +114,27 @@ public final class ContainerTaps {
   }
 
   /**
-   * Attaches a new veth again once Docker has moved it, because the kernel forgets its settings on
+   * Sets a new device up again once Docker has moved it, because the kernel forgets its settings on
    * the way. Does not wait for that.
    */
   public void follow(Port port, Path sandbox, String mac) {
-    if (dataplane.kernelLease().isZero()) {
-      return;
-    }
     Thread.ofVirtual()
         .name("moved-device")
         .start(
             () -> {
               long until = System.nanoTime() + MOVE.toNanos();
               try {
-                while (!takeAgain(port, sandbox, mac) && System.nanoTime() - until < 0) {
+                while (!dataplane.followMove(port.name()) && System.nanoTime() - until < 0) {
+                  Thread.sleep(TAP_POLL);
+                }
+                while (!dataplane.kernelLease().isZero()
+                    && !takeAgain(port, sandbox, mac)
+                    && System.nanoTime() - until < 0) {
                   Thread.sleep(MOVE_POLL);
                 }
               } catch (IOException e) {
                 LOG.debug(
-                    "cannot reattach the veth of port {} after Docker moved it: {}",
+                    "cannot set up the device of port {} after Docker moved it: {}",
                     port,
                     e.getMessage());
               } catch (InterruptedException e) {

@@ -9,9 +9,11 @@ import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A host namespace for clients and a node namespace for backends; only the proxy under test
@@ -29,6 +31,8 @@ public final class TwoNamespaces implements AutoCloseable {
   private static final AtomicInteger COUNT = new AtomicInteger();
   private final String name =
       "mt" + Long.toHexString(ProcessHandle.current().pid()) + "i" + COUNT.incrementAndGet();
+
+  private @Nullable ProxyLoops loops;
 
   public TwoNamespaces() throws IOException {
     for (String side : new String[] {"h", "n"}) {
@@ -117,12 +121,15 @@ public final class TwoNamespaces implements AutoCloseable {
   /** To be called in the host namespace. */
   private Ingress ingress(
       int connections, int buffersOfALoop, BackendLimits limits, SocketKeeper keeper) {
-    return new Ingress(
+    loops =
         new ProxyLoops(
-            2, buffersOfALoop, Netns.threadFactory(node()), new IngressCounters(), limits),
-        new ConnectionShares(connections),
-        keeper,
-        MAIN);
+            2, buffersOfALoop, Netns.threadFactory(node()), new IngressCounters(), limits);
+    return new Ingress(loops, new ConnectionShares(connections), keeper, MAIN);
+  }
+
+  /** Of the ingress that was opened last. */
+  ProxyLoops loops() {
+    return Objects.requireNonNull(loops);
   }
 
   public <T> T inHost(Callable<T> task) throws Exception {

@@ -1,6 +1,6 @@
 /**
- * Loads BPF programs and maps, and has the small programs that filter sockets and TAPs. The eBPF
- * fast path is in {@code flowcache}.
+ * Assembles and loads BPF programs, makes maps, and has the small programs that filter sockets and
+ * TAPs. The eBPF fast path is in {@code flowcache}.
  */
 @NullMarked
 package io.meshd.dataplane.sys.bpf;

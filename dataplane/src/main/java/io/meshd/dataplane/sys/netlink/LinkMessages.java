@@ -49,6 +49,7 @@ public record LinkMessages(NetlinkSocket socket) {
   private static final int GSO_MAX_SEGMENTS = 40;
 
   private static final int VETH_PEER = 1;
+  private static final int TAP_QUEUES = 8;
   private static final int VXLAN_PORT = 15;
   private static final int VXLAN_EXTERNAL = 25;
   private static final int BRIDGE_PORT_ISOLATED = 33;
@@ -86,6 +87,12 @@ public record LinkMessages(NetlinkSocket socket) {
 
   public Link get(int index) throws IOException {
     return read(socket.get(GET, NetlinkAttributes.ints(0, index, 0, 0)));
+  }
+
+  /** The number of open queues of a TAP that can have several. */
+  public int tapQueues(String device) throws IOException {
+    ByteBuffer message = socket.get(GET, header(0, 0), attribute(NAME, device));
+    return NetlinkAttributes.after(SIZE, message).in(INFO).in(INFO_DATA).number(TAP_QUEUES, 0);
   }
 
   /** The number by which addresses and routes name a device. */

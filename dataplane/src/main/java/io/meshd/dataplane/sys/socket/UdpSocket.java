@@ -91,19 +91,13 @@ public final class UdpSocket implements AutoCloseable {
     }
   }
 
-  /**
-   * Spreads datagrams over the first sockets that {@link #share} this port, by the remainder of
-   * their source port. The kernel's own hash would spread few ports unevenly.
-   */
-  public void steer(int sockets) throws IOException {
-    int networkHeader = -0x10_0000; // SKF_NET_OFF of linux/filter.h
-    long load = 0x28 | (long) (networkHeader + (ipv6 ? 40 : 20)) << 32;
-    long remainder = 0x94 | (long) sockets << 32;
-    long exit = 0x16;
+  /** Spreads datagrams over the sockets that {@link #share} this port, in the order of opening. */
+  public void steer(SocketChoice choice) throws IOException {
+    long[] instructions = choice.program(ipv6);
     try (Arena arena = Arena.ofConfined()) {
-      // Classic BPF: an array of struct sock_filter, and a struct sock_fprog.
-      MemorySegment code = arena.allocateFrom(ValueLayout.JAVA_LONG, load, remainder, exit);
-      MemorySegment program = arena.allocateFrom(ValueLayout.JAVA_LONG, 3, code.address());
+      MemorySegment code = arena.allocateFrom(ValueLayout.JAVA_LONG, instructions);
+      MemorySegment program = // struct sock_fprog
+          arena.allocateFrom(ValueLayout.JAVA_LONG, instructions.length, code.address());
       Errno.check(
           Libc.setsockopt(fd, SOL_SOCKET, SO_ATTACH_REUSEPORT_CBPF, program.address(), 16),
           "cannot steer datagrams to sockets");

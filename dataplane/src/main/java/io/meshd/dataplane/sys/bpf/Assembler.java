@@ -1,4 +1,4 @@
-package io.meshd.dataplane.flowcache;
+package io.meshd.dataplane.sys.bpf;
 
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -17,35 +17,35 @@ import java.util.Map;
  * </pre>
  *
  * <p>Registers hold 64 bits. A jump names its label, which may come later. Numbers from a frame are
- * in network byte order, so they are compared with those of {@link Wire}.
+ * in network byte order.
  */
-final class Assembler {
+public final class Assembler {
   /** A register. Calls overwrite {@link #RESULT} and the five arguments, and keep all others. */
-  record Register(int number) {
-    static final Register RESULT = new Register(0);
-    static final Register ARG1 = new Register(1);
-    static final Register ARG2 = new Register(2);
-    static final Register ARG3 = new Register(3);
-    static final Register ARG4 = new Register(4);
-    static final Register ARG5 = new Register(5);
-    static final Register KEPT1 = new Register(6);
-    static final Register KEPT2 = new Register(7);
-    static final Register KEPT3 = new Register(8);
-    static final Register KEPT4 = new Register(9);
+  public record Register(int number) {
+    public static final Register RESULT = new Register(0);
+    public static final Register ARG1 = new Register(1);
+    public static final Register ARG2 = new Register(2);
+    public static final Register ARG3 = new Register(3);
+    public static final Register ARG4 = new Register(4);
+    public static final Register ARG5 = new Register(5);
+    public static final Register KEPT1 = new Register(6);
+    public static final Register KEPT2 = new Register(7);
+    public static final Register KEPT3 = new Register(8);
+    public static final Register KEPT4 = new Register(9);
 
     /** End of the program's 512 bytes of memory, which have negative offsets. */
-    static final Register STACK = new Register(10);
+    public static final Register STACK = new Register(10);
   }
 
   /** Bytes of a number in memory. */
-  enum Size {
+  public enum Size {
     BYTE(0x10, 1),
     HALF(0x08, 2),
     WORD(0x00, 4),
     LONG(0x18, 8);
 
     private final int code;
-    final int bytes;
+    public final int bytes;
 
     Size(int code, int bytes) {
       this.code = code;
@@ -54,31 +54,31 @@ final class Assembler {
   }
 
   /** A number in a structure. */
-  record Field(Size size, int offset) {
-    static Field byteAt(int offset) {
+  public record Field(Size size, int offset) {
+    public static Field byteAt(int offset) {
       return new Field(Size.BYTE, offset);
     }
 
-    static Field halfAt(int offset) {
+    public static Field halfAt(int offset) {
       return new Field(Size.HALF, offset);
     }
 
-    static Field wordAt(int offset) {
+    public static Field wordAt(int offset) {
       return new Field(Size.WORD, offset);
     }
 
-    static Field longAt(int offset) {
+    public static Field longAt(int offset) {
       return new Field(Size.LONG, offset);
     }
 
     /** The number when the structure begins at this offset. */
-    Field in(int structure) {
+    public Field in(int structure) {
       return new Field(size, structure + offset);
     }
   }
 
   /** Comparisons of unsigned numbers. */
-  enum Is {
+  public enum Is {
     EQUAL(0x10),
     GREATER(0x20),
     NOT_LESS(0x30),
@@ -96,8 +96,9 @@ final class Assembler {
   }
 
   /** Functions of the kernel, as {@code bpf-helpers(7)} describes them. */
-  enum Helper {
+  public enum Helper {
     MAP_LOOKUP_ELEM(1),
+    KTIME_GET_NS(5),
     GET_PRANDOM_U32(7),
     GET_SMP_PROCESSOR_ID(8),
     SKB_STORE_BYTES(9),
@@ -165,81 +166,81 @@ final class Assembler {
 
   // Numbers.
 
-  Assembler set(Register to, int value) {
+  public Assembler set(Register to, int value) {
     return add(ARITHMETIC | MOVE, to.number, 0, 0, value);
   }
 
-  Assembler set(Register to, Register from) {
+  public Assembler set(Register to, Register from) {
     return add(ARITHMETIC | MOVE | FROM_REGISTER, to.number, from.number, 0, 0);
   }
 
-  Assembler setLong(Register to, long value) {
+  public Assembler setLong(Register to, long value) {
     add(LOAD_LONG_VALUE, to.number, 0, 0, (int) value);
     return add(0, 0, 0, 0, (int) (value >>> Integer.SIZE));
   }
 
-  Assembler plus(Register to, int value) {
+  public Assembler plus(Register to, int value) {
     return add(ARITHMETIC | ADD, to.number, 0, 0, value);
   }
 
-  Assembler plus(Register to, Register from) {
+  public Assembler plus(Register to, Register from) {
     return add(ARITHMETIC | ADD | FROM_REGISTER, to.number, from.number, 0, 0);
   }
 
-  Assembler times(Register to, int value) {
+  public Assembler times(Register to, int value) {
     return add(ARITHMETIC | MULTIPLY, to.number, 0, 0, value);
   }
 
   /** Divides unsigned numbers, and rounds down. */
-  Assembler divide(Register to, int value) {
+  public Assembler divide(Register to, int value) {
     return add(ARITHMETIC | DIVIDE, to.number, 0, 0, value);
   }
 
-  Assembler and(Register to, int value) {
+  public Assembler and(Register to, int value) {
     return add(ARITHMETIC | AND, to.number, 0, 0, value);
   }
 
-  Assembler or(Register to, int value) {
+  public Assembler or(Register to, int value) {
     return add(ARITHMETIC | OR, to.number, 0, 0, value);
   }
 
-  Assembler xor(Register to, int value) {
+  public Assembler xor(Register to, int value) {
     return add(ARITHMETIC | XOR, to.number, 0, 0, value);
   }
 
-  Assembler xor(Register to, Register from) {
+  public Assembler xor(Register to, Register from) {
     return add(ARITHMETIC | XOR | FROM_REGISTER, to.number, from.number, 0, 0);
   }
 
-  Assembler shiftLeft(Register to, int bits) {
+  public Assembler shiftLeft(Register to, int bits) {
     return add(ARITHMETIC | LEFT, to.number, 0, 0, bits);
   }
 
-  Assembler shiftRight(Register to, int bits) {
+  public Assembler shiftRight(Register to, int bits) {
     return add(ARITHMETIC | RIGHT, to.number, 0, 0, bits);
   }
 
   /** Converts the low 16 or 32 bits between the machine's and network byte order. */
-  Assembler swap(Register register, Size size) {
+  public Assembler swap(Register register, Size size) {
     return add(TO_BIG_ENDIAN, register.number, 0, 0, 8 * size.bytes);
   }
 
   // Memory.
 
-  Assembler load(Register to, Register structure, Field field) {
+  public Assembler load(Register to, Register structure, Field field) {
     return add(LOAD | field.size.code, to.number, structure.number, field.offset, 0);
   }
 
-  Assembler store(Register structure, Field field, Register from) {
+  public Assembler store(Register structure, Field field, Register from) {
     return add(STORE_REGISTER | field.size.code, structure.number, from.number, field.offset, 0);
   }
 
-  Assembler store(Register structure, Field field, int value) {
+  public Assembler store(Register structure, Field field, int value) {
     return add(STORE_VALUE | field.size.code, structure.number, 0, field.offset, value);
   }
 
   /** Copies bytes in the program's memory, in pieces of two, by way of a register. */
-  Assembler copy(int to, int from, int bytes, Register by) {
+  public Assembler copy(int to, int from, int bytes, Register by) {
     for (int i = 0; i < bytes; i += Size.HALF.bytes) {
       load(by, Register.STACK, Field.halfAt(from + i));
       store(Register.STACK, Field.halfAt(to + i), by);
@@ -248,7 +249,7 @@ final class Assembler {
   }
 
   /** Points a register at a place in the program's memory. */
-  Assembler point(Register to, int stackOffset) {
+  public Assembler point(Register to, int stackOffset) {
     return set(to, Register.STACK).plus(to, stackOffset);
   }
 
@@ -257,52 +258,52 @@ final class Assembler {
    *
    * @param map its descriptor
    */
-  Assembler map(Register to, int map) {
+  public Assembler map(Register to, int map) {
     add(LOAD_LONG_VALUE, to.number, MAP, 0, map);
     return add(0, 0, 0, 0, 0);
   }
 
-  /** Points a register at the value of {@link io.meshd.dataplane.sys.bpf.Bpf#sharedValue}. */
-  Assembler shared(Register to, int map) {
+  /** Points a register at the value of {@link Bpf#sharedValue}. */
+  public Assembler shared(Register to, int map) {
     add(LOAD_LONG_VALUE, to.number, MAP_VALUE, 0, map);
     return add(0, 0, 0, 0, 0);
   }
 
   // Order.
 
-  Assembler label(String name) {
+  public Assembler label(String name) {
     if (labels.put(name, code.size()) != null) {
       throw new IllegalArgumentException("duplicate label " + name);
     }
     return this;
   }
 
-  Assembler jump(String label) {
+  public Assembler jump(String label) {
     jumps.put(code.size(), label);
     return add(JUMP, 0, 0, 0, 0);
   }
 
-  Assembler jumpIf(Register register, Is comparison, int value, String label) {
+  public Assembler jumpIf(Register register, Is comparison, int value, String label) {
     jumps.put(code.size(), label);
     return add(JUMP | comparison.code, register.number, 0, 0, value);
   }
 
-  Assembler jumpIf(Register register, Is comparison, Register other, String label) {
+  public Assembler jumpIf(Register register, Is comparison, Register other, String label) {
     jumps.put(code.size(), label);
     return add(JUMP | comparison.code | FROM_REGISTER, register.number, other.number, 0, 0);
   }
 
-  Assembler call(Helper helper) {
+  public Assembler call(Helper helper) {
     return add(CALL, 0, 0, 0, helper.number);
   }
 
   /** Ends the program with {@link Register#RESULT}. */
-  Assembler exit() {
+  public Assembler exit() {
     return add(EXIT, 0, 0, 0, 0);
   }
 
-  /** The whole program, for {@link io.meshd.dataplane.sys.bpf.Bpf#classifier}. */
-  MemorySegment program(Arena arena) {
+  /** The whole program, for {@link Bpf#classifier}. */
+  public MemorySegment program(Arena arena) {
     MemorySegment program = arena.allocate(ValueLayout.JAVA_LONG, code.size());
     for (int i = 0; i < code.size(); i++) {
       long instruction = code.get(i);
