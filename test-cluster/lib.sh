@@ -196,9 +196,11 @@ cgroup_root() { # this cluster's branch, named by the folder so that checkouts d
   echo "$mount"
 }
 
-# enter_cgroup NODE: puts the calling shell, and what it starts, into the node's branch of the tree.
+# enter_cgroup NODE: puts the calling shell, and what it starts, into the node's branch of the tree, and on
+# the CPU that the node's file `cpu` names, if it has one.
 enter_cgroup() {
-  local cgroup
+  local cgroup shell=$BASHPID
+  [ ! -s "$RUN/$1/cpu" ] || taskset -pc "$(<"$RUN/$1/cpu")" "$shell" >/dev/null
   { read -r cgroup <"$RUN/cgroup"; } 2>/dev/null || cgroup=$(cgroup_root) || return 0
   [ -d "$cgroup/$1" ] || return 0
   echo "$BASHPID" >"$cgroup/$1/cgroup.procs" 2>/dev/null || true

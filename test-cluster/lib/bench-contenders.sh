@@ -30,3 +30,9 @@ ratio() {
   paste -d' ' "$2" "$3" | awk '{print $1 / $2}' | quartiles 1 |
     awk -v label="$1" '{printf "ratio %s %.2f (quartiles %.2f to %.2f)\n", label, $2, $1, $3}'
 }
+
+# difference LABEL FILE OTHER-FILE: the same for the rounds' differences.
+difference() {
+  paste -d' ' "$2" "$3" | awk '{print $1 - $2}' | quartiles 1 |
+    awk -v label="$1" '{printf "value %s %.0f (quartiles %.0f to %.0f)\n", label, $2, $1, $3}'
+}

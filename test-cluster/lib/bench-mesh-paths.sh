@@ -35,16 +35,29 @@ await_page() { # NODE [COMMAND...] ADDRESS
   await on "${@:1:$#-1}" curl -fs --noproxy '*' -o /dev/null -m 2 "http://${!#}/" || die "no response from ${!#} in $MESHD_CLUSTER"
 }
 
+# With CORES=own, binds each node's programs to one CPU, and has that CPU receive the node's packets (RPS), as on
+# separate machines. The client gets a third CPU, or else shares n1's.
+assign_cores() {
+  local node cpus number=0
+  [ "$CORES" = own ] || return 0
+  mapfile -t cpus < <(awk -v RS='[\t,\n]' -F- '{for (i = $1; i <= $NF; i++) print i}' <<<"$(taskset -pc $$ | sed 's/.*: //')")
+  for node in n1 n2 client; do
+    echo "${cpus[number++ % ${#cpus[@]}]}" >"$RUN/$node/cpu"
+    on $node sh -c 'sed -n "s/^Cpus_allowed:\s*//p" /proc/self/status | tee /sys/class/net/eth0/queues/rx-*/rps_cpus'
+  done
+}
+
 meshd_path() { # FLOW-CACHE
   local node
   "$TC/up" --nodes 2 --bare --flags "--flow-cache $1"
+  assign_cores
   write_pages
   for node in n1 n2; do start_meshd $node; done
   for node in n1 n2; do await_meshd $node; done
   meshctl n2 swarm init --advertise-addr "$(ip_of n2)"
   meshctl n1 swarm join --token "$(meshctl n2 swarm join-token -q worker)" "$(ip_of n2):2377"
   meshctl n2 network create --driver overlay --attachable bench
-  [[ ! $LOADS =~ download|udp ]] || service stream --network bench -p $STREAM_PORT:5201 -p $STREAM_PORT:5201/udp iperf3 -s
+  [[ ! $LOADS =~ beside|download|udp ]] || service stream --network bench -p $STREAM_PORT:5201 -p $STREAM_PORT:5201/udp iperf3 -s
   page_service page $PAGE_PORT --network bench
   if [[ $LOADS = *encrypted* ]]; then
     meshctl n2 network create --driver overlay --opt encrypted encrypted
@@ -82,6 +95,7 @@ swarm_endpoint() { # NODE NAMESPACE ADDRESS
 # Docker's filter chains are left out; both favour Swarm.
 swarm_path() {
   "$TC/up" --nodes 2 --bare
+  assign_cores
   write_pages
   swarm_overlay n1 n2
   swarm_overlay n2 n1
