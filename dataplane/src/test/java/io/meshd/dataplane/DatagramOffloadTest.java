@@ -56,9 +56,6 @@ class DatagramOffloadTest {
     b.remote("10.0.1.3", "10.99.0.1", false);
     a.apply();
     b.apply();
-    if (TestNode.flowCache) {
-      a.awaitProbes(b);
-    }
     for (String to : new String[] {"10.0.1.4", "10.0.1.5", "fd00:1::4"}) {
       TestNamespaces.in(sender, "ping", "-q", "-c", "1", "-w", "50", to);
     }
@@ -98,6 +95,27 @@ class DatagramOffloadTest {
           node.namespace, "ethtool", "-K", "u0", "tx-udp-segmentation", "off", "tso", "off");
     }
     assertBurstArrives(there, "10.0.1.4");
+  }
+
+  /** The kernel leaves the cutting to the veth, which delivers the burst as one datagram. */
+  @InBothSettings
+  void uncutBurstArrivesFromTheKernelsVxlan() throws Exception {
+    String node = namespaces.add("nC");
+    String kernel = namespaces.add("nK");
+    TestNode.join(node, "10.99.0.1", kernel, "10.99.0.2");
+    try (TestNode c = new TestNode(namespaces, node, "10.99.0.1")) {
+      c.dualStack();
+      String task = c.task("cC", "10.0.1.3");
+      c.remote("10.0.1.4", "10.99.0.2", false);
+      c.apply();
+      KernelVtep.make(kernel, "10.0.1.3", "10.99.0.1");
+      sender = kernel;
+
+      for (String address : new String[] {"10.0.1.3", "fd00:1::3"}) {
+        TestNamespaces.in(kernel, "ping", "-q", "-c", "1", "-w", "50", address);
+        assertBurstArrives(task, address);
+      }
+    }
   }
 
   @Test

@@ -5,6 +5,7 @@ import io.meshd.dataplane.LightTraffic;
 import io.meshd.dataplane.lb.AddressRewriter;
 import io.meshd.dataplane.offload.Coalescer;
 import io.meshd.dataplane.offload.MssClamp;
+import io.meshd.dataplane.offload.UncutBurst;
 import io.meshd.dataplane.seal.Opener;
 import io.meshd.dataplane.switching.DropReason;
 import io.meshd.dataplane.switching.ForwardingDecision;
@@ -60,6 +61,7 @@ final class FramesIn {
   private final Opener opener;
   private final PathProber prober;
   private final Coalescer coalescer = new Coalescer();
+  private final UncutBurst burst = new UncutBurst();
   private final EarlyDatagrams early;
   private final MemorySegment memory;
   private PathTable paths;
@@ -144,11 +146,24 @@ final class FramesIn {
         counters.dropFrom(underlay.source(i), 0, DropReason.VXLAN_MALFORMED);
       }
       int vtep = underlay.source(i);
+      int uncut = burst.begin(memory, at, underlay.length(i), datagram);
+      if (uncut > 0) {
+        forwardBurst(vtep, at, uncut);
+        continue;
+      }
       while (at < end) {
         at = forward(vtep, at, end, datagram);
       }
     }
     return received;
+  }
+
+  /** Forwards the datagrams of {@link #burst}, each from the place where it has arrived. */
+  private void forwardBurst(int vtep, long at, int datagrams) {
+    for (int i = 0; i < datagrams; i++) {
+      int length = burst.write(i, memory, at);
+      forward(vtep, at, at + length, length);
+    }
   }
 
   /** Bytes of the last batch. */

@@ -143,6 +143,7 @@ public final class UdpUnderlay implements AutoCloseable {
       if (keptBeside != null) {
         underlay.beside = true;
         underlay.next = bound;
+        receiving.joinDatagrams(underlay.joins());
       }
       return underlay;
     } catch (IOException e) {
@@ -200,21 +201,17 @@ public final class UdpUnderlay implements AutoCloseable {
     boolean join = wanted && offload;
     if (joining != join) {
       joining = join;
-      receiving.joinDatagrams(join);
-      for (int i = 0; i < others.size(); i++) {
-        others.get(i).joinDatagrams(joins(i));
-      }
+      receiving.joinDatagrams(joins());
+      others.forEach(other -> other.joinDatagrams(joins()));
     }
   }
 
   /**
-   * Whether one of the {@link #others} joins datagrams. Beside VXLAN's port the light loop's always
-   * does: no network card coalesces for that socket, but it takes a batch that a virtual link
-   * delivers whole. The others must not, or they would take a fast path's tunnelled batch of
-   * datagrams for a batch of VXLAN.
+   * Beside VXLAN's port the sockets always join. No network card coalesces for them, but they take
+   * a batch that a virtual link delivers whole.
    */
-  private boolean joins(int other) {
-    return joining || (offload && beside && hasLightLoop && other == others.size() - 1);
+  private boolean joins() {
+    return joining || (offload && beside);
   }
 
   /** Whether the socket that receives has another port than VXLAN's. */
@@ -260,7 +257,7 @@ public final class UdpUnderlay implements AutoCloseable {
   public void exchange(Consumer<Runnable> unread) {
     keeper.drop(receivingName());
     unread.accept(this::replaceReceiving);
-    receiving.joinDatagrams(joining); // may have changed since the socket was opened
+    receiving.joinDatagrams(joins());
     keeper.keep(receivingName(), receiving.fd());
   }
 
@@ -399,7 +396,7 @@ public final class UdpUnderlay implements AutoCloseable {
         if (!beside) {
           receiving.steer(SocketChoice.FIRST);
         }
-        prepare(opened, joins(i));
+        prepare(opened, joins());
         ports.add(opened.port());
       } catch (IOException e) {
         opened.close();
