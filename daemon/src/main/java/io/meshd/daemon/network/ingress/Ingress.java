@@ -232,7 +232,6 @@ public final class Ingress implements AutoCloseable {
     if (closed && applied && !ports.keySet().containsAll(byKey.keySet())) {
       keeper.settle(); // frees the closed ports first: a new port may need the same number
     }
-    stopping = false;
     watches.use(wanted);
     if (applied || !resumes(wanted)) {
       watches.awaitSearches(wanted.stream().filter(port -> !isListening(port)));
@@ -463,13 +462,13 @@ public final class Ingress implements AutoCloseable {
     return all;
   }
 
-  /** Refuses new TCP connections; established ones and UDP go on. */
+  /** Refuses new TCP connections, for good. Those that have begun go on, and so does UDP. */
   public void stopListening() {
     runOnHost(
         () -> {
           next.cancel(false); // it might listen again
           stopping = true;
-          ports.values().forEach(PublishedPort::stopListening);
+          ports.values().forEach(PublishedPort::refuse);
           ports.values().forEach(port -> port.health.stopping());
           keeper.settle();
         });

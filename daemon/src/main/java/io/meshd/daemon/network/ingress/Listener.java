@@ -20,6 +20,11 @@ final class Listener {
 
   private static final int MASK = EpollEvents.IN | EpollEvents.EXCLUSIVE;
 
+  private static final int SOL_SOCKET = 1;
+  private static final int SO_BINDTOIFINDEX = 62;
+  private static final int ANY_INTERFACE = 0;
+  private static final int NO_INTERFACE = Integer.MAX_VALUE;
+
   private final int listening;
   private final PortContext port;
   private final ProxyLoops loops;
@@ -34,8 +39,23 @@ final class Listener {
   /** Takes over a socket that already listens. Waits for no loop: clients wait in the backlog. */
   static Listener open(int listening, PortContext port, ProxyLoops loops) {
     Listener listener = new Listener(listening, port, loops);
+    var _ = listener.bindTo(ANY_INTERFACE); // the last daemon may have been killed after refuse()
     loops.postToEach(loop -> listener.acceptors.put(loop, listener.new Acceptor(loop)));
     return listener;
+  }
+
+  /**
+   * Has the kernel refuse new connections, and complete the handshakes that have begun. Closing
+   * would reset those, after their clients have sent requests that no load balancer repeats.
+   *
+   * @return false if the kernel does not allow that
+   */
+  boolean refuse() {
+    return bindTo(NO_INTERFACE);
+  }
+
+  private boolean bindTo(int index) {
+    return Libc.setsockopt(listening, SOL_SOCKET, SO_BINDTOIFINDEX, index) >= 0;
   }
 
   /** Returns when the kernel refuses new connections; those in the backlog are served. */

@@ -42,10 +42,9 @@ public final class PortHealth {
   /** {@code withoutServer}: whether every task refuses on all ports of the service. */
   void set(String port, @Nullable BindError bindError, boolean withoutServer) {
     facts = new Facts(port, bindError, withoutServer);
-    stopping = false;
   }
 
-  /** The port refuses connections until the next {@link #set}, because meshd stops. */
+  /** The port refuses connections from now on, because meshd stops. */
   void stopping() {
     stopping = true;
   }

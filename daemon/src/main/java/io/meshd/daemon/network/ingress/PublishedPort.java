@@ -162,8 +162,8 @@ abstract sealed class PublishedPort permits TcpPort, UdpPort {
   /** Visits UDP sessions; TCP connections belong to their loops. */
   void forEachSession(Consumer<ConnectionInfo> visitor) {}
 
-  /** Refuses new TCP connections until the next {@link #apply}; keeps the port bound. */
-  void stopListening() {}
+  /** Refuses new TCP connections, for good; keeps the port bound. */
+  void refuse() {}
 
   /** Accepts no more, for good; new connections and datagrams wait for the next process. */
   abstract void pause();

@@ -87,6 +87,12 @@ final class TcpPort extends PublishedPort {
       }
     }
 
+    void refuse() {
+      if (listener != null && !listener.refuse()) {
+        stopListening();
+      }
+    }
+
     void pause() {
       if (listener != null) {
         listener.pause();
@@ -206,7 +212,11 @@ final class TcpPort extends PublishedPort {
   }
 
   @Override
-  void stopListening() {
+  void refuse() {
+    addresses.sockets().forEach(Held::refuse);
+  }
+
+  private void stopListening() {
     addresses.sockets().forEach(Held::stopListening);
   }
 }

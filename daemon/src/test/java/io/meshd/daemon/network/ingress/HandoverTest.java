@@ -13,6 +13,7 @@ import io.meshd.daemon.network.ingress.IngressPort.Backend;
 import io.meshd.dataplane.sys.Libc;
 import io.meshd.dataplane.sys.Netns;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -414,5 +415,36 @@ class HandoverTest extends PublishedUdpPort {
     assertEquals(
         "[NEW, CONNECTING, OPEN, DRAINING_TO_CLIENT, DRAINING_TO_BACKEND]",
         Arrays.toString(Handover.Phase.values()));
+  }
+
+  @Test
+  void stoppingCompletesHandshakesAndRefusesNewOnes() throws Exception {
+    namespaces.nftInHost(
+        "add table inet t; add chain inet t c { type filter hook input priority 0; };"
+            + " add rule inet t c tcp dport %d tcp flags & syn == 0 drop".formatted(PORT));
+    Socket halfOpen = connect("127.0.0.1");
+
+    ingress.stopListening();
+
+    assertThrows(ConnectException.class, () -> connect("127.0.0.1"));
+    assertThrows(ConnectException.class, () -> connect("::1"));
+    namespaces.nftInHost("delete table inet t");
+    halfOpen.getOutputStream().write(7);
+    task.socket().setSoTimeout(60_000);
+    try (Socket accepted = task.socket().accept()) {
+      assertEquals(7, accepted.getInputStream().read());
+      assertPasses(accepted, halfOpen);
+    }
+  }
+
+  /** The holder still has the socket if a daemon is killed while it stops. */
+  @Test
+  void listenerThatRefusedAcceptsAgainInTheNextProcess() throws Exception {
+    ingress.stopListening();
+    stop();
+
+    start(tcp(backend));
+
+    var _ = pair("127.0.0.1");
   }
 }

@@ -66,6 +66,10 @@ public final class TwoNamespaces implements AutoCloseable {
     ip("-n", name + "h", "addr", "add", address, "dev", "lo");
   }
 
+  void nftInHost(String commands) throws IOException {
+    ip("netns", "exec", name + "h", "nft", commands);
+  }
+
   void limitSourcePorts(int count) throws IOException {
     ip(
         "netns",
