@@ -9,13 +9,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,8 +24,6 @@ import org.jspecify.annotations.Nullable;
 record Rejoin(List<String> former, List<String> others) {
   private static final String FILE = "rejoin";
   private static final int KEPT = 2;
-  private static final DateTimeFormatter TIME =
-      DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss").withZone(ZoneOffset.UTC);
 
   /** Reads the file of an unfinished rejoin, or returns null. */
   static @Nullable Rejoin read(Path folder) throws IOException {
@@ -83,16 +76,10 @@ record Rejoin(List<String> former, List<String> others) {
   /** Renames the damaged folder ({@value #KEPT} are kept) and creates a new one with this file. */
   void begin(Path folder) throws IOException {
     Path name = folder.toAbsolutePath().normalize();
-    Path aside = name.resolveSibling(name.getFileName() + ".damaged-" + TIME.format(Instant.now()));
-    for (int i = 2; Files.exists(aside); i++) {
-      aside =
-          name.resolveSibling(
-              name.getFileName() + ".damaged-" + TIME.format(Instant.now()) + "-" + i);
-    }
-    Files.move(name, aside);
+    DamagedLogs.setAside(name);
     DurableFiles.createFolder(name);
     write(name);
-    deleteOldFolders(name);
+    DamagedLogs.delete(name, KEPT);
   }
 
   /** Restarts a rejoin after a crash: the name used so far is removed too. */
@@ -123,20 +110,5 @@ record Rejoin(List<String> former, List<String> others) {
 
   static void done(Path folder) throws IOException {
     DurableFiles.delete(folder.resolve(FILE));
-  }
-
-  private static void deleteOldFolders(Path folder) throws IOException {
-    List<Path> kept;
-    try (Stream<Path> all = Files.list(folder.resolveSibling(""))) {
-      kept =
-          all.filter(
-                  path ->
-                      path.getFileName().toString().startsWith(folder.getFileName() + ".damaged-"))
-              .sorted(Comparator.reverseOrder())
-              .toList();
-    }
-    for (Path old : kept.subList(Math.min(KEPT, kept.size()), kept.size())) {
-      DurableFiles.deleteFolder(old);
-    }
   }
 }

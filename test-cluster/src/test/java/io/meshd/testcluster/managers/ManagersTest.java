@@ -395,7 +395,9 @@ class ManagersTest {
   @Test
   @Order(8)
   void clusterAcceptsChangesAfterManagerLeaves() {
+    cluster.sh("n3", "mkdir /var/lib/meshd/raft.damaged-20260101-000000");
     cluster.meshctl("n3", "swarm", "leave", "--force").orFail();
+    assertEquals("", cluster.sh("n3", "find /var/lib/meshd/ -name 'raft*'"));
     awaitStatus("n1", "n3", "");
     awaitTrue("n3 is removed", () -> cluster.meshctl("n1", "node", "rm", "n3").ok());
     cluster.meshctl(List.of("network", "create", "--driver", "overlay", "without"));

@@ -9,6 +9,7 @@ import io.meshd.daemon.cluster.watch.StateFiles;
 import io.meshd.daemon.host.disk.DurableFiles;
 import io.meshd.daemon.node.config.MeshdConfig;
 import io.meshd.daemon.raft.AtomixLog;
+import io.meshd.daemon.raft.DamagedLogs;
 import io.meshd.daemon.security.IdentityStore;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.NodeIdentity;
@@ -95,8 +96,10 @@ public record RoleOpener(
         files(), identity.locked() ? null : identities.dataKeys(), identity.nodeId());
   }
 
+  /** Deletes the corrupt logs too: they have the cluster's secrets. */
   public void deleteLog() throws IOException {
     DurableFiles.deleteFolder(logDirectory());
+    DamagedLogs.delete(logDirectory(), /* kept= */ 0);
   }
 
   /** Deletes the Raft log and the cached state. */
