@@ -73,6 +73,10 @@ public final class JoinHandler {
   private AgentMessages.JoinAnswer admit(
       AgentMessages.JoinCall call, String seenAddress, Proposer leading, ClusterRecord cluster) {
     NodeRole role = roleOf(call.token(), cluster);
+    if (call.controlPort() < 1 || call.controlPort() > 65_535) {
+      throw new ApiException(
+          400, "invalid control port " + call.controlPort() + ": it must be from 1 to 65535");
+    }
     String nodeId = ids.next();
     String advertise = call.advertiseAddress() == null ? seenAddress : call.advertiseAddress();
     String control = new ControlAddress(advertise, call.controlPort()).toString();

@@ -500,6 +500,21 @@ final class ControlPortRefusalsTest {
     assertEquals(1L, manager.routes.counters().getOrDefault("control.refused.join", 0L));
   }
 
+  @Test
+  void refusesJoinWithImpossibleControlPort() {
+    JoinClient.Applicant applicant =
+        new JoinClient.Applicant("active", TestManager.description("w"), null, 65_536, null);
+    List<String> managers = List.of(manager.identity.controlAddress());
+
+    ApiException error =
+        assertThrows(
+            ApiException.class,
+            () -> PatientClients.join(managers, manager.workerToken(), applicant));
+
+    assertEquals("invalid control port 65536: it must be from 1 to 65535", error.text());
+    assertEquals(1, manager.state().nodes().size());
+  }
+
   /** Trusts every server, so that only the server can refuse the connection. */
   private static final class TrustingAll implements X509TrustManager {
     @Override
