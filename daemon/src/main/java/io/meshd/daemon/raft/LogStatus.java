@@ -1,7 +1,7 @@
 package io.meshd.daemon.raft;
 
 /**
- * A member's position in the managers' log. Indices count Raft's own entries too.
+ * A member's position in the Raft log. Indices count Raft's own entries too.
  *
  * @param last index of the last entry that is on this member's disk
  * @param committed index of the last entry that a majority has

@@ -6,7 +6,7 @@ import io.meshd.api.Services.PortConfig;
 import io.meshd.daemon.state.Command;
 import java.util.List;
 
-/** Says what a user can do about a change that does not fit into the managers' log. */
+/** Says what a user can do about a change that does not fit into the Raft log. */
 final class LargeChange {
   private LargeChange() {}
 

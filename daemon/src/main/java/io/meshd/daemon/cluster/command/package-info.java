@@ -1,6 +1,6 @@
 /**
- * Proposes commands to the managers' log, waits for their outcome, and writes the audit log. Knows
- * state and raft; of HTTP only the request that a change came with.
+ * Proposes commands to the Raft log, waits for their outcome, and writes the audit log. Knows state
+ * and raft; of HTTP only the request that a change came with.
  */
 @NullMarked
 package io.meshd.daemon.cluster.command;

@@ -3,7 +3,7 @@ package io.meshd.daemon.cluster.control;
 import java.util.Map;
 
 /**
- * The members of the managers' log that have a vote, as the leader sees them.
+ * The members of the Raft log that have a vote, as the leader sees them.
  *
  * @param reachable node ID of each member to whether it answers, and can store the log
  */

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Keeps this node's description in the state up to date: its machine's name and resources, its
  * daemon, its Docker Engine, which may come and go, its certificate's issuer and the CAs that it
  * trusts. The leader replaces a CA only when every node has reported to be ready, and uses a newer
- * command format in the managers' log only when every manager has reported to know it.
+ * command format in the Raft log only when every manager has reported to know it.
  */
 public final class SelfDescription implements AutoCloseable {
 

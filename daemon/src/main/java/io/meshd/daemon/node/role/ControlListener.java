@@ -35,7 +35,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Listens on :2377, and opens the managers' log, whose members connect there too. */
+/** Listens on :2377, and opens the Raft log, whose members connect there too. */
 public final class ControlListener {
   private final ApiServer server;
   private final WhileActive<ClusterRole> role;

@@ -77,7 +77,7 @@ public final class ControlRoutes {
    * @param feed subscribed to the state machine
    * @param liveness started
    * @param forwarder passes calls to the leader that only the leader can answer
-   * @param members of the managers' log
+   * @param members of the Raft log
    * @param managers null while this node does not lead
    * @param hasLeader whether this manager applies a leader's log, so that its state is the newest
    * @param askedByManager told the ID of a node that asks for the history as a manager
@@ -315,7 +315,7 @@ public final class ControlRoutes {
         new Change("leave", "node", node == null ? "" : node.hostname(), nodeId),
         state.version());
     if (node != null && node.manager() && canLose(nodeId)) {
-      // Demoted first, so that the managers' log does not count it as an unreachable member.
+      // Demoted first, so that the Raft log does not count it as an unreachable member.
       demote(leading, nodeId);
     }
     liveness.left(nodeId);

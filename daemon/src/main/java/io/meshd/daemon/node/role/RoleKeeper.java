@@ -16,7 +16,7 @@ import org.pcollections.PMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Removes nodes from the managers' log that are managers no longer. Runs on the leader. */
+/** Removes nodes from the Raft log that are managers no longer. Runs on the leader. */
 final class RoleKeeper implements StateListener, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RoleKeeper.class);
 

@@ -58,7 +58,7 @@ final class NodeView {
         : List.of(overlay);
   }
 
-  /** The node's status as manager, or null when it is no member of the managers' log. */
+  /** The node's status as manager, or null when it is no member of the Raft log. */
   private static Nodes.@Nullable ManagerStatus manager(
       NodeRecord node, @Nullable Managers managers, @Nullable String leader) {
     if (managers == null || !managers.isMember(node.id())) {

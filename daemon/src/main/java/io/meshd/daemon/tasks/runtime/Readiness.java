@@ -14,7 +14,7 @@ public final class Readiness {
   public static final Duration POLL_INTERVAL = Duration.ofMillis(50);
   private static final Duration LONGEST = Duration.ofSeconds(10);
 
-  /** Most servers listen by then, and need only one entry in the managers' log. */
+  /** Most servers listen by then, and need only one entry in the Raft log. */
   private static final Duration QUICK = Duration.ofSeconds(1);
 
   /** With more published ports, none is reported before the task listens on all. */
