@@ -167,15 +167,17 @@ final class Replicas {
           ? new Gap(Gap.Kind.STOPPING, changed, "task " + task.name() + " is stopping")
           : new Gap(Gap.Kind.STOPPING, changed, describe(task));
     }
+    TaskRecord before = replica.size() > 1 ? replica.get(1) : null;
+    boolean afterFailure = before != null && hasFailed(before) && service.isUpToDate(before);
     if (task.nodeId().isEmpty()) {
-      Gap.Kind kind = anyStops ? Gap.Kind.STOPPING : Gap.Kind.BLOCKED;
-      return new Gap(kind, time(task.createdAt()), describe(task));
+      Gap.Kind waiting = anyStops ? Gap.Kind.STOPPING : Gap.Kind.BLOCKED;
+      return new Gap(
+          afterFailure ? Gap.Kind.FAILED : waiting, time(task.createdAt()), describe(task));
     }
     if (task.status().state().terminal()) {
       return new Gap(Gap.Kind.STARTING, changed, describe(task));
     }
-    TaskRecord before = replica.size() > 1 ? replica.get(1) : null;
-    if (before != null && hasFailed(before) && service.isUpToDate(before)) {
+    if (before != null && afterFailure) {
       return new Gap(Gap.Kind.FAILED, changed, describe(before));
     }
     return firstStart

@@ -144,6 +144,20 @@ class ServiceConditionTest {
   }
 
   @Test
+  void failedTaskWhoseSuccessorFindsNoNodeStaysAnOutage() {
+    create(onSecondNode(published(1)));
+    sim.run(Duration.ofHours(1));
+    setSecondNode("pause");
+
+    sim.cluster.report(sim.at(), TaskState.FAILED, sim.running().getFirst().id());
+
+    for (int second = 1; second <= 15; second++) {
+      assertEquals("0/1 down", after(1), "second " + second);
+    }
+    assertReason("is pending");
+  }
+
+  @Test
   void replicaThatFitsNowhereIsMissing() {
     create(with(published(4), "/TaskTemplate/Placement", "{'MaxReplicas': 1}"));
 
