@@ -15,6 +15,7 @@ import io.meshd.daemon.rest.RestApi;
 import io.meshd.daemon.security.IdentityStore;
 import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.tasks.container.LeftContainers;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.plugin.DeferredLeaveCleanup;
 import io.meshd.daemon.tasks.plugin.StandbyPlugin;
@@ -88,9 +89,13 @@ public final class Node implements AutoCloseable {
     standby =
         new StandbyPlugin(
             engine, config.pluginSocket(), config.dataDir().resolve("docker-plugin.json"));
+    LeftContainers left = new LeftContainers(engine, NodeTasks.containerDirectory(config));
     leaveCleanup =
         new DeferredLeaveCleanup(
-            engine, config.dataDir().resolve(DeferredLeaveCleanup.FILE), this::knownState);
+            engine,
+            config.dataDir().resolve(DeferredLeaveCleanup.FILE),
+            this::knownState,
+            () -> left.remove(this::isInNoCluster));
     LocalSwarm swarm = new LocalSwarm(config, this, entry, roleChanges, exit);
     api = new NodeApi(config, description.host(), engine, server, this, swarm);
   }
@@ -287,6 +292,10 @@ public final class Node implements AutoCloseable {
   void standBy() {
     standby.open(SwarmControl.NOT_IN_SWARM);
     leaveCleanup.startIfNeeded();
+  }
+
+  private synchronized boolean isInNoCluster() {
+    return active == null && waiting == null;
   }
 
   /** Empty in no cluster; null while the node is in one whose state it does not have. */

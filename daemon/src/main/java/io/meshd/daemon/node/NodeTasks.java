@@ -27,6 +27,7 @@ import io.meshd.daemon.tasks.runtime.CombinedRuntime;
 import io.meshd.daemon.tasks.runtime.PayloadFolders;
 import io.meshd.dataplane.sys.PrivateFiles;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -85,7 +86,7 @@ final class NodeTasks implements AutoCloseable {
       containers =
           opened.add(
               new ContainerSupervisor(
-                  config.dataDir().resolve("containers"),
+                  containerDirectory(config),
                   engine,
                   registryAuth,
                   payloads,
@@ -140,6 +141,10 @@ final class NodeTasks implements AutoCloseable {
         reports -> role.get().report(reports),
         id -> registryAuth(role.get().state().tasks().get(id)),
         new TaskPayloads(() -> role.get().state()));
+  }
+
+  static Path containerDirectory(MeshdConfig config) {
+    return config.dataDir().resolve("containers");
   }
 
   private String nodeName(String nodeId) {
@@ -208,11 +213,12 @@ final class NodeTasks implements AutoCloseable {
   /** Stops the tasks and removes everything that was made for them. */
   void leave() throws LinuxException {
     ErrorList errors = new ErrorList();
+    boolean hadContainers = !containers.ids().isEmpty();
     // In this order: the Engine tells the plugin which endpoints the tasks' containers release.
     errors.attempt(reconciler::leave);
     errors.attempt(containers::removeContainers);
     containers.close();
-    errors.attempt(plugin::leave);
+    errors.attempt(() -> plugin.leave(hadContainers));
     errors.attempt(payloads::close);
     errors.throwIfAny();
   }

@@ -94,6 +94,29 @@ class OwnContainersTest {
     assertOn("cache", "10.5.0.55", "kept");
   }
 
+  @Test
+  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  void tasksThatOutliveALeaveWithoutTheEngineAreStoppedWhenItIsBack() {
+    restartEngineWith("{\"live-restore\": true}");
+    docker(
+        "service create -q --name left --mount type=bind,src=/run,dst=/host busybox sh -c"
+            + " \"trap 'touch /host/left-stopped; exit' TERM; sleep 100000 & wait\"");
+
+    leaveWithoutEngine();
+    startEngineAndAwaitCleanup();
+
+    assertEquals("", cluster.engine("n1", "ps", "-aq", "-f", "name=left").orFail());
+    cluster.sh("n1", "test -e /run/left-stopped");
+    restartEngineWith("{}");
+    cluster.meshctl(List.of("swarm", "init", "--advertise-addr", Cluster.address("n1")));
+  }
+
+  private void restartEngineWith(String settings) {
+    cluster.sh("n1", "mkdir -p /etc/docker && echo '" + settings + "' >/etc/docker/daemon.json");
+    cluster.script("stop", "--docker", "n1").orFail();
+    cluster.script("start", "--docker", "n1").orFail();
+  }
+
   private void leaveWithoutEngine() {
     cluster.script("stop", "--docker", "n1").orFail();
     cluster.meshctl(List.of("swarm", "leave", "--force"));

@@ -416,7 +416,7 @@ final class ContainerTask extends ManagedTask {
 
   private void stopRestarted() {
     try {
-      engine.stop(Objects.requireNonNull(stored().containerId()), Duration.ZERO);
+      engine.existing().stop(Objects.requireNonNull(stored().containerId()), Duration.ZERO);
     } catch (IOException e) {
       if (!(e instanceof RefusedException refused && refused.notModified())) {
         LOG.warn("cannot stop the restarted container of task {}: {}", task().id(), e.getMessage());
@@ -432,9 +432,9 @@ final class ContainerTask extends ManagedTask {
         try {
           if (stored().signalledAt() == null) {
             stopSent = true;
-            engine.stop(id, Duration.ofNanos(task().stopGraceNanos()));
+            engine.existing().stop(id, Duration.ofNanos(task().stopGraceNanos()));
           } else if (outlastsGrace()) {
-            engine.stop(id, Duration.ZERO);
+            engine.existing().stop(id, Duration.ZERO);
           }
           look();
           return;

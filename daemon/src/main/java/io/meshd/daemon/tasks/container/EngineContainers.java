@@ -13,7 +13,6 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -24,13 +23,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates, starts, stops and inspects the containers of tasks. Every call blocks. After a {@link
+ * Creates, starts and inspects the containers of tasks. Every call blocks. After a {@link
  * RefusedException} another try would fail too; after any other error it may succeed.
  */
 final class EngineContainers {
   private static final Logger LOG = LoggerFactory.getLogger(EngineContainers.class);
-
-  private static final Duration BESIDE_GRACE = Duration.ofSeconds(30);
 
   /**
    * How long the Engine may take to create a container. Before it answers, it copies the image's
@@ -51,6 +48,7 @@ final class EngineContainers {
   private static final int SHORT_ID = 12;
 
   private final EngineCalls calls;
+  private final ExistingContainers existing;
   private final EngineNetworks networks;
   private final EngineImages images;
   private final Function<String, @Nullable String> registryAuth;
@@ -77,6 +75,7 @@ final class EngineContainers {
     this.payloads = payloads;
     this.registryAuth = registryAuth;
     this.calls = new EngineCalls(engine);
+    this.existing = new ExistingContainers(calls);
     this.networks = new EngineNetworks(calls);
     this.images = new EngineImages(calls);
   }
@@ -193,10 +192,10 @@ final class EngineContainers {
    */
   private void clearName(DesiredTask task) throws IOException {
     int runs = 0;
-    for (JsonNode earlier : listed(CreateRequest.LABEL + "=" + task.id())) {
+    for (JsonNode earlier : existing.listed(CreateRequest.LABEL + "=" + task.id())) {
       String id = earlier.path("Id").asText();
       if (!hasRun(earlier) || ++runs > KEPT_RUNS) {
-        remove(id);
+        existing.remove(id);
       } else if (earlier.path("Names").path(0).asText().equals("/" + task.name())) {
         String name = id.substring(0, Math.min(SHORT_ID, id.length())) + "." + task.name();
         var _ = calls.post("/containers/" + id + "/rename?name=" + EngineCalls.encoded(name), null);
@@ -215,7 +214,7 @@ final class EngineContainers {
    */
   List<String> earlierRuns(String taskId, @Nullable String present) throws IOException {
     List<String> runs = new ArrayList<>();
-    for (JsonNode container : listed(CreateRequest.LABEL + "=" + taskId)) {
+    for (JsonNode container : existing.listed(CreateRequest.LABEL + "=" + taskId)) {
       String id = container.path("Id").asText();
       if (hasRun(container) && !id.equals(present)) {
         runs.addFirst(id);
@@ -230,23 +229,6 @@ final class EngineContainers {
       var _ = calls.post("/containers/" + id + "/start", null);
     } catch (RefusedException e) {
       if (!e.notModified()) {
-        throw e;
-      }
-    }
-  }
-
-  /**
-   * Stops a container: stop signal, grace period, SIGKILL. Returns when it has ended.
-   *
-   * @throws RefusedException also if it does not run, because it may be about to start
-   */
-  void stop(String id, Duration grace) throws IOException {
-    long seconds = (grace.toMillis() + 999) / 1000;
-    try {
-      var _ =
-          calls.post("/containers/" + id + "/stop?t=" + seconds, null, grace.plus(BESIDE_GRACE));
-    } catch (RefusedException e) {
-      if (!e.notFound()) {
         throw e;
       }
     }
@@ -298,55 +280,8 @@ final class EngineContainers {
     return ports;
   }
 
-  /** Removes a container, even a running one, with its anonymous volumes. */
-  void remove(String id) throws IOException {
-    try {
-      calls.delete("/containers/" + id + "?force=true&v=true");
-    } catch (RefusedException e) {
-      if (!e.notFound()) {
-        throw e;
-      }
-    }
-  }
-
-  /** All containers of this runtime, including ended ones: container ID to task ID. */
-  Map<String, String> all() throws IOException {
-    Map<String, String> all = new LinkedHashMap<>();
-    for (JsonNode container : listed(CreateRequest.LABEL)) {
-      all.put(container.path("Id").asText(), taskOf(container));
-    }
-    return all;
-  }
-
-  /** The Engine's records of the tasks' containers with a label, the newest first. */
-  private List<JsonNode> listed(String label) throws IOException {
-    List<JsonNode> found = new ArrayList<>();
-    String query =
-        "/containers/json?all=true&filters=" + Engine.query(Map.of("label", List.of(label)));
-    for (JsonNode container : calls.get(query)) {
-      if (isNamedAfter(container, taskOf(container))) {
-        found.add(container);
-      }
-    }
-    return found;
-  }
-
-  private static String taskOf(JsonNode container) {
-    return container.path("Labels").path(CreateRequest.LABEL).asText();
-  }
-
-  /**
-   * Whether the container has a task's name. An image that a user made of a task's container
-   * ({@code docker commit}) has its labels, and so has each container that the user runs from that
-   * image.
-   */
-  private static boolean isNamedAfter(JsonNode container, String task) {
-    for (JsonNode name : container.path("Names")) {
-      if (name.asText().endsWith("." + task)) {
-        return true;
-      }
-    }
-    return container.path("Names").isEmpty(); // half removed: the Engine frees the name first
+  ExistingContainers existing() {
+    return existing;
   }
 
   EngineNetworks networks() {

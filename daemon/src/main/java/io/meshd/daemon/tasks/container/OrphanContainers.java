@@ -71,9 +71,9 @@ final class OrphanContainers implements AutoCloseable {
   }
 
   private void removeContainers(Predicate<String> keep, ErrorList errors) throws IOException {
-    for (Map.Entry<String, String> container : containers.all().entrySet()) {
+    for (Map.Entry<String, String> container : containers.existing().all().entrySet()) {
       if (!keep.test(container.getValue())) {
-        errors.attempt(() -> containers.remove(container.getKey()));
+        errors.attempt(() -> containers.existing().remove(container.getKey()));
       }
     }
   }

@@ -83,7 +83,7 @@ final class Bindings {
     DurableFiles.delete(file);
   }
 
-  private void save() throws IOException {
+  synchronized void save() throws IOException {
     DurableFiles.write(file, Json.bytes(new Stored(networks, endpoints)));
   }
 }

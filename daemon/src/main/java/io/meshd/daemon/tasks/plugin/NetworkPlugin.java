@@ -178,8 +178,12 @@ public final class NetworkPlugin implements AutoCloseable {
     cleanup.disconnectContainers();
   }
 
-  /** Removes the containers' interfaces on the cluster's networks, when the node leaves it. */
-  public void leave() throws LinuxException {
+  /**
+   * Removes the containers' interfaces on the cluster's networks, when the node leaves it.
+   *
+   * @param hadTasks whether the Engine has containers of tasks, unless it could remove them
+   */
+  public void leave(boolean hadTasks) throws LinuxException {
     watch.close();
     cleanup.disconnectContainers();
     cleanup.removeNetworks();
@@ -189,7 +193,7 @@ public final class NetworkPlugin implements AutoCloseable {
       errors.attempt(() -> taps.remove(endpoint.port(), endpoint.device()));
     }
     if (!cleanup.engine().answers()) {
-      errors.attempt(() -> DeferredLeaveCleanup.defer(bindings.networks(), leftFile));
+      errors.attempt(() -> DeferredLeaveCleanup.defer(bindings.networks(), hadTasks, leftFile));
     }
     errors.attempt(bindings::forget);
     errors.attempt(managed::forget);

@@ -47,7 +47,8 @@ class EngineContainersTest {
             container("linked", List.of("/mine/db", "/web.2.t1")),
             container("dead", List.of())));
     engine.openUnix(folder.resolve("engine"));
-    assertEquals(Map.of("task", "t1", "linked", "t1", "dead", "t1"), containers(folder).all());
+    assertEquals(
+        Map.of("task", "t1", "linked", "t1", "dead", "t1"), containers(folder).existing().all());
   }
 
   /** The state on disk may be older than a task that a killed daemon had accepted. */

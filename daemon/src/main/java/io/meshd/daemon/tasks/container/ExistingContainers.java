@@ -1,0 +1,89 @@
+package io.meshd.daemon.tasks.container;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.daemon.tasks.engine.Engine;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Lists, stops and removes the containers of tasks. Every call blocks. */
+final class ExistingContainers {
+  private static final Duration BESIDE_GRACE = Duration.ofSeconds(30);
+
+  private final EngineCalls calls;
+
+  ExistingContainers(EngineCalls calls) {
+    this.calls = calls;
+  }
+
+  /**
+   * Stops a container: stop signal, grace period, SIGKILL. Returns when it has ended.
+   *
+   * @throws RefusedException also if it does not run, because it may be about to start
+   */
+  void stop(String id, Duration grace) throws IOException {
+    long seconds = (grace.toMillis() + 999) / 1000;
+    try {
+      var _ =
+          calls.post("/containers/" + id + "/stop?t=" + seconds, null, grace.plus(BESIDE_GRACE));
+    } catch (RefusedException e) {
+      if (!e.notFound()) {
+        throw e;
+      }
+    }
+  }
+
+  /** Removes a container, even a running one, with its anonymous volumes. */
+  void remove(String id) throws IOException {
+    try {
+      calls.delete("/containers/" + id + "?force=true&v=true");
+    } catch (RefusedException e) {
+      if (!e.notFound()) {
+        throw e;
+      }
+    }
+  }
+
+  /** All containers of this runtime, including ended ones: container ID to task ID. */
+  Map<String, String> all() throws IOException {
+    Map<String, String> all = new LinkedHashMap<>();
+    for (JsonNode container : listed(CreateRequest.LABEL)) {
+      all.put(container.path("Id").asText(), taskOf(container));
+    }
+    return all;
+  }
+
+  /** The Engine's records of the tasks' containers with a label, the newest first. */
+  List<JsonNode> listed(String label) throws IOException {
+    List<JsonNode> found = new ArrayList<>();
+    String query =
+        "/containers/json?all=true&filters=" + Engine.query(Map.of("label", List.of(label)));
+    for (JsonNode container : calls.get(query)) {
+      if (isNamedAfter(container, taskOf(container))) {
+        found.add(container);
+      }
+    }
+    return found;
+  }
+
+  private static String taskOf(JsonNode container) {
+    return container.path("Labels").path(CreateRequest.LABEL).asText();
+  }
+
+  /**
+   * Whether the container has a task's name. An image that a user made of a task's container
+   * ({@code docker commit}) has its labels, and so has each container that the user runs from that
+   * image.
+   */
+  private static boolean isNamedAfter(JsonNode container, String task) {
+    for (JsonNode name : container.path("Names")) {
+      if (name.asText().endsWith("." + task)) {
+        return true;
+      }
+    }
+    return container.path("Names").isEmpty(); // half removed: the Engine frees the name first
+  }
+}
