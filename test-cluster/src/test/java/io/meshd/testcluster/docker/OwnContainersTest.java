@@ -101,6 +101,7 @@ class OwnContainersTest {
     docker(
         "service create -q --name left --mount type=bind,src=/run,dst=/host busybox sh -c"
             + " \"trap 'touch /host/left-stopped; exit' TERM; sleep 100000 & wait\"");
+    docker("service create -q --name left-job --mode replicated-job busybox true");
 
     leaveWithoutEngine();
     startEngineAndAwaitCleanup();

@@ -34,10 +34,20 @@ public final class LeftContainers {
         return;
       }
       ContainerFile file = ContainerFile.of(directory, container.getValue());
-      containers.stop(container.getKey(), gracePeriod(file));
+      stopIfRunning(container.getKey(), gracePeriod(file));
       containers.remove(container.getKey());
       file.delete();
       LOG.info("removed the container of task {} of a former swarm", container.getValue());
+    }
+  }
+
+  private void stopIfRunning(String id, Duration grace) throws IOException {
+    try {
+      containers.stop(id, grace);
+    } catch (RefusedException e) {
+      if (!e.notModified()) {
+        throw e;
+      }
     }
   }
 
