@@ -461,10 +461,11 @@ public final class ApiServer implements AutoCloseable {
     ConnectionLimiter limiter = options.limiter();
     ChannelPipeline pipeline = channel.pipeline();
     if (engines != null && limiter != null) {
-      Executor tasks = options.forUsers() ? clientTlsTasks : tlsTasks;
-      SslHandler handler = new SslHandler(engines.get(), whileOpen(channel, tasks));
+      HandshakeTasks tasks =
+          new HandshakeTasks(channel, options.forUsers() ? clientTlsTasks : tlsTasks);
+      SslHandler handler = new SslHandler(engines.get(), tasks);
       handler.setHandshakeTimeoutMillis(limiter.limits().handshake().toMillis());
-      pipeline.addLast(handler, new HandshakeWatch(limiter));
+      pipeline.addLast(tasks, handler, new HandshakeWatch(limiter));
       if (options.forUsers()) {
         pipeline.addFirst(new LingeringClose(handler.handshakeFuture()));
         pipeline.addLast(new TlsHalfClose());
@@ -490,17 +491,6 @@ public final class ApiServer implements AutoCloseable {
       pipeline.addLast(new ProtocolSwitch(options.protocols(), http));
     }
     pipeline.addLast(http.toArray(ChannelHandler[]::new));
-  }
-
-  /** Skips the tasks of a closed connection, so that a flood of handshakes leaves no backlog. */
-  private static Executor whileOpen(Channel channel, Executor executor) {
-    return task ->
-        executor.execute(
-            () -> {
-              if (channel.isOpen()) {
-                task.run();
-              }
-            });
   }
 
   /**

@@ -18,7 +18,11 @@ import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.security.UserCertificate;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.FilterInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -207,6 +211,56 @@ class TcpApiTest {
       assertEquals("early", new String(answer.body().readAllBytes(), UTF_8));
       answer.send(new ByteArrayInputStream(data));
       assertArrayEquals(data, uploaded.get());
+    }
+  }
+
+  /** As socat does with piped input. */
+  @Test
+  void servesRequestThatArrivesWithTheEndOfTheHandshakeAndOfTheInput() throws IOException {
+    api.update(NOW);
+    try (SSLSocket socket = tls(CLIENT).client(new CorkedSocket(address), HOST)) {
+      socket.getOutputStream().write("GET /who HTTP/1.1\r\nHost: a\r\n\r\n".getBytes(UTF_8));
+      socket.shutdownOutput();
+      String response = new String(socket.getInputStream().readAllBytes(), UTF_8);
+      assertTrue(response.contains("cert=CN=ci"), response);
+    }
+  }
+
+  /** Sends what was written only before a read, or together with its FIN. */
+  private static final class CorkedSocket extends Socket {
+    private final ByteArrayOutputStream unsent = new ByteArrayOutputStream();
+
+    CorkedSocket(InetSocketAddress server) throws IOException {
+      super(server.getAddress(), server.getPort());
+    }
+
+    @Override
+    public OutputStream getOutputStream() {
+      return unsent;
+    }
+
+    @Override
+    public InputStream getInputStream() throws IOException {
+      return new FilterInputStream(super.getInputStream()) {
+        @Override
+        public int read(byte[] bytes, int offset, int length) throws IOException {
+          send();
+          return super.read(bytes, offset, length);
+        }
+      };
+    }
+
+    @Override
+    public void shutdownOutput() throws IOException {
+      send();
+      super.shutdownOutput();
+    }
+
+    private void send() throws IOException {
+      if (unsent.size() > 0) {
+        unsent.writeTo(super.getOutputStream());
+        unsent.reset();
+      }
     }
   }
 

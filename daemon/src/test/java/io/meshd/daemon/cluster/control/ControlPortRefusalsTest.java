@@ -29,15 +29,18 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.http.HttpResponse;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.KeyPair;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
@@ -209,7 +212,10 @@ final class ControlPortRefusalsTest {
   @Test
   void closesUnfinishedHandshake() throws Exception {
     connectTcp().close();
-    awaitCount("handshake-broken", 1);
+    Socket ended = connectTcp();
+    ended.getOutputStream().write(clientHello());
+    ended.shutdownOutput();
+    awaitCount("handshake-broken", 2);
     await().until(() -> unauthenticatedCount() == 0);
 
     restartWith(SHORT, PATIENT, PATIENT, PATIENT);
@@ -220,6 +226,14 @@ final class ControlPortRefusalsTest {
     awaitEnd(begun);
     awaitCount("handshake-slow", 2);
     await().until(() -> unauthenticatedCount() == 0);
+  }
+
+  private static byte[] clientHello() throws Exception {
+    SSLEngine client = SSLContext.getDefault().createSSLEngine();
+    client.setUseClientMode(true);
+    ByteBuffer hello = ByteBuffer.allocate(client.getSession().getPacketBufferSize());
+    client.wrap(ByteBuffer.allocate(0), hello);
+    return Arrays.copyOf(hello.array(), hello.position());
   }
 
   @Test
