@@ -231,12 +231,13 @@ public final class NodeLiveness implements AutoCloseable {
           leading.propose(
               new Command.SetNodeStatus(
                   Instant.now().toString(), verdict.nodeId(), verdict.status(), verdict.message()));
-      LOG.info(
-          "node {} is {}: {}{}",
-          Objects.requireNonNull(state.nodes().get(verdict.nodeId())).hostname(),
-          verdict.status(),
-          verdict.message() == null ? "" : verdict.message() + "; ",
-          outcome);
+      String name = Objects.requireNonNull(state.nodes().get(verdict.nodeId())).hostname();
+      if (outcome instanceof Outcome.Refused refused) {
+        LOG.info("cannot mark node {} as {}: {}", name, verdict.status(), refused.message());
+      } else {
+        String reason = verdict.message() == null ? "" : ": " + verdict.message();
+        LOG.info("node {} is {}{}", name, verdict.status(), reason);
+      }
     }
     for (LivenessRule.Probe probe : rule.probes(now)) {
       NodeRecord node = state.nodes().get(probe.nodeId());

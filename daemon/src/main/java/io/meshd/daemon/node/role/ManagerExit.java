@@ -61,7 +61,9 @@ final class ManagerExit {
                 nodeId,
                 NodeRecord.NodeState.DISCONNECTED,
                 successorFollows ? null : NodeRecord.STOPPED));
-    LOG.info("marking this node as disconnected: {}", outcome);
+    if (outcome instanceof Outcome.Refused refused) {
+      LOG.info("cannot mark this node as DISCONNECTED: {}", refused.message());
+    }
   }
 
   /** Announces that this node leaves. The last manager is silent: the cluster ends with it. */
