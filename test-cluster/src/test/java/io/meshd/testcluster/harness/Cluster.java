@@ -1,18 +1,25 @@
 package io.meshd.testcluster.harness;
 
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
+
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.OpenOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -32,6 +39,9 @@ public final class Cluster implements AutoCloseable {
 
   /** The module {@code test-cluster}, with its scripts. */
   private static final Path FOLDER = Path.of("").toAbsolutePath();
+
+  /** The files in target/logs that this run has written. */
+  private static final Set<Path> KEPT_LOGS = ConcurrentHashMap.newKeySet();
 
   static {
     // Only a hang reaches this limit.
@@ -415,16 +425,18 @@ public final class Cluster implements AutoCloseable {
     }
   }
 
-  /** Copies to target/logs what the nodes logged during this test. */
+  /** Copies to target/logs what the nodes logged, after the logs of the class's earlier tests. */
   private void keepLogs() {
     Path folder = FOLDER.resolve("target/logs").resolve(test);
     try {
       Files.createDirectories(folder);
       for (Path log : logs()) {
         Path kept = folder.resolve(state().relativize(log).getName(0) + ".log");
-        try (InputStream in = Files.newInputStream(log)) {
+        OpenOption mode = KEPT_LOGS.add(kept) ? TRUNCATE_EXISTING : APPEND;
+        try (InputStream in = Files.newInputStream(log);
+            OutputStream out = Files.newOutputStream(kept, CREATE, mode)) {
           in.skipNBytes(Math.min(logsBefore.getOrDefault(log, 0L), Files.size(log)));
-          Files.copy(in, kept, StandardCopyOption.REPLACE_EXISTING);
+          in.transferTo(out);
         }
       }
     } catch (IOException e) {
