@@ -73,7 +73,11 @@ class OneHistoryTest {
       old.forEach(node -> cluster.meshctl(List.of("node", "promote", node)));
       old.forEach(node -> until(node + " votes", () -> cluster.meshctl(node, "node", "ls").ok()));
       forceWhileCutOff(cluster, old);
-      cluster.meshctl("n2", List.of("network", "create", "--driver", "overlay", "precious"));
+      String create =
+          "service create -d --runtime process --name precious --mode global sleep 7312";
+      cluster.meshctl("n2", create.split(" ")).orFail();
+      // A worker whose stream from n1 outlasts the cut follows n1, and knows of no other manager.
+      until("n4 follows the old cluster", () -> runs(cluster, "n4", "sleep 7312"));
       cluster.healNetwork("n1");
 
       for (String node : List.of("n1", "n2", "n4")) {
@@ -82,10 +86,28 @@ class OneHistoryTest {
       cluster.kill("n2");
       cluster.start("n2");
       cluster.awaitLeader(old);
-      cluster.meshctl("n2", List.of("network", "inspect", "precious"));
+      cluster.meshctl("n2", List.of("service", "inspect", "precious"));
 
       old.forEach(node -> cluster.meshctl(node, "swarm", "leave", "--force").orFail());
       until("the split is over", () -> !doctor(cluster, "n1").contains(SPLIT));
+    }
+  }
+
+  /**
+   * After a short cut n1 is still ready in the old cluster, and takes its follower's heartbeats.
+   */
+  @Test
+  void allManagersReportSplitAfterShortCut() {
+    try (Cluster cluster = Cluster.up(OneHistoryTest.class, "--nodes", "3", "--managers", "3")) {
+      List<String> old = List.of("n2", "n3");
+      forceWhileCutOff(cluster, old);
+      cluster.meshctl("n2", List.of("network", "create", "--driver", "overlay", "precious"));
+      cluster.healNetwork("n1");
+
+      for (String node : List.of("n1", "n2", "n3")) {
+        until(node + " reports the split", () -> doctor(cluster, node).contains(SPLIT));
+      }
+      until("n1 is down in the old cluster", () -> status(cluster, "n2", "n1").equals("down"));
     }
   }
 

@@ -19,18 +19,21 @@ public final class HeartbeatConnection implements AutoCloseable {
   static final Duration ANSWER_LIMIT = Duration.ofSeconds(4);
 
   private final SSLSocket socket;
-  private final Runnable answered;
+  private final String manager;
+  private final ManagerAddresses managers;
   private boolean unanswered;
 
   /**
    * @param socket connected, with {@link #PROTOCOL} chosen
-   * @param answered runs at each answer: the manager leads
+   * @param manager its address, which each response puts first in {@code managers}
    * @param answerLimit how long to wait for an answer
    */
-  HeartbeatConnection(SSLSocket socket, Runnable answered, Duration answerLimit)
+  HeartbeatConnection(
+      SSLSocket socket, String manager, ManagerAddresses managers, Duration answerLimit)
       throws IOException {
     this.socket = socket;
-    this.answered = answered;
+    this.manager = manager;
+    this.managers = managers;
     socket.setSoTimeout((int) answerLimit.toMillis());
   }
 
@@ -38,14 +41,18 @@ public final class HeartbeatConnection implements AutoCloseable {
    * Sends a beat. The answer is read before the next one, when it has long been there, so that
    * nothing wakes this thread for it.
    *
-   * @throws IOException when the former beat had no answer; the line is of no more use
+   * @throws IOException when the former beat had no response, or the manager is a rival; the
+   *     connection is of no more use
    */
   void beat() throws IOException {
+    if (managers.avoids(manager)) {
+      throw new IOException("the manager leads a second cluster");
+    }
     if (unanswered) {
       if (socket.getInputStream().read() != BEAT) {
         throw new IOException("the manager closed the heartbeat connection");
       }
-      answered.run();
+      managers.prefer(manager);
     }
     unanswered = true;
     socket.getOutputStream().write(BEAT);

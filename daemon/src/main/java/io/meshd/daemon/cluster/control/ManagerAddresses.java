@@ -44,6 +44,11 @@ public final class ManagerAddresses {
     avoided = addresses;
   }
 
+  /** Whether {@link #list} leaves this manager out. */
+  synchronized boolean avoids(String address) {
+    return avoided.contains(address) && !list().contains(address);
+  }
+
   /** Puts a manager that has answered first. */
   public synchronized void prefer(String address) {
     if (!known.isEmpty() && !known.getFirst().equals(address) && known.contains(address)) {

@@ -92,9 +92,7 @@ public final class RemoteReports {
     }
     String manager = known.getFirst();
     SSLSocket socket = client.connect(manager, HeartbeatConnection.PROTOCOL);
-    return socket == null
-        ? null
-        : new HeartbeatConnection(socket, () -> managers.prefer(manager), beatLimit);
+    return socket == null ? null : new HeartbeatConnection(socket, manager, managers, beatLimit);
   }
 
   /**

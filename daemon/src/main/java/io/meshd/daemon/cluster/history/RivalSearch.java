@@ -27,9 +27,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Looks for a second cluster while this node follows a leader. It asks the managers that are not
- * ready for their history, because one that leads elsewhere sends no heartbeats here. A forced
- * cluster no longer lists the old managers as such, so a manager also asks those that have asked
- * it. A sound cluster causes no requests.
+ * ready for their history, because one that leads elsewhere sends no heartbeats here, and those
+ * that a manager has other reasons to doubt. A forced cluster no longer lists the old managers as
+ * such, so a manager also asks those that have asked it. A sound cluster causes no requests.
  *
  * <p>The node sends its reports and calls to no {@link Rival}.
  */
@@ -52,27 +52,33 @@ public final class RivalSearch implements AutoCloseable {
   private final String nodeId;
   private final Supplier<ClusterState> states;
   private final BooleanSupplier followsLeader;
+  private final Predicate<NodeRecord> doubted;
   private final ManagerAddresses managers;
   private final ClusterClient client;
   private final ControlLoop loop =
       new ControlLoop("rival-search", "look for a second cluster", this::search).every(INTERVAL);
 
-  /** IDs of the nodes to ask in the next pass, whatever their role. */
+  /** IDs of the nodes to ask in the next pass, although this node's state has them as workers. */
   private final Set<String> suspects = ConcurrentHashMap.newKeySet();
 
   private volatile List<Rival> rivals = List.of();
   private volatile Runnable afterPass = () -> {};
 
-  /** {@code client}: one that accepts only managers as servers. */
+  /**
+   * @param doubted selects managers to ask although they are ready
+   * @param client one that accepts only managers as servers
+   */
   public RivalSearch(
       String nodeId,
       Supplier<ClusterState> states,
       BooleanSupplier followsLeader,
+      Predicate<NodeRecord> doubted,
       ManagerAddresses managers,
       ClusterClient client) {
     this.nodeId = nodeId;
     this.states = states;
     this.followsLeader = followsLeader;
+    this.doubted = doubted;
     this.managers = managers;
     this.client = client;
   }
@@ -104,7 +110,7 @@ public final class RivalSearch implements AutoCloseable {
     suspects.removeAll(ids);
     List<Rival> found = new ArrayList<>();
     if (followsLeader.getAsBoolean()) {
-      found.addAll(ask(node -> node.manager() ? !isReady(node) : ids.contains(node.id())));
+      found.addAll(ask(node -> node.manager() ? isSuspect(node) : ids.contains(node.id())));
       // Both sides are current, so neither is behind by more than the terms that are kept.
       History own = History.of(states.get());
       found.removeIf(rival -> isSame(own, rival.history()) || !followsLeader.getAsBoolean());
@@ -118,8 +124,10 @@ public final class RivalSearch implements AutoCloseable {
     afterPass.run();
   }
 
-  private static boolean isReady(NodeRecord node) {
-    return node.status() == NodeRecord.NodeState.READY;
+  private boolean isSuspect(NodeRecord manager) {
+    return manager.status() != NodeRecord.NodeState.READY
+        || doubted.test(manager)
+        || rivals.stream().anyMatch(rival -> rival.node().id().equals(manager.id()));
   }
 
   private static boolean isSame(History own, History other) {

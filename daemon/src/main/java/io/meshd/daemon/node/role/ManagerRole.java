@@ -145,7 +145,13 @@ public final class ManagerRole extends ClusterRole {
     terms = new TermKeeper(this::proposer);
     skips = new VersionSkips(proposer);
     rivals =
-        new RivalSearch(identity.nodeId(), states::state, this::followsLeader, managers, client);
+        new RivalSearch(
+            identity.nodeId(),
+            states::state,
+            this::followsLeader,
+            this::mayLeadElsewhere,
+            managers,
+            client);
     abdication = new Abdication(rivals, proposer, log::isLeader, context.onRole());
     liveness = new NodeLiveness(identity.nodeId(), this::proposer, NODE_GRACE);
     liveness.onUnfit(log::resign);
@@ -439,6 +445,20 @@ public final class ManagerRole extends ClusterRole {
     String leader = log.leader();
     NodeRecord node = leader == null ? null : state().nodes().get(RaftTransport.nodeOf(leader));
     return node == null ? null : node.controlAddress();
+  }
+
+  /**
+   * Whether another manager does not respond to this leader, or takes this follower's calls in the
+   * leader's place. It can stay ready meanwhile: a leader that gets no calls resigns before it
+   * declares any node down.
+   */
+  private boolean mayLeadElsewhere(NodeRecord other) {
+    Managers seen = managersSeen();
+    if (seen != null) {
+      return seen.isMember(other.id()) && !seen.answers(other.id());
+    }
+    String address = other.controlAddress();
+    return managers.list().indexOf(address) == 0 && !address.equals(leaderAddress());
   }
 
   private List<String> leaderFirst() {

@@ -55,7 +55,9 @@ public final class WorkerRole extends ClusterRole {
     watch.subscribe(_ -> disk.request());
     OwnAddress address = new OwnAddress(identity());
     heartbeat = new Heartbeat(remote, () -> address.problemOr(impairment(disk)));
-    rivals = new RivalSearch(identity().nodeId(), watch::state, watch::connected, managers, client);
+    rivals =
+        new RivalSearch(
+            identity().nodeId(), watch::state, watch::connected, _ -> false, managers, client);
     authority = new AuthorityFollower(credentials, context.store()::saveRoots);
     renewal = new CertificateRenewal(credentials, remote::renew, context.store()::saveCertificate);
     self =
