@@ -85,6 +85,8 @@ class OneHistoryTest {
       }
       cluster.kill("n2");
       cluster.start("n2");
+      // Until then n2 may forward a request to n1, which refuses it.
+      until("n2 reports the split again", () -> doctor(cluster, "n2").contains(SPLIT));
       cluster.awaitLeader(old);
       cluster.meshctl("n2", List.of("service", "inspect", "precious"));
 
