@@ -110,12 +110,11 @@ public final class RivalSearch implements AutoCloseable {
     suspects.removeAll(ids);
     List<Rival> found = new ArrayList<>();
     if (followsLeader.getAsBoolean()) {
-      found.addAll(ask(node -> node.manager() ? isSuspect(node) : ids.contains(node.id())));
+      found.addAll(ask(node -> wasRival(node) || isSuspect(node, ids)));
       // Both sides are current, so neither is behind by more than the terms that are kept.
       History own = History.of(states.get());
       found.removeIf(rival -> isSame(own, rival.history()) || !followsLeader.getAsBoolean());
     }
-    found.forEach(rival -> suspects.add(rival.node().id()));
     if (rivals.isEmpty() && !found.isEmpty()) {
       LOG.warn("{}", found.getFirst().conflict(states.get()).text());
     }
@@ -124,10 +123,14 @@ public final class RivalSearch implements AutoCloseable {
     afterPass.run();
   }
 
-  private boolean isSuspect(NodeRecord manager) {
-    return manager.status() != NodeRecord.NodeState.READY
-        || doubted.test(manager)
-        || rivals.stream().anyMatch(rival -> rival.node().id().equals(manager.id()));
+  private boolean wasRival(NodeRecord node) {
+    return rivals.stream().anyMatch(rival -> rival.node().id().equals(node.id()));
+  }
+
+  private boolean isSuspect(NodeRecord node, Set<String> callers) {
+    return node.manager()
+        ? node.status() != NodeRecord.NodeState.READY || doubted.test(node)
+        : callers.contains(node.id());
   }
 
   private static boolean isSame(History own, History other) {
