@@ -21,9 +21,13 @@ public final class RoleFollower implements StateListener, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RoleFollower.class);
 
   private final Change change;
+
+  /** Quiet, because a node that was just demoted has a state that still calls it a manager. */
   private final ControlLoop loop =
       new ControlLoop("role", "change this node's role", this::changeRole)
-          .retryWith(Backoff.everySecond());
+          .retryWith(Backoff.everySecond())
+          .quiet();
+
   private String nodeId = "";
   private NodeRole role = NodeRole.WORKER;
   private @Nullable NodeRole wanted;
