@@ -332,7 +332,10 @@ final class NodeForwarding implements AutoCloseable {
   }
 
   private void checkPaths() {
-    peers.setSilentPaths(dataplane.silentPaths(DEAD_PROBES));
+    peers.setSilentPaths(
+        peers.reliesOnProbes()
+            ? dataplane.watchPaths(DEAD_PROBES)
+            : dataplane.silentPaths(DEAD_PROBES));
   }
 
   private Set<IpAddress> silentPaths() {

@@ -1,7 +1,5 @@
 package io.meshd.daemon.network.peers;
 
-import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.NodeRecord;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -76,33 +74,13 @@ public record PeerFacts(
     }
   }
 
-  /**
-   * These facts without the dead nodes that the leader still hears. It notices a real death sooner
-   * than gossip does, so it is this node whose gossip is blocked, and the state has to count. A
-   * node that is unreachable too stays dead: the manager that this node follows may have no leader.
-   *
-   * @param current the leader's present state
-   */
-  PeerFacts overruledBy(ClusterState current) {
+  /** These facts without gossip's verdict on some nodes, and without their announcements. */
+  PeerFacts without(Set<String> nodeIds) {
     Map<String, Life> others = new HashMap<>(nodes);
-    for (NodeRecord node : current.nodes().values()) {
-      if (isOverruled(node)) {
-        others.remove(node.id(), Life.GONE);
-      }
-    }
+    others.keySet().removeAll(nodeIds);
     Map<String, Map<String, Presence>> heard = new HashMap<>(announced);
     heard.keySet().removeIf(key -> !others.containsKey(key.substring(0, key.indexOf(' '))));
     return new PeerFacts(others, heard, unattended, recentlyDead, overdue, unreachable);
-  }
-
-  /** Whether {@link #overruledBy} changes anything. */
-  boolean contradicts(ClusterState current) {
-    return nodes.containsValue(Life.GONE)
-        && current.nodes().values().stream().anyMatch(this::isOverruled);
-  }
-
-  private boolean isOverruled(NodeRecord node) {
-    return node.up() && nodes.get(node.id()) == Life.GONE && !unreachable.contains(node.id());
   }
 
   /** All endpoints of a node on a network; null while the list is incomplete. */

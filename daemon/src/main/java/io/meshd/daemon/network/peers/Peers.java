@@ -66,6 +66,7 @@ public final class Peers implements StateListener, AutoCloseable {
   private final String vtep;
   private final Consumer<PeerView> listener;
   private final PeerTable table;
+  private final OverruledNodes overruled = new OverruledNodes();
 
   // Used on the thread only.
   private final LocalStateView own;
@@ -182,6 +183,11 @@ public final class Peers implements StateListener, AutoCloseable {
       followsLeader = now;
       rounds.wakeUrgently();
     }
+  }
+
+  /** Whether this node uses others that are dead in gossip, so that only probes show a failure. */
+  public boolean reliesOnProbes() {
+    return !overruled.isEmpty();
   }
 
   /** Sets the VTEPs that do not respond to the probes of the data path. */
@@ -322,12 +328,11 @@ public final class Peers implements StateListener, AutoCloseable {
       long now = System.nanoTime();
       PeerFacts facts = table.facts().with(disconnected.overdue(newest, now), unreachable(newest));
       disconnected.untilNext(now).ifPresent(rounds::repeatIn);
-      boolean overruled = followsLeader && facts.contradicts(newest);
       if (given != null && given.version() >= firstCurrent.get()) {
         own.setCaughtUp();
       }
       own.setFollowsLeader(followsLeader);
-      listener.accept(own.view(newest, given, overruled ? facts.overruledBy(newest) : facts));
+      listener.accept(own.view(newest, given, overruled.correct(facts, newest, followsLeader)));
     }
   }
 

@@ -23,7 +23,7 @@ public final class WholeLiveState {
 
   /** The same for a node that gets every change from the leader. */
   public static ClusterState withLeader(ClusterState state, PeerFacts facts, String self) {
-    return of(state, facts.contradicts(state) ? facts.overruledBy(state) : facts, self);
+    return of(state, new OverruledNodes().correct(facts, state, true), self);
   }
 
   public ClusterState next(ClusterState state, PeerFacts facts) {
