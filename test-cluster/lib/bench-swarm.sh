@@ -12,7 +12,7 @@ ask() {
 begin() {
   local token node count=${2:-3}
   if [ "$1" = swarm ]; then
-    "$TC/up" --nodes "$count" --bare --docker 2>/dev/null
+    "$TC/up" --nodes "$count" --bare --docker
     api=/run/docker.sock program=dockerd
     ask n1 POST /swarm/init "{\"ListenAddr\":\"0.0.0.0:2377\",\"AdvertiseAddr\":\"$(ip_of n1)\"}" >/dev/null
     token=$(ask n1 GET /swarm | jq -r .JoinTokens.Worker)
@@ -20,7 +20,7 @@ begin() {
       ask $node POST /swarm/join "{\"ListenAddr\":\"0.0.0.0:2377\",\"AdvertiseAddr\":\"$(ip_of $node)\",\"JoinToken\":\"$token\",\"RemoteAddrs\":[\"$(ip_of n1):2377\"]}"
     done
   else
-    "$TC/up" --nodes "$count" --docker 2>/dev/null
+    "$TC/up" --nodes "$count" --docker
     api=$SOCKET program=meshd
   fi
   await nodes_ready
