@@ -39,8 +39,9 @@ final class DropCheck implements Check {
                       + " --advertise-addr or --data-path-addr"),
               entry(
                   STRAY_PROBE,
-                  "path probes are corrupt, or arrive from an address that no node advertises",
-                  "find the sender with `meshctl flows --dropped`; disable NAT there, or"
+                  "path probes are corrupt, late, or from an address that no node advertises",
+                  "find the sender with `meshctl flows --dropped`; if it is a node's advertised"
+                      + " address, give both nodes more CPU time; otherwise disable NAT there, or"
                       + " rejoin that node with the correct --advertise-addr or --data-path-addr"),
               entry(
                   "dropped.underlay_busy",
