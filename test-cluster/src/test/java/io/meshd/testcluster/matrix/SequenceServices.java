@@ -74,7 +74,7 @@ final class SequenceServices {
           new Change("--env-add PROGRAM=idle", SERVER),
           Kind.FULL_SUBNET,
           new Change(
-              "--network-add tiny --publish-network tiny --replicas 6",
+              "--network-add tiny --publish-network tiny --replicas 14",
               "--network-rm tiny --publish-network net --replicas 2"),
           Kind.SLOW_UPDATE,
           new Change("--force --update-parallelism 1 --update-delay 1h", "--force"),
@@ -101,7 +101,8 @@ final class SequenceServices {
 
   static void deploy(Cluster cluster) {
     cluster.createNetwork("net", "--attachable", "--subnet", SUBNET_PREFIX + "0/24");
-    cluster.createNetwork("tiny", "--subnet", "10.0.51.0/29");
+    // Holds the gateway, a virtual IP and an address for each of five nodes, but not 14 tasks.
+    cluster.createNetwork("tiny", "--subnet", "10.0.51.0/28");
     create(cluster, Published.WEB, "--replicas 2");
     create(cluster, Published.SHARED, "--mode global");
     create(cluster, Published.SOLO, "--constraint node.hostname==n1");
