@@ -76,7 +76,9 @@ final class ControlTest extends ManagerAndNodes {
     StateWatch watch = watchAt(relay.address(), client(node), cache("frozen", node));
     await().atMost(LIMIT).until(watch::connected);
     relay.freeze();
-    await().atMost(LIMIT).until(() -> !watch.connected());
+    addNetwork(manager, "net1");
+    // It comes by a new connection, to the address that the watch has learned from the state.
+    await().atMost(LIMIT).until(() -> hasNetwork(watch.state(), "net1"));
   }
 
   @Test
