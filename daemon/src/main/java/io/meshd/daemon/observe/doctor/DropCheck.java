@@ -15,7 +15,7 @@ final class DropCheck implements Check {
 
   private static final String STRAY_PROBE = "dropped.stray_probe";
 
-  /** A few of these come whenever a node joins or an answer is late, and mean nothing. */
+  /** A few of these come whenever a node joins, and mean nothing. */
   private static final int FEW = 2;
 
   private static final int FEW_A_MINUTE = 30;
@@ -39,10 +39,10 @@ final class DropCheck implements Check {
                       + " --advertise-addr or --data-path-addr"),
               entry(
                   STRAY_PROBE,
-                  "path probes are corrupt, late, or from an address that no node advertises",
-                  "find the sender with `meshctl flows --dropped`; if it is a node's advertised"
-                      + " address, give both nodes more CPU time; otherwise disable NAT there, or"
-                      + " rejoin that node with the correct --advertise-addr or --data-path-addr"),
+                  "path probes come from an address that no node advertises, or are corrupt",
+                  "find the sender with `meshctl flows --dropped`; if that is not a node's"
+                      + " advertised address, disable NAT there, or rejoin the node with the"
+                      + " correct --advertise-addr or --data-path-addr"),
               entry(
                   "dropped.underlay_busy",
                   "tasks send faster than the network between the nodes can transmit",
