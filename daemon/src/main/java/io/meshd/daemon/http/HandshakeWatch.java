@@ -99,6 +99,9 @@ final class HandshakeWatch extends ChannelInboundHandlerAdapter {
     if (lower.contains("empty client certificate chain")) {
       return RefusalReason.CERTIFICATE_MISSING;
     }
+    if (lower.matches(".*received fatal alert: .*(certificate|unknown_ca).*")) {
+      return RefusalReason.CERTIFICATE_REJECTED;
+    }
     if (lower.contains("closed") || lower.contains("reset by peer")) {
       return RefusalReason.HANDSHAKE_BROKEN;
     }

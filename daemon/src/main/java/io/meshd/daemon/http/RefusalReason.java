@@ -19,6 +19,7 @@ public enum RefusalReason {
       "certificate-foreign",
       "the certificate was not issued for a client by a CA that this port trusts"),
   CERTIFICATE_EXPIRED("certificate-expired", "the certificate has expired or is not valid yet"),
+  CERTIFICATE_REJECTED("certificate-rejected", "the client rejected this node's certificate"),
   NOT_A_MEMBER("not-a-member", "the node is not, or no longer, part of this cluster"),
   ROLE("role", "the request needs a client certificate or a different node role"),
   REQUEST_SLOW("request-slow", "the request's headers did not arrive in time"),

@@ -247,6 +247,20 @@ final class ControlPortRefusalsTest {
   }
 
   @Test
+  void countsClientThatRejectsTheManagersCertificate() throws Exception {
+    Socket below = connectTcp();
+    // It trusts only public CAs, and stays connected, so that no reset follows its alert.
+    SSLSocket socket =
+        (SSLSocket)
+            SSLContext.getDefault()
+                .getSocketFactory()
+                .createSocket(below, "127.0.0.1", below.getPort(), false);
+    assertThrows(IOException.class, socket::startHandshake);
+    awaitCount("certificate-rejected", 1);
+    assertEquals(0, count("tls-malformed"));
+  }
+
+  @Test
   void refusesForeignAndExpiredCertificates() throws Exception {
     SSLSocket foreign =
         connect(
