@@ -104,6 +104,20 @@ class HostileFramesTest {
     assertEquals(1, node.counter("path.answers"));
   }
 
+  @Test
+  void limitsAnswersForEachVtep() throws Exception {
+    TestNamespaces.in(theirs, "ip", "addr", "add", "10.99.0.5/24", "dev", "u0");
+    await().until(() -> node.dataplane().paths().size() == 2);
+    try (DatagramSocket other = socket(theirs, "10.99.0.5", 0)) {
+      for (int i = 0; i < 150; i++) { // within the limit for each, and over it together
+        send(vtep, probe(PathProbe.QUESTION, 100, i, 100));
+        send(other, probe(PathProbe.QUESTION, 100, i, 100));
+      }
+    }
+    assertCounted("path.answers", 300);
+    assertEquals(0, node.counter("dropped.stray_probe"));
+  }
+
   private static byte[] probe(int kind, int size, long nonce, int packet) {
     byte[] datagram = new byte[packet - 28];
     PathProbe.write(MemorySegment.ofArray(datagram), 0, kind, size, nonce);

@@ -60,7 +60,7 @@ public final class PathProber {
   /** Interval in which the error queue is read while a probe waits for its answer. */
   private static final long WAITING_TICK = 100_000_000L;
 
-  /** Most answers in one {@link #WAITING_TICK}; a VTEP probes a few times a minute. */
+  /** Most answers to each VTEP in one {@link #WAITING_TICK}; it probes a few times a minute. */
   private static final int MAX_ANSWERS = 200;
 
   /** Average pause between the quality probes to all VTEPs; one VTEP gets at most one a second. */
@@ -114,8 +114,6 @@ public final class PathProber {
   /** Index of the path whose batches are checked first, so that all get their turn. */
   private int batchTurn;
 
-  private int answers;
-  private long answersSince;
   private volatile long watchedUntil = System.nanoTime();
 
   /** Sends an {@link OffloadProbe} by the eBPF fast path. */
@@ -154,6 +152,9 @@ public final class PathProber {
     long nonce;
     int nonceSize;
     int logged;
+
+    int answers;
+    long answersSince = since;
 
     // Read by other threads.
     volatile int mtu;
@@ -531,7 +532,7 @@ public final class PathProber {
     int size = PathProbe.size(m, at);
     long nonce = PathProbe.nonce(m, at);
     int kind = PathProbe.kind(m, at);
-    if (kind == PathProbe.OFFLOAD_QUESTION && mayAnswer(now)) {
+    if (kind == PathProbe.OFFLOAD_QUESTION && mayAnswer(path, now)) {
       int intact = (int) nonce == path.peerNonce ? path.peerBytes : 0;
       readErrors(now);
       send(vtep, PathProbe.OFFLOAD_ANSWER, intact, nonce, PathProbe.LENGTH);
@@ -550,7 +551,7 @@ public final class PathProber {
       return true;
     }
     if (kind == PathProbe.QUESTION) {
-      if (length + headers != size || !mayAnswer(now)) {
+      if (length + headers != size || !mayAnswer(path, now)) {
         return false;
       }
       readFlags(path, m, at, length); // a peer that restarts with other settings probes immediately
@@ -583,12 +584,12 @@ public final class PathProber {
     }
   }
 
-  private boolean mayAnswer(long now) {
-    if (now - answersSince >= WAITING_TICK) {
-      answersSince = now;
-      answers = 0;
+  private static boolean mayAnswer(Path path, long now) {
+    if (now - path.answersSince >= WAITING_TICK) {
+      path.answersSince = now;
+      path.answers = 0;
     }
-    return ++answers <= MAX_ANSWERS;
+    return ++path.answers <= MAX_ANSWERS;
   }
 
   private void publish() {
