@@ -26,6 +26,11 @@ percent() { awk "BEGIN {printf \"%.2f\n\", $1 / $2 / 10}"; }
 # resident NODE [PROGRAM]: MiB of memory
 resident() { awk '/^VmRSS:/ {print int($2 / 1024)}' "/proc/$(host_pid "$1" "${2:-meshd}")/status"; }
 
+# managers_by_role: the managers' names, the leader first. It need not be n1 after the machine was overloaded.
+managers_by_role() {
+  api n1 GET /nodes | jq -r 'map(select(.ManagerStatus)) | sort_by(.ManagerStatus.Leader | not)[].Description.Hostname'
+}
+
 now() { echo "${EPOCHREALTIME/./}"; }
 
 # since TIME: seconds since a time that `now` printed
