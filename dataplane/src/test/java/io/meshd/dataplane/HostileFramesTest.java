@@ -95,11 +95,12 @@ class HostileFramesTest {
     assertCounted("dropped.stray_probe", 1);
     send(vtep, probe(PathProbe.QUESTION, 9000, 4711, 1300)); // shorter than its header says
     assertCounted("dropped.stray_probe", 2);
-    for (int size : new int[] {1200, 1500, 9000}) {
-      send(vtep, probe(PathProbe.ANSWER, size, 4711, 44)); // ignored, as a late answer is
-    }
     send(vtep, probe(5, 1300, 4711, 1300));
     assertCounted("dropped.stray_probe", 3);
+    for (int size : new int[] {1200, 1500, 9000}) {
+      send(vtep, probe(PathProbe.ANSWER, size, 4711, 44));
+    }
+    assertCounted("dropped.stray_probe", 6);
     assertEquals(0, node.dataplane().paths().getFirst().mtu());
     assertEquals(1, node.counter("path.answers"));
   }

@@ -81,7 +81,7 @@ public enum DropReason {
   UNDERLAY_OVERRUN(
       "underlay_overrun", "VXLAN datagrams arrived faster than this node could process them"),
   STRAY_PROBE(
-      "stray_probe", "path probe that is corrupt, from an unknown node, or over the rate limit"),
+      "stray_probe", "path probe that is corrupt, from an unknown node, or an unexpected response"),
   CONGESTED(
       "congested", "marked as congested (ECN CE) in transit, but the sender does not support ECN"),
   UNKNOWN_VNI("unknown_vni", "VXLAN frame for a network (VNI) that is not on this node"),

@@ -522,7 +522,7 @@ public final class PathProber {
    *
    * @param vtep key of the sender
    * @param length of the datagram
-   * @return false if it is stray: from an unknown VTEP, corrupt, or over the limit
+   * @return false if it is stray: unknown VTEP, corrupt, over the limit, or never asked for
    */
   public synchronized boolean received(int vtep, MemorySegment m, long at, int length, long now) {
     Path path = find(paths, vtep);
@@ -560,20 +560,22 @@ public final class PathProber {
       send(vtep, PathProbe.ANSWER, size, nonce, PathProbe.LENGTH + 1);
       return true;
     }
-    if (kind != PathProbe.ANSWER) {
+    if (size == qualityProbeSize && kind == PathProbe.ANSWER) {
+      path.meter.answered(nonce, now); // ignored if late: that probe counts as lost
+      path.checksOffloads = length > PathProbe.LENGTH;
+      return true;
+    }
+    if (kind != PathProbe.ANSWER
+        || nonce != path.nonce
+        || size != path.nonceSize
+        || size != path.search.size()) {
       return false;
     }
-    // An answer with another nonce is ignored. It is late, and its probe has counted as lost.
-    if (size == qualityProbeSize) {
-      path.meter.answered(nonce, now);
-      path.checksOffloads = length > PathProbe.LENGTH;
-    } else if (nonce == path.nonce && size == path.nonceSize && size == path.search.size()) {
-      path.checksOffloads = length > PathProbe.LENGTH;
-      readFlags(path, m, at, length);
-      path.search.answered(now);
-      path.nonceSize = 0;
-      advance(path, now);
-    }
+    path.checksOffloads = length > PathProbe.LENGTH;
+    readFlags(path, m, at, length);
+    path.search.answered(now);
+    path.nonceSize = 0;
+    advance(path, now);
     return true;
   }
 
