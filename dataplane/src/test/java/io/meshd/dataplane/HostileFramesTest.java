@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.dataplane.sys.Netns;
+import io.meshd.dataplane.vxlan.PathSearch;
 import io.meshd.dataplane.wire.Ecn;
 import io.meshd.dataplane.wire.PathProbe;
 import io.meshd.dataplane.wire.TcpHeader;
@@ -103,6 +104,26 @@ class HostileFramesTest {
     assertCounted("dropped.stray_probe", 6);
     assertEquals(0, node.dataplane().paths().getFirst().mtu());
     assertEquals(1, node.counter("path.answers"));
+  }
+
+  @Test
+  void ignoresLateAnswerWithoutCountingIt() throws Exception {
+    MemorySegment question = MemorySegment.ofArray(new byte[2000]);
+    DatagramPacket packet = new DatagramPacket((byte[]) question.heapBase().orElseThrow(), 2000);
+    try (DatagramSocket heard = socket(theirs, "10.99.0.2", TestNode.PORT)) {
+      heard.setSoTimeout(60_000);
+      do {
+        heard.receive(packet);
+      } while (!PathProbe.is(question, 0, packet.getLength())
+          || PathProbe.size(question, 0) < PathSearch.LEAST);
+    }
+    byte[] answer =
+        probe(PathProbe.ANSWER, PathProbe.size(question, 0), PathProbe.nonce(question, 0), 44);
+    send(vtep, answer);
+    send(vtep, answer);
+    send(vtep, new byte[3]); // is counted after both
+    assertCounted("dropped.vxlan_malformed", 1);
+    assertEquals(0, node.counter("dropped.stray_probe"));
   }
 
   @Test

@@ -149,7 +149,9 @@ public final class PathProber {
     int peerNonce;
     int peerBytes;
 
+    /** Of the last MTU probe. The upper half never changes, and so identifies late answers. */
     long nonce;
+
     int nonceSize;
     int logged;
 
@@ -161,7 +163,13 @@ public final class PathProber {
     volatile long confirmedAt;
     volatile boolean losesBatches;
 
-    Path(IpAddress address, PathSearch search, PathQualityMeter meter, BatchCheck batches) {
+    Path(
+        IpAddress address,
+        PathSearch search,
+        PathQualityMeter meter,
+        BatchCheck batches,
+        long nonce) {
+      this.nonce = nonce;
       this.batches = batches;
       this.address = address;
       vtep = address.vtepKey();
@@ -219,7 +227,8 @@ public final class PathProber {
                           vtep,
                           new PathSearch(timing, random, now),
                           new PathQualityMeter(now),
-                          new BatchCheck(timing));
+                          new BatchCheck(timing),
+                          random.nextLong());
                 })
             .sorted(Comparator.comparingInt(path -> path.vtep))
             .toArray(Path[]::new);
@@ -441,7 +450,7 @@ public final class PathProber {
         break;
       }
       if (size != path.nonceSize) {
-        path.nonce = random.nextLong();
+        path.nonce ^= Integer.toUnsignedLong(random.nextInt());
         path.nonceSize = size;
       }
       probe(path, size, now);
@@ -565,11 +574,11 @@ public final class PathProber {
       path.checksOffloads = length > PathProbe.LENGTH;
       return true;
     }
-    if (kind != PathProbe.ANSWER
-        || nonce != path.nonce
-        || size != path.nonceSize
-        || size != path.search.size()) {
+    if (kind != PathProbe.ANSWER || nonce >>> Integer.SIZE != path.nonce >>> Integer.SIZE) {
       return false;
+    }
+    if (nonce != path.nonce || size != path.nonceSize || size != path.search.size()) {
+      return true; // late, as when a busy peer answers a probe and its repetitions together
     }
     path.checksOffloads = length > PathProbe.LENGTH;
     readFlags(path, m, at, length);

@@ -15,7 +15,7 @@ final class DropCheck implements Check {
 
   private static final String STRAY_PROBE = "dropped.stray_probe";
 
-  /** A few of these come whenever a node joins or an answer is late, and mean nothing. */
+  /** A few of these come whenever a node joins, and mean nothing. */
   private static final int FEW = 2;
 
   private static final int FEW_A_MINUTE = 30;
@@ -39,7 +39,7 @@ final class DropCheck implements Check {
                       + " --advertise-addr or --data-path-addr"),
               entry(
                   STRAY_PROBE,
-                  "path probes come from an address that no node advertises, or are corrupt or late",
+                  "path probes come from an address that no node advertises, or are corrupt",
                   "find the sender with `meshctl flows --dropped`; if that is not a node's"
                       + " advertised address, disable NAT there, or rejoin the node with the"
                       + " correct --advertise-addr or --data-path-addr"),
