@@ -11,7 +11,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
-import java.util.concurrent.TimeUnit;
+import java.time.Duration;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 
@@ -31,7 +31,7 @@ final class ConnectionLimiter {
   private static final int TCP_CLOSE_WAIT = 8;
 
   /** Time for streams to tell a removed node that it was removed. */
-  private static final long CLOSE_DELAY_MILLIS = 300;
+  private static final Duration CLOSE_DELAY = Duration.ofMillis(300);
 
   private final ConnectionLimits limits;
   private final @Nullable PeerAuthorizer authorizer;
@@ -99,17 +99,14 @@ final class ConnectionLimiter {
       refuse(admission.evicted(), admission.why());
     }
     var _ = channel.closeFuture().addListener(_ -> unauthenticated.remove(channel, false));
-    var _ =
-        channel
-            .eventLoop()
-            .schedule(
-                () -> {
-                  if (channel.isActive() && isUnauthenticated(channel)) {
-                    refuse(channel, RefusalReason.STRANGER_SLOW);
-                  }
-                },
-                limits.unauthenticated().toMillis(),
-                TimeUnit.MILLISECONDS);
+    ChannelTimers.schedule(
+        channel,
+        limits.unauthenticated(),
+        () -> {
+          if (isUnauthenticated(channel)) {
+            refuse(channel, RefusalReason.STRANGER_SLOW);
+          }
+        });
     return true;
   }
 
@@ -218,17 +215,7 @@ final class ConnectionLimiter {
       }
       if (authorize(certificate) instanceof PeerAuthorizer.Verdict.Refused refused) {
         status.authenticated = false;
-        var _ =
-            channel
-                .eventLoop()
-                .schedule(
-                    () -> {
-                      if (channel.isActive()) {
-                        refuse(channel, refused.reason());
-                      }
-                    },
-                    CLOSE_DELAY_MILLIS,
-                    TimeUnit.MILLISECONDS);
+        ChannelTimers.schedule(channel, CLOSE_DELAY, () -> refuse(channel, refused.reason()));
       }
     }
   }

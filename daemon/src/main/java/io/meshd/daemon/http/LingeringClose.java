@@ -6,7 +6,7 @@ import io.netty.channel.ChannelPromise;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
+import java.time.Duration;
 
 /**
  * Delays the close after a failed TLS handshake, and drops the input meanwhile. A refused client is
@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
  * connection still counts as unauthenticated. Stands before the SslHandler.
  */
 final class LingeringClose extends ChannelDuplexHandler {
-  private static final int SECONDS = 2;
+  private static final Duration DELAY = Duration.ofSeconds(2);
 
   private final Future<?> handshake;
   private boolean inputEnded;
@@ -36,7 +36,7 @@ final class LingeringClose extends ChannelDuplexHandler {
         () -> {
           var _ = context.close();
         };
-    var _ = context.executor().schedule(close, SECONDS, TimeUnit.SECONDS);
+    ChannelTimers.schedule(context.channel(), DELAY, close);
   }
 
   @Override

@@ -11,10 +11,10 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -72,7 +72,7 @@ final class RawStreams extends ChannelInboundHandlerAdapter {
     gate.send(Unpooled.wrappedBuffer(head, body));
     endOutput();
     channel.eventLoop().execute(this::closeIfDrained);
-    var _ = channel.eventLoop().schedule(gate::end, DRAIN_SECONDS, TimeUnit.SECONDS);
+    ChannelTimers.schedule(channel, Duration.ofSeconds(DRAIN_SECONDS), gate::end);
   }
 
   private void closeIfDrained() {

@@ -11,6 +11,7 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import java.io.IOException;
+import java.lang.ref.WeakReference;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -22,13 +23,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Clients that disconnect before the server accepts their connection, on real sockets. */
+/** What the limiter does with connections that their clients have closed, on real sockets. */
 @Timeout(300)
 final class ConnectionLimiterTest {
   private static final int DEAD_CONNECTIONS = 300;
 
   private final RefusalLog refusals = new RefusalLog("server");
-  private final ConnectionLimiter limiter =
+  private volatile ConnectionLimiter limiter =
       new ConnectionLimiter(
           refusals,
           ConnectionLimits.ORDINARY,
@@ -117,5 +118,21 @@ final class ConnectionLimiterTest {
       limiter.refuse(channel, RefusalReason.HANDSHAKE_BROKEN);
       assertEquals(-1, one.getInputStream().read());
     }
+  }
+
+  @Test
+  void closedHealthCheckLeavesNothingInTheHeap() throws Exception {
+    limiter = new ConnectionLimiter(refusals, ConnectionLimits.PLAIN, null, new MemberAddresses());
+    WeakReference<Channel> channel;
+    try (Socket _ = connect()) {
+      await().until(() -> !admitted.isEmpty());
+      channel = new WeakReference<>(admitted.remove());
+    }
+    await()
+        .until(
+            () -> {
+              System.gc();
+              return channel.refersTo(null);
+            });
   }
 }

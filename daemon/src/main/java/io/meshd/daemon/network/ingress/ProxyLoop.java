@@ -6,6 +6,7 @@ import io.meshd.dataplane.sys.socket.SocketAddress;
 import io.netty.channel.IoEventLoop;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
@@ -51,7 +52,7 @@ final class ProxyLoop implements LoopPlacement.Load {
   private volatile long bulkUntil = saturatedUntil;
   private List<ProxyLoop> all = List.of();
   private long nextTickNanos;
-  private boolean ticking;
+  private @Nullable Future<?> nextTick;
 
   /**
    * @param watchers told when connections open and end; other threads change the list
@@ -259,18 +260,18 @@ final class ProxyLoop implements LoopPlacement.Load {
   private void tickIn(long millis) {
     long nanos = TimeUnit.MILLISECONDS.toNanos(millis);
     long at = System.nanoTime() + nanos;
-    if (!ticking || at - nextTickNanos < 0) {
-      ticking = true;
-      nextTickNanos = at;
-      var _ = executor.schedule(() -> tick(at), nanos, TimeUnit.NANOSECONDS);
+    if (nextTick != null) {
+      if (at - nextTickNanos >= 0) {
+        return;
+      }
+      nextTick.cancel(false);
     }
+    nextTickNanos = at;
+    nextTick = executor.schedule(this::tick, nanos, TimeUnit.NANOSECONDS);
   }
 
-  private void tick(long scheduled) {
-    if (scheduled != nextTickNanos) {
-      return; // replaced by an earlier tick
-    }
-    ticking = false;
+  private void tick() {
+    nextTick = null;
     long now = System.nanoTime();
     boolean waiting = false;
     ProxiedConnection connection = first;

@@ -1,0 +1,17 @@
+package io.meshd.daemon.http;
+
+import io.netty.channel.Channel;
+import java.time.Duration;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+
+/** Timers that end with their connection. A pending timer keeps its channel in the heap. */
+final class ChannelTimers {
+  private ChannelTimers() {}
+
+  /** Runs the task on the channel's loop after the delay, unless the channel closes before. */
+  static void schedule(Channel channel, Duration delay, Runnable task) {
+    Future<?> timer = channel.eventLoop().schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
+    var _ = channel.closeFuture().addListener(_ -> timer.cancel(false));
+  }
+}
