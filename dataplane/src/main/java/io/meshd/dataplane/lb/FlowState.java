@@ -15,6 +15,9 @@ import io.meshd.dataplane.wire.TcpHeader;
  * A half-closed connection carries data one way for as long as that takes. CLOSED and RESET flows
  * are kept for retransmitted frames; a new SYN replaces them.
  *
+ * <p>After the SYN+ACK, the switch may see segments in any order: they come to different loops, and
+ * the eBPF fast path forwards data past them. So a FIN counts in SYN_RECEIVED too.
+ *
  * <p>Idle flows stay for at least as long as behind a NAT: RFC 5382 section 5 for TCP, RFC 4787
  * section 4.3 for UDP.
  */
@@ -103,10 +106,13 @@ public enum FlowState {
               ? SYN_RECEIVED
               : SYN_SENT;
       case SYN_RECEIVED -> {
-        if (!fromClient || (flags & TcpHeader.SYN) != 0) {
+        if ((flags & TcpHeader.SYN) != 0) {
           yield SYN_RECEIVED;
         }
-        yield fin ? CLIENT_FIN : ESTABLISHED;
+        if (fromClient) {
+          yield fin ? CLIENT_FIN : ESTABLISHED;
+        }
+        yield fin ? BACKEND_FIN : SYN_RECEIVED;
       }
       case ESTABLISHED -> {
         if (!fin) {

@@ -7,6 +7,8 @@ import static io.meshd.dataplane.wire.TcpHeader.SYN;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class FlowStateTest {
@@ -24,6 +26,34 @@ class FlowStateTest {
     FlowState other = established.afterTcp(false, FIN | ACK);
     assertEquals(FlowState.BACKEND_FIN, other);
     assertEquals(FlowState.CLOSED, other.afterTcp(true, FIN));
+  }
+
+  private record Segment(boolean fromClient, int flags) {}
+
+  @Test
+  void acceptedConnectionEndsInEveryOrderOfItsSegments() {
+    Segment clientFin = new Segment(true, FIN | ACK);
+    Segment backendFin = new Segment(false, FIN | ACK);
+    for (List<Segment> end :
+        List.of(
+            List.of(clientFin, backendFin),
+            List.of(clientFin, new Segment(false, RST)),
+            List.of(backendFin, new Segment(true, RST)))) {
+      List<Segment> segments = new ArrayList<>(end);
+      segments.addAll(List.of(new Segment(true, SYN), new Segment(false, SYN | ACK)));
+      segments.addAll(List.of(new Segment(true, ACK), new Segment(false, ACK)));
+      assertEndsInEveryOrder(FlowState.SYN_RECEIVED, segments, "");
+    }
+  }
+
+  private static void assertEndsInEveryOrder(FlowState state, List<Segment> left, String seen) {
+    assertTrue(!left.isEmpty() || !state.isOpen(), state + " after" + seen);
+    for (Segment next : left) {
+      assertEndsInEveryOrder(
+          state.afterTcp(next.fromClient, next.flags),
+          left.stream().filter(other -> !other.equals(next)).toList(),
+          seen + " " + next);
+    }
   }
 
   @Test
