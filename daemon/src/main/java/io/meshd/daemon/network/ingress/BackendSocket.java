@@ -18,8 +18,10 @@ import org.jspecify.annotations.Nullable;
 record BackendSocket(int fd, int errno, @Nullable InetAddress source, @Nullable Fallback fallback) {
   enum Kind {
     TCP,
-    /** The handshake's last packet waits for the first bytes, or for the reset of a probe. */
+    /** The handshake's last packet waits for the first bytes. */
     TCP_WITH_DATA,
+    /** The handshake never completes; see {@link SynProbe}. */
+    TCP_PROBE,
     UDP
   }
 
@@ -36,6 +38,8 @@ record BackendSocket(int fd, int errno, @Nullable InetAddress source, @Nullable 
     if (result >= 0) {
       if (kind == Kind.TCP_WITH_DATA) {
         SocketTuning.disableQuickAck(fd);
+      } else if (kind == Kind.TCP_PROBE) {
+        SocketTuning.dropSynAck(fd);
       }
       result = Libc.connect(fd, to.address(), to.length());
     }

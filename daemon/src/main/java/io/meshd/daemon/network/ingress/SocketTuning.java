@@ -1,6 +1,7 @@
 package io.meshd.daemon.network.ingress;
 
 import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import io.meshd.dataplane.sys.Libc;
 import java.lang.foreign.Arena;
@@ -21,6 +22,7 @@ final class SocketTuning {
   private static final int SO_ERROR = 4;
   private static final int SO_KEEPALIVE = 9;
   private static final int SO_LINGER = 13;
+  private static final int SO_ATTACH_FILTER = 26;
   private static final int IPPROTO_TCP = 6;
   private static final int TCP_NODELAY = 1;
   private static final int TCP_KEEPIDLE = 4;
@@ -41,6 +43,21 @@ final class SocketTuning {
   private static final MemorySegment NO_LINGER = Arena.global().allocateFrom(JAVA_INT, 1, 0);
 
   private static final MemorySegment LINGER_OFF = Arena.global().allocateFrom(JAVA_INT, 0, 0);
+
+  /** Classic BPF (linux/filter.h), whose offset 0 is the TCP header. */
+  private static final MemorySegment SYN_FILTER =
+      Arena.global()
+          .allocateFrom(
+              JAVA_LONG,
+              0x0000_000d_00_00_0030L, // load the byte with the flags
+              0x0000_0002_01_00_0045L, // skip one instruction unless SYN is set
+              0x0000_0000_00_00_0006L, // drop
+              0xffff_ffff_00_00_0006L); // accept
+
+  /** struct sock_fprog. */
+  private static final MemorySegment SYN_FILTER_PROGRAM =
+      Arena.global()
+          .allocateFrom(JAVA_LONG, SYN_FILTER.byteSize() / Long.BYTES, SYN_FILTER.address());
 
   private SocketTuning() {}
 
@@ -68,6 +85,11 @@ final class SocketTuning {
    */
   static void disableQuickAck(int fd) {
     Libc.setsockopt(fd, IPPROTO_TCP, TCP_QUICKACK, 0);
+  }
+
+  /** Drops the peer's SYN+ACK, so that a connect can be refused, but never completes. */
+  static void dropSynAck(int fd) {
+    Libc.setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, SYN_FILTER_PROGRAM.address(), 16);
   }
 
   /** Closes with RST, so that the peer does not take this for an orderly end. */

@@ -4,6 +4,7 @@ import io.meshd.daemon.host.epoll.Poller;
 import io.meshd.dataplane.sys.EpollEvents;
 import io.meshd.dataplane.sys.Libc;
 import io.meshd.dataplane.sys.socket.SocketAddress;
+import io.meshd.dataplane.sys.socket.SocketOverruns;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -13,11 +14,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Looks for the first of some TCP ports that does not refuse a connection. No server notices that:
- * the kernel holds back the handshake's last ACK (TCP_QUICKACK in tcp(7)) and sends a reset in its
- * place, so accept(2) returns nothing. Lives on one loop.
+ * a socket filter drops its SYN+ACK, so accept(2) returns nothing, however long this daemon pauses.
+ * The server's kernel repeats the SYN+ACK after a second, and gets a reset.
+ *
+ * <p>A drop raises no event, so the probe polls the socket's count of drops. Lives on one loop.
  */
 final class SynProbe implements Poller.Ready {
-  private static final long TIMEOUT_MILLIS = 1000;
+  /** The pauses between polls double from 1 ms to this, which makes a second in all. */
+  private static final long LAST_PAUSE_MILLIS = 512;
 
   private final ProxyLoop loop;
   private final List<InetSocketAddress> targets;
@@ -30,7 +34,7 @@ final class SynProbe implements Poller.Ready {
 
   private int fd = -1;
   private int slot;
-  private @Nullable Future<?> timeout;
+  private @Nullable Future<?> nextPoll;
 
   private SynProbe(ProxyLoop loop, List<InetSocketAddress> targets) {
     this.loop = loop;
@@ -52,11 +56,11 @@ final class SynProbe implements Poller.Ready {
     while (next < targets.size()) {
       InetSocketAddress target = targets.get(next);
       address = new SocketAddress(target.getAddress(), target.getPort());
-      BackendSocket socket = BackendSocket.connect(BackendSocket.Kind.TCP_WITH_DATA, address);
+      BackendSocket socket = BackendSocket.connect(BackendSocket.Kind.TCP_PROBE, address);
       fd = socket.fd();
       slot = loop.poller().slot(this);
       if (socket.errno() == 0 && loop.poller().add(fd, EpollEvents.OUT, slot, 0) >= 0) {
-        timeout = loop.executor().schedule(this::broken, TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+        pollAfter(1);
         return;
       }
       if (!endAttempt(socket.errno())) {
@@ -64,6 +68,19 @@ final class SynProbe implements Poller.Ready {
       }
     }
     result.complete(null);
+  }
+
+  private void pollAfter(long millis) {
+    Runnable poll = () -> Poller.guard(this, () -> poll(millis));
+    nextPoll = loop.executor().schedule(poll, millis, TimeUnit.MILLISECONDS);
+  }
+
+  private void poll(long pauseMillis) {
+    if (SocketOverruns.hasDropped(fd) || pauseMillis >= LAST_PAUSE_MILLIS) {
+      ready(0, 0);
+    } else {
+      pollAfter(2 * pauseMillis);
+    }
   }
 
   @Override
@@ -80,8 +97,8 @@ final class SynProbe implements Poller.Ready {
 
   /** Returns whether the target has refused, so that the search goes on. */
   private boolean endAttempt(int errno) {
-    if (timeout != null) {
-      timeout.cancel(false);
+    if (nextPoll != null) {
+      nextPoll.cancel(false);
     }
     if (fd >= 0) {
       SocketTuning.resetOnClose(fd, true);

@@ -29,12 +29,26 @@ public final class SocketOverruns {
 
   /** Datagrams dropped since the last call; those that the kernel had joined count as one. */
   public int next() {
-    m.set(JAVA_INT, SIZE, SIZE);
-    if (Libc.getsockopt(fd, SOL_SOCKET, SO_MEMINFO, m.address(), m.address() + SIZE) < 0) {
+    if (!read(fd, m)) {
       return 0;
     }
     int before = total;
     total = m.get(JAVA_INT, DROPS_OFFSET);
     return Math.max(0, total - before); // less than before: another socket has the descriptor now
+  }
+
+  /**
+   * Whether the kernel has dropped a packet of any socket since its creation, also by its filter.
+   */
+  public static boolean hasDropped(int fd) {
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment info = arena.allocate(SIZE + Integer.BYTES, 4);
+      return read(fd, info) && info.get(JAVA_INT, DROPS_OFFSET) != 0;
+    }
+  }
+
+  private static boolean read(int fd, MemorySegment info) {
+    info.set(JAVA_INT, SIZE, SIZE);
+    return Libc.getsockopt(fd, SOL_SOCKET, SO_MEMINFO, info.address(), info.address() + SIZE) >= 0;
   }
 }
