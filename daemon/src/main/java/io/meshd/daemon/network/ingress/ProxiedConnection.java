@@ -82,7 +82,13 @@ final class ProxiedConnection implements Poller.Ready {
   private List<BackendHealth> tried = List.of();
   private @Nullable BackendHealth backendHealth;
   private @Nullable Side backendSide;
+
+  /** By {@link ProxyLoop#runningNanos} while {@link State#CONNECTING}. */
   private long deadlineNanos;
+
+  /** When this daemon began to connect, by {@link ProxyLoop#runningNanos}. */
+  private long connectingSinceNanos;
+
   private int attempts;
 
   /** Of the last attempt that failed; 0 once it has been reported to the port. */
@@ -147,6 +153,7 @@ final class ProxiedConnection implements Poller.Ready {
 
   private void start() {
     begunNanos = System.nanoTime();
+    connectingSinceNanos = loop.runningNanos(begunNanos);
     loop.add(this);
     tryNext();
   }
@@ -163,6 +170,7 @@ final class ProxiedConnection implements Poller.Ready {
 
   private void resume(Handover.Connection handed, HandoverReader from) {
     begunNanos = handed.begunNanos();
+    connectingSinceNanos = loop.runningNanos(System.nanoTime());
     preserved = handed.preserved() && port.preservation().isEnabled();
     proxyHeaderDue = handed.proxyHeaderDue();
     attempts = handed.phase() == Handover.Phase.NEW ? 0 : 1;
@@ -385,8 +393,8 @@ final class ProxiedConnection implements Poller.Ready {
     } else if (state == State.CONNECTING) {
       boolean last = tried.size() + 1 >= Math.min(port.pool().size(), MAX_ATTEMPTS);
       long limit = last ? port.limits().lastConnectNanos() : port.limits().connectNanos();
-      deadlineNanos = System.nanoTime() + limit;
       loop.tickSoon();
+      deadlineNanos = loop.runningNanos(System.nanoTime()) + limit;
     }
     return true;
   }
@@ -552,11 +560,8 @@ final class ProxiedConnection implements Poller.Ready {
   /** Checks time-outs; called from time to time on the loop. */
   void tick(long nowNanos) {
     Side side = backendSide;
-    if (state == State.CONNECTING && (nowNanos - deadlineNanos >= 0 || hasBackendLeft())) {
-      attemptFailed(Errno.ETIMEDOUT);
-      tryNext();
-    } else if (state == State.CONNECTING) {
-      noteHang(nowNanos);
+    if (state == State.CONNECTING && side != null) {
+      checkConnect(side, nowNanos);
     } else if (state == State.WAITING) {
       if (port.pool().version() != triedPool) {
         tried = List.of();
@@ -573,9 +578,20 @@ final class ProxiedConnection implements Poller.Ready {
     }
   }
 
+  private void checkConnect(Side side, long nowNanos) {
+    long running = loop.runningNanos(nowNanos);
+    // If the backend has responded, the socket's event is on its way.
+    if (hasBackendLeft() || (running - deadlineNanos >= 0 && SocketTuning.awaitsSynAck(side.fd))) {
+      attemptFailed(Errno.ETIMEDOUT);
+      tryNext();
+    } else if (running - connectingSinceNanos >= HANG_NANOS) {
+      noteHang(nowNanos);
+    }
+  }
+
   /** Most clients give up long before the last backend's time-out. */
   private void noteHang(long nowNanos) {
-    if (!hanging && backendHealth != null && nowNanos - begunNanos >= HANG_NANOS && !isOverIpv6()) {
+    if (!hanging && backendHealth != null && !isOverIpv6()) {
       hanging = true;
       backendHealth.hangs(nowNanos);
     }

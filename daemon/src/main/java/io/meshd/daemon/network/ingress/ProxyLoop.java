@@ -54,6 +54,9 @@ final class ProxyLoop implements LoopPlacement.Load {
   private long nextTickNanos;
   private @Nullable Future<?> nextTick;
 
+  /** The sum of the times by which ticks were late. */
+  private long pausedNanos;
+
   /**
    * @param watchers told when connections open and end; other threads change the list
    * @param buffers used by this loop alone
@@ -252,6 +255,15 @@ final class ProxyLoop implements LoopPlacement.Load {
     size = --count;
   }
 
+  /**
+   * A clock that stands still while a tick is overdue. Backends are judged by it, because their
+   * packets pass this process's switch, and so wait while the process is paused.
+   */
+  long runningNanos(long nowNanos) {
+    boolean overdue = nextTick != null && nowNanos - nextTickNanos > 0;
+    return (overdue ? nextTickNanos : nowNanos) - pausedNanos;
+  }
+
   /** Checks time-outs soon, because a connection now waits with one. */
   void tickSoon() {
     tickIn(WAITING_TICK_MILLIS);
@@ -273,6 +285,7 @@ final class ProxyLoop implements LoopPlacement.Load {
   private void tick() {
     nextTick = null;
     long now = System.nanoTime();
+    pausedNanos += Math.max(0, now - nextTickNanos);
     boolean waiting = false;
     ProxiedConnection connection = first;
     while (connection != null) {

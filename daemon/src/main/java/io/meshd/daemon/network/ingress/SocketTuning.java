@@ -1,5 +1,6 @@
 package io.meshd.daemon.network.ingress;
 
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
@@ -30,6 +31,7 @@ final class SocketTuning {
   private static final int TCP_KEEPCNT = 6;
   private static final int TCP_QUICKACK = 12;
   private static final int TCP_INFO = 11;
+  private static final int TCP_SYN_SENT = 2;
   private static final long SIOCOUTQ = 0x5411;
 
   // Offsets in struct tcp_info (linux/tcp.h); the values are in milliseconds.
@@ -115,11 +117,23 @@ final class SocketTuning {
   /** Time since the last byte in either direction. */
   static int idleMillis(int fd) {
     try (Arena arena = Arena.ofConfined()) {
-      MemorySegment info = arena.allocate(INFO_LENGTH + 4, 4);
-      info.set(JAVA_INT, INFO_LENGTH, INFO_LENGTH);
-      Libc.getsockopt(fd, IPPROTO_TCP, TCP_INFO, info.address(), info.address() + INFO_LENGTH);
+      MemorySegment info = info(fd, arena);
       return Math.min(info.get(JAVA_INT, LAST_DATA_SENT), info.get(JAVA_INT, LAST_DATA_RECEIVED));
     }
+  }
+
+  /** Whether a connect has had no response yet. */
+  static boolean awaitsSynAck(int fd) {
+    try (Arena arena = Arena.ofConfined()) {
+      return info(fd, arena).get(JAVA_BYTE, 0) == TCP_SYN_SENT;
+    }
+  }
+
+  private static MemorySegment info(int fd, Arena arena) {
+    MemorySegment info = arena.allocate(INFO_LENGTH + 4, 4);
+    info.set(JAVA_INT, INFO_LENGTH, INFO_LENGTH);
+    Libc.getsockopt(fd, IPPROTO_TCP, TCP_INFO, info.address(), info.address() + INFO_LENGTH);
+    return info;
   }
 
   /** Bytes written that the peer has not acknowledged (SIOCOUTQ, tcp(7)). */

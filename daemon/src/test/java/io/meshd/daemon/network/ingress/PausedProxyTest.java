@@ -10,10 +10,13 @@ import io.meshd.dataplane.sys.socket.SocketAddress;
 import io.meshd.dataplane.sys.socket.SocketOverruns;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
 import java.util.List;
-import java.util.concurrent.Semaphore;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -24,10 +27,11 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(300)
 @Tag("root")
 class PausedProxyTest {
+  private static final int CONNECT_MILLIS = 3000;
   private static final InetSocketAddress TASK =
       new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 80);
 
-  private final Semaphore resumed = new Semaphore(0);
+  private CompletableFuture<Void> resumed = new CompletableFuture<>();
   private TwoNamespaces namespaces;
   private Ingress ingress;
   private ServerSocketChannel server;
@@ -36,7 +40,8 @@ class PausedProxyTest {
   void open() throws Exception {
     namespaces = new TwoNamespaces();
     server = namespaces.listenInNode(TASK.getPort());
-    ingress = namespaces.open();
+    long limit = TimeUnit.MILLISECONDS.toNanos(CONNECT_MILLIS);
+    ingress = namespaces.open(new BackendLimits(limit, limit, 0));
   }
 
   @AfterEach
@@ -47,8 +52,14 @@ class PausedProxyTest {
     namespaces.close();
   }
 
+  /** A task that blocks its loop until the next {@link #resume}. */
+  private Runnable pause() {
+    return resumed::join;
+  }
+
   private void resume() {
-    resumed.release(namespaces.loops().executors().size());
+    resumed.complete(null);
+    resumed = new CompletableFuture<>();
   }
 
   private void assertNoConnectionFor(int millis) throws Exception {
@@ -65,7 +76,7 @@ class PausedProxyTest {
             .submit(
                 () -> {
                   var started = SynProbe.start(loop, List.of(TASK));
-                  loop.executor().execute(resumed::acquireUninterruptibly);
+                  loop.executor().execute(pause());
                   return List.of(started);
                 })
             .get()
@@ -87,6 +98,35 @@ class PausedProxyTest {
       await().until(() -> SocketOverruns.hasDropped(fd));
     } finally {
       Libc.close(fd);
+    }
+  }
+
+  /** The rule stands for the switch, which forwards nothing while the daemon is paused. */
+  @Test
+  void pauseDoesNotCountTowardsConnectTimeout() throws Exception {
+    ingress.apply(
+        List.of(TestPorts.port(80, "web", List.of(TestPorts.backend("a", "127.0.0.1", 80)))));
+    namespaces.nftInNode(
+        "add table inet t; add chain inet t c { type filter hook input priority 0; policy drop; }");
+    try (SocketChannel client = namespaces.connect("127.0.0.1", 80)) {
+      await().until(() -> ingress.connections(1, _ -> true).size() == 1);
+      namespaces.loops().executors().forEach(loop -> loop.execute(pause()));
+      assertNoConnectionFor(CONNECT_MILLIS);
+      resume();
+      // The overdue tick runs before the loops pause again.
+      namespaces
+          .loops()
+          .onEach(
+              loop -> {
+                var _ = loop.executor().schedule(pause(), 0, TimeUnit.SECONDS);
+              });
+      namespaces.nftInNode("delete table inet t");
+      server.socket().setSoTimeout(60_000);
+      try (Socket accepted = server.socket().accept()) {
+        accepted.getOutputStream().write(7);
+        resume();
+        assertEquals(7, client.socket().getInputStream().read());
+      }
     }
   }
 }

@@ -70,6 +70,10 @@ public final class TwoNamespaces implements AutoCloseable {
     ip("netns", "exec", name + "h", "nft", commands);
   }
 
+  void nftInNode(String commands) throws IOException {
+    ip("netns", "exec", name + "n", "nft", commands);
+  }
+
   void limitSourcePorts(int count) throws IOException {
     ip(
         "netns",
