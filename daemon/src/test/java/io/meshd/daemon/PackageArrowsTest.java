@@ -101,7 +101,7 @@ class PackageArrowsTest {
       host.socket:        host.disk host.link host.linux
       host.systemd:
       http:               host.epoll host.socket
-      network.dns:        host.firewall host.link host.linux state state.view
+      network.dns:        host.epoll host.firewall host.link host.linux state state.view
       network.floating:   host.firewall host.link host.socket network.ingress network.peers state
       network.forwarding: host host.disk host.firewall host.link host.linux host.socket
                           network.ingress network.peers state state.view

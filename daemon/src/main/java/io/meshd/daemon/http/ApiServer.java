@@ -464,7 +464,7 @@ public final class ApiServer implements AutoCloseable {
       HandshakeTasks tasks =
           new HandshakeTasks(channel, options.forUsers() ? clientTlsTasks : tlsTasks);
       SslHandler handler = new SslHandler(engines.get(), tasks);
-      handler.setHandshakeTimeoutMillis(limiter.limits().handshake().toMillis());
+      handler.setHandshakeTimeoutMillis(0); // HandshakeWatch has the limit
       pipeline.addLast(tasks, handler, new HandshakeWatch(limiter));
       if (options.forUsers()) {
         pipeline.addFirst(new LingeringClose(handler.handshakeFuture()));

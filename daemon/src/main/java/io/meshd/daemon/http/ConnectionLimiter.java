@@ -99,7 +99,7 @@ final class ConnectionLimiter {
       refuse(admission.evicted(), admission.why());
     }
     var _ = channel.closeFuture().addListener(_ -> unauthenticated.remove(channel, false));
-    ChannelTimers.schedule(
+    ChannelTimers.deadline(
         channel,
         limits.unauthenticated(),
         () -> {

@@ -6,7 +6,6 @@ import io.netty.handler.codec.DecoderException;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
-import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import java.nio.channels.ClosedChannelException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
@@ -16,8 +15,8 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports the result of a TLS handshake to the limiter, and raises the limits of an authenticated
- * peer's requests. Stands behind the SslHandler.
+ * Limits the time of a TLS handshake, reports its result to the limiter, and raises the limits of
+ * an authenticated peer's requests. Stands behind the SslHandler.
  */
 final class HandshakeWatch extends ChannelInboundHandlerAdapter {
   private final ConnectionLimiter limiter;
@@ -26,6 +25,24 @@ final class HandshakeWatch extends ChannelInboundHandlerAdapter {
 
   HandshakeWatch(ConnectionLimiter limiter) {
     this.limiter = limiter;
+  }
+
+  @Override
+  public void handlerAdded(ChannelHandlerContext context) {
+    ChannelTimers.deadline(
+        context.channel(),
+        limiter.limits().handshake(),
+        () -> {
+          if (!reported) {
+            refuse(context, RefusalReason.HANDSHAKE_SLOW);
+          }
+        });
+  }
+
+  private void refuse(ChannelHandlerContext context, RefusalReason reason) {
+    reported = true;
+    failed = true;
+    limiter.refuse(context.channel(), reason);
   }
 
   @Override
@@ -54,9 +71,7 @@ final class HandshakeWatch extends ChannelInboundHandlerAdapter {
       return; // the handshake's error again, which is counted already
     }
     if (!reported) {
-      reported = true;
-      failed = true;
-      limiter.refuse(context.channel(), reason(cause));
+      refuse(context, reason(cause));
     } else if (unwrapped(cause) instanceof SSLException) {
       limiter.refuse(context.channel(), RefusalReason.TLS_MALFORMED);
     } else {
@@ -75,7 +90,6 @@ final class HandshakeWatch extends ChannelInboundHandlerAdapter {
       RefusalReason reason =
           switch (each) {
             case NotSslRecordException _ -> RefusalReason.NOT_TLS;
-            case SslHandshakeTimeoutException _ -> RefusalReason.HANDSHAKE_SLOW;
             case CertificateExpiredException _ -> RefusalReason.CERTIFICATE_EXPIRED;
             case CertificateNotYetValidException _ -> RefusalReason.CERTIFICATE_EXPIRED;
             case CertificateException _ -> RefusalReason.CERTIFICATE_FOREIGN;

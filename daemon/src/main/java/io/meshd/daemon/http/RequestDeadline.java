@@ -1,10 +1,9 @@
 package io.meshd.daemon.http;
 
+import io.meshd.daemon.host.epoll.PeerDeadline;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.util.concurrent.ScheduledFuture;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class RequestDeadline extends ChannelInboundHandlerAdapter {
   private final ConnectionLimiter limiter;
   private @Nullable ChannelHandlerContext context;
-  private @Nullable ScheduledFuture<?> timer;
+  private @Nullable PeerDeadline timer;
 
   RequestDeadline(ConnectionLimiter limiter) {
     this.limiter = limiter;
@@ -62,7 +61,7 @@ final class RequestDeadline extends ChannelInboundHandlerAdapter {
 
   void requestRead() {
     if (timer != null) {
-      timer.cancel(false);
+      timer.cancel();
       timer = null;
     }
   }
@@ -71,11 +70,7 @@ final class RequestDeadline extends ChannelInboundHandlerAdapter {
     ChannelHandlerContext here = context;
     if (here != null && here.channel().isActive()) {
       timer =
-          here.executor()
-              .schedule(
-                  () -> limiter.refuse(here.channel(), reason),
-                  limit.toMillis(),
-                  TimeUnit.MILLISECONDS);
+          new PeerDeadline(here.executor(), limit, () -> limiter.refuse(here.channel(), reason));
     }
   }
 }

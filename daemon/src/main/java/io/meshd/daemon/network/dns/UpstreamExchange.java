@@ -1,5 +1,6 @@
 package io.meshd.daemon.network.dns;
 
+import io.meshd.daemon.host.epoll.PeerDeadline;
 import io.meshd.dataplane.sys.Netns;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
@@ -9,7 +10,6 @@ import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInitializer;
-import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.FixedRecvByteBufAllocator;
 import io.netty.channel.SimpleChannelInboundHandler;
@@ -20,13 +20,12 @@ import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
 import io.netty.handler.codec.LengthFieldPrepender;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
-import io.netty.util.concurrent.Future;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
@@ -57,7 +56,7 @@ final class UpstreamExchange {
   private int id;
   private boolean overTcp;
   private @Nullable Channel channel;
-  private @Nullable Future<?> timeout;
+  private @Nullable PeerDeadline timeout;
 
   /** The best answer so far: an error of the server, or a truncated answer. */
   private @Nullable UpstreamAnswer best;
@@ -132,10 +131,10 @@ final class UpstreamExchange {
     id = RANDOM.nextInt(0x1_0000);
     counters.count(DnsCounter.FORWARDED);
     int limit = attemptMillis.getAsInt();
-    timeout = loop.schedule(this::timedOut, limit, TimeUnit.MILLISECONDS);
+    timeout = new PeerDeadline(loop, Duration.ofMillis(limit), this::timedOut);
     Bootstrap bootstrap = sockets.bootstrap(server().getAddress(), tcp).group(loop);
     if (tcp) {
-      bootstrap.option(ChannelOption.CONNECT_TIMEOUT_MILLIS, limit).handler(new TcpAnswers());
+      bootstrap.handler(new TcpAnswers());
     } else {
       bootstrap.handler(
           new ChannelInitializer<EpollDatagramChannel>() {
@@ -253,7 +252,7 @@ final class UpstreamExchange {
   /** Ends the exchange without a call to {@link #callback}. */
   void close() {
     if (timeout != null) {
-      timeout.cancel(false);
+      timeout.cancel();
       timeout = null;
     }
     Channel old = channel;
