@@ -208,7 +208,7 @@ public final class MemberTable {
   }
 
   private Timers.Timer declareDeadAfter(GossipPeer peer, long nanos) {
-    return timers.after(
+    return timers.deadline(
         nanos,
         () -> {
           if (peer.state == Liveness.SUSPECT) {

@@ -41,7 +41,7 @@ final class DirectPing implements Pings.AckListener, GossipTransport.Answer {
 
   void send(GossipPeer peer, long timeoutNanos) {
     seqNo = pings.open(this);
-    limit = timers.after(timeoutNanos, this::end);
+    limit = timers.deadline(timeoutNanos, this::end);
     packets.send(peer, PacketCodec.encode(pings.ping(seqNo, peer.name())));
     transport.request(
         peer.address(),

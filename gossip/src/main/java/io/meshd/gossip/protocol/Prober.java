@@ -144,8 +144,9 @@ final class Prober {
                     pings.source())));
       }
       long whole = members.awareness().scale(timing.probeInterval().toNanos());
-      long left = Math.max(1, whole - (timers.nanos() - began));
-      step = timers.after(left, this::fail);
+      // Not by the clock: a pause of this process must not shorten the second attempt.
+      long left = Math.max(1, whole - timing.probeTimeout().toNanos());
+      step = timers.deadline(left, this::fail);
       transport.request(
           peer.address(),
           new StreamMessage.Probe(pings.ping(seqNo, peer.name())),
@@ -171,7 +172,7 @@ final class Prober {
       public void refused() {
         if (step != null) {
           step.cancel();
-          step = timers.after(REFUSED_WAIT_NANOS, Probe.this::suspect);
+          step = timers.deadline(REFUSED_WAIT_NANOS, Probe.this::suspect);
         }
       }
     }

@@ -113,6 +113,40 @@ class SimClusterTest {
   }
 
   @Test
+  void pauseOfProberLeavesTimeForItsSecondAttempt() {
+    SimCluster cluster = SimCluster.connected(2, 7);
+    Counters prober = cluster.node(0).counters();
+    Runnable heal = cluster.network().cut((_, _) -> true);
+    assertTrue(
+        cluster
+            .network()
+            .time()
+            .runUntil(() -> prober.get(GossipCounter.PROBES) > 0, Duration.ofSeconds(2)));
+    heal.run();
+    pause(cluster, Duration.ofSeconds(2));
+    assertEquals(1, prober.get(GossipCounter.PROBES_LATE));
+    assertEquals(0, prober.get(GossipCounter.PROBES_FAILED));
+  }
+
+  @Test
+  void suspectMayRefuteAfterPauseOfItsAccuser() {
+    SimCluster cluster = SimCluster.connected(2, 7);
+    long incarnation = cluster.node(1).members().self().incarnation();
+    cluster.node(0).members().suspect(new Suspect(incarnation, "n00001", "n00000"));
+    pause(cluster, Duration.ofSeconds(30));
+    assertTrue(cluster.watch(0).saw("n00001 SUSPECT"));
+    assertFalse(cluster.watch(0).saw("n00001 DEAD"));
+  }
+
+  /** Pauses the first member, and then lets it run for as long. */
+  private static void pause(SimCluster cluster, Duration time) {
+    cluster.machine(0).pause();
+    cluster.run(time);
+    cluster.machine(0).resume();
+    cluster.run(time);
+  }
+
+  @Test
   void splitHalvesRejoinWithinSeconds() {
     for (int seconds : new int[] {10, 30, 300}) {
       SimCluster cluster = SimCluster.connected(40, 8 + seconds);
