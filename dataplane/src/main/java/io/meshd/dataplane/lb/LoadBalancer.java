@@ -37,6 +37,15 @@ public final class LoadBalancer implements AutoCloseable {
   private static final int LEAST_SCAN = 1024;
   private static final int MOST_EVICTIONS = 4;
 
+  /**
+   * Time after which a repeated SYN means that the backend did not answer: clients repeat after a
+   * second (RFC 6298 section 2), with a timer that may be early.
+   */
+  private static final int UNANSWERED_MILLIS = 900;
+
+  /** A tick that is this late shows a pause of this process. */
+  private static final int PAUSE_MILLIS = 500;
+
   /** Result of {@link #open}. */
   public enum Opening {
     OPENED,
@@ -69,6 +78,8 @@ public final class LoadBalancer implements AutoCloseable {
   private volatile @Nullable FlowCopies copies;
   private volatile boolean reportsRemovals;
   private volatile int nowSeconds;
+  private volatile long pausedFromMillis = Long.MAX_VALUE;
+  private volatile long recoveredAtMillis = Long.MIN_VALUE;
 
   /** Carries established flows in place of the switch. Called by the loops. */
   public interface FlowCopies {
@@ -478,6 +489,23 @@ public final class LoadBalancer implements AutoCloseable {
     nowSeconds = seconds();
     int records = Math.max(LEAST_SCAN, flows.highWater() / TICKS_PER_SCAN);
     flows.expire(nowSeconds, records, swept, onExpired);
+  }
+
+  /** Announces the next {@link #tick}, so that a pause of this process can be noticed. */
+  public void expectTickIn(long delayNanos) {
+    long now = monotonicMillis();
+    if (now >= pausedFromMillis) {
+      recoveredAtMillis = now + UNANSWERED_MILLIS;
+    }
+    pausedFromMillis = now + delayNanos / NANOS_PER_MILLI + PAUSE_MILLIS;
+  }
+
+  /** Whether the backend has had its time to accept. After a pause, its response may be unread. */
+  public boolean isUnanswered(BalancedFlow flow) {
+    long now = monotonicMillis();
+    return (int) now - flow.sinceMillis() >= UNANSWERED_MILLIS
+        && now < pausedFromMillis
+        && now >= recoveredAtMillis;
   }
 
   /** The flows of all backends. */

@@ -70,6 +70,7 @@ final class LoopTimer implements Runnable {
     }
     long now = System.nanoTime();
     long pause = pause(now, balancer.flows().size() > 0, prober.next(now));
+    balancer.expectTickIn(pause);
     next = loop.schedule(this, pause, TimeUnit.NANOSECONDS);
   }
 

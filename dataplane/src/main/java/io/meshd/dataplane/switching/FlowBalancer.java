@@ -61,12 +61,6 @@ final class FlowBalancer {
     DROP
   }
 
-  /**
-   * Time after which a repeated SYN means that the backend did not answer: clients repeat after a
-   * second (RFC 6298 section 2), with a timer that may be early.
-   */
-  private static final int UNANSWERED_MILLIS = 900;
-
   private static final int UNREACHABLES_PER_SECOND = 1000;
   private static final int LARGEST_SYN = 256;
 
@@ -185,8 +179,7 @@ final class FlowBalancer {
         balancer.remove(flow);
         return open(network, sender, virtual, service, frame, partial);
       }
-      if (flow.state() == FlowState.SYN_SENT
-          && balancer.nowMillis() - flow.sinceMillis() >= UNANSWERED_MILLIS) {
+      if (flow.state() == FlowState.SYN_SENT && balancer.isUnanswered(flow)) {
         balancer.failed(flow, service);
         if (balancer.reassign(flow, service, random)) {
           balancer.keepSyn(flow, frame, partial);

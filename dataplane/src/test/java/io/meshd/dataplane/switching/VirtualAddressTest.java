@@ -281,6 +281,24 @@ class VirtualAddressTest {
   }
 
   @Test
+  void synThatIsRepeatedDuringPauseOfSwitchKeepsItsBackend() {
+    long second = 1_000_000_000L;
+    balancer.expectTickIn(second);
+    toBackend(TcpHeader.SYN);
+    backends(5, 7);
+    nanos += 3 * second;
+    toBackend(TcpHeader.SYN);
+    balancer.expectTickIn(second);
+    toBackend(TcpHeader.SYN);
+    assertEquals(0, counter("backends.ejections"));
+
+    nanos += second;
+    port(tcp(3, VIP, TcpHeader.SYN));
+    assertEquals(ip(7), Ipv4Header.destination(sent, 14));
+    assertEquals(1, counter("backends.ejections"));
+  }
+
+  @Test
   void datagramsFromOnePortGoOnWithAnotherTask() {
     assertEquals(1, port(udp(3, VIP, 0)).vtepCount());
     assertEquals(ip(5), Ipv4Header.destination(sent, 14));
