@@ -106,6 +106,12 @@ build_and_train() {
   "$TC/lib/train" >"$TC/target/train.log" 2>&1 || say "no AOT cache was made (see $TC/target/train.log): meshd will start slower"
 }
 
+# release_commit VERSION|previous: prints its commit, from the file `releases`; fails for an unknown version.
+release_commit() {
+  awk -v wanted="$1" '/^[0-9]/ && ($1 "" == wanted || wanted == "previous") { commit = $2 }
+    END { if (commit == "") exit 1; print commit }' "$TC/releases"
+}
+
 # --- holders -------------------------------------------------------------------------------------
 
 # await COMMAND...: runs it until it succeeds, first every 10 ms, later four times a second. Fails after

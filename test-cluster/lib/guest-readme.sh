@@ -2,7 +2,7 @@
 # Sourced by test-cluster/guests: types the README's commands as they stand there. The guest is its n1; n2 and n3 are
 # nodes in namespaces. There is no registry, so each Engine gets the images nginx and redis beforehand.
 
-PREVIOUS_RELEASE=23cf0aa6
+PREVIOUS_RELEASE=$(release_commit previous)
 
 readme_scenario() {
   step prepare_readme
@@ -45,9 +45,8 @@ previous_package() {
       rm -rf "$source" &&
         git clone -q --no-checkout "$TC/.." "$source" &&
         (
-          cd "$source" && git checkout -q $PREVIOUS_RELEASE &&
-            git update-index --assume-unchanged pom.xml && sed -i '/-Xplugin:ErrorProne/d' pom.xml &&
-            ./mvnw -B -q package -Dmaven.test.skip=true -Dspotless.check.skip -pl daemon/package -am &&
+          cd "$source" && git checkout -q "$PREVIOUS_RELEASE" &&
+            ./mvnw -B -q package -Dmaven.test.skip=true -Dunchecked -Dsbom.phase=prepare-package -pl daemon/package -am &&
             cp "$(daemon/package/assemble | grep '\.deb$')" meshd.deb
         )
     } >&2 || return 1
@@ -98,7 +97,7 @@ prepare_readme() {
   for node in n2 n3; do
     on $node docker load --input "$RUN/files/nginx.tar"
     on $node docker load --input "$RUN/files/redis.tar"
-    if [ "$SCENARIO" = upgrade ]; then "$TC/lib/released" $PREVIOUS_RELEASE $node; else "$TC/start" $node; fi
+    if [ "$SCENARIO" = upgrade ]; then "$TC/lib/released" previous $node; else "$TC/start" $node; fi
   done
 }
 

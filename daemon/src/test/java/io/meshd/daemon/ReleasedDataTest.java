@@ -19,7 +19,7 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Opens the data directories that released daemons left as the only manager of a throwaway swarm.
@@ -30,8 +30,15 @@ class ReleasedDataTest {
   @TempDir Path dataDir;
   @TempDir Path runDir;
 
+  static List<String> releases() throws IOException {
+    return Files.readAllLines(Path.of("../test-cluster/releases")).stream()
+        .filter(line -> line.matches("\\d.*"))
+        .map(line -> line.replaceFirst(" .*", ""))
+        .toList();
+  }
+
   @ParameterizedTest
-  @ValueSource(strings = {"0.1", "0.2", "0.3", "0.4", "0.5"})
+  @MethodSource("releases")
   void opensIdentityRaftLogAndCachedState(String release) throws Exception {
     unzip(Path.of("src/test/resources/released/data-" + release + ".zip"));
     assertOpens();

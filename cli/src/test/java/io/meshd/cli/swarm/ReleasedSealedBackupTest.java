@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import org.junit.jupiter.api.Test;
 
-/** Opens a backup that the meshctl of commit cbce2524 encrypted. The file never changes. */
+/** Opens a backup that the meshctl of 0.2 encrypted. The file never changes. */
 final class ReleasedSealedBackupTest {
   @Test
   void opensWithItsPassphrase() throws IOException {

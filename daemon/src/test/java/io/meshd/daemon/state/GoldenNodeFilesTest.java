@@ -8,9 +8,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Reads the JSON records that a daemon leaves to the next one on its node. 0.3 (commit b5c38dbe)
- * and 0.4 (23cf0aa6) wrote these files from {@link Filled} records, so every field has a value. A
- * release has only the files that differ from those before it. They never change.
+ * Reads the JSON records that a daemon leaves to the next one on its node. The releases wrote these
+ * files from {@link Filled} records, so every field has a value. A release has only the files that
+ * differ from those before it. They never change.
  */
 class GoldenNodeFilesTest {
   private static final Path FILES = Path.of("src/test/resources/released");

@@ -36,7 +36,7 @@ class TcpClientsTest {
   @BeforeAll
   void start() throws IOException {
     if (LONG) {
-      cluster.startReleased("n2", "23cf0aa6");
+      cluster.startReleased("n2", "0.4");
     }
     Files.writeString(cluster.state().resolve("flags"), UserCertificates.FLAGS);
     cluster.start("n1");

@@ -302,9 +302,9 @@ public final class Cluster implements AutoCloseable {
     startWith(node, "start", node);
   }
 
-  /** Starts the daemon that was released as this commit. */
-  public void startReleased(String node, String commit) {
-    startWith(node, "lib/released", commit, node);
+  /** Starts a released daemon: a version in {@code test-cluster/releases}, or "previous". */
+  public void startReleased(String node, String release) {
+    startWith(node, "lib/released", release, node);
   }
 
   private void startWith(String node, String script, String... args) {

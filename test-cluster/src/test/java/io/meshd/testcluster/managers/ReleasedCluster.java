@@ -17,8 +17,11 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** A cluster that starts with the daemons of a released commit, which a test upgrades. */
+/** A cluster that starts with the daemons of a release, which a test upgrades. */
 final class ReleasedCluster implements AutoCloseable {
+  /** The last version in {@code test-cluster/releases}. */
+  static final String PREVIOUS = "previous";
+
   private static final int NO_HISTORY_EXIT_CODE = 3;
 
   private final Cluster cluster;
@@ -31,7 +34,12 @@ final class ReleasedCluster implements AutoCloseable {
    * kernel}.
    */
   ReleasedCluster(
-      String commit, int managerCount, int workerCount, boolean docker, String... flowCache)
+      Class<?> test,
+      String release,
+      int managerCount,
+      int workerCount,
+      boolean docker,
+      String... flowCache)
       throws Exception {
     nodes = IntStream.rangeClosed(1, managerCount + workerCount).mapToObj(i -> "n" + i).toList();
     managers = nodes.subList(0, managerCount);
@@ -40,10 +48,10 @@ final class ReleasedCluster implements AutoCloseable {
     if (docker) {
       options.add("--docker");
     }
-    cluster = Cluster.up("UpgradeTest-" + commit, options.toArray(String[]::new));
+    cluster = Cluster.up(test, options.toArray(String[]::new));
     try {
-      meshctl = new ReleasedMeshctl(build(commit), cluster.state());
-      concurrently(nodes, node -> cluster.script("lib/released", commit, node).orFail());
+      meshctl = new ReleasedMeshctl(build(release), cluster.state());
+      concurrently(nodes, node -> cluster.script("lib/released", release, node).orFail());
       formSwarm();
     } catch (Exception | AssertionError e) {
       cluster.close();
@@ -51,9 +59,9 @@ final class ReleasedCluster implements AutoCloseable {
     }
   }
 
-  private Path build(String commit) throws IOException, InterruptedException {
+  private Path build(String release) throws IOException, InterruptedException {
     Path output = cluster.state().resolve("released");
-    int exitCode = cluster.startScript(output, "lib/released", commit).waitFor();
+    int exitCode = cluster.startScript(output, "lib/released", release).waitFor();
     String printed = Files.readString(output).strip();
     if (exitCode == NO_HISTORY_EXIT_CODE) {
       assumeFalse(

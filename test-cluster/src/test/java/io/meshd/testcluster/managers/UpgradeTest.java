@@ -22,9 +22,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Upgrades clusters of released commits to the current meshd. Everything that users made stays as
+ * Upgrades clusters of released versions to the current meshd. Everything that users made stays as
  * it was, no task is replaced, and the released meshctl still works.
  *
  * <p>With {@code -Dmeshd.long=true} there are containers, forty more services and a worker that is
@@ -33,14 +35,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(value = 60, unit = TimeUnit.MINUTES)
 class UpgradeTest {
-  /** 0.1 to 0.3. Without the long form, ReleasedDataTest opens their files. */
-  private static final String FIRST_RELEASE = "4670397";
-
-  private static final String SECOND_RELEASE = "cbce2524";
-  private static final String THIRD_RELEASE = "b5c38dbe";
-
-  /** 0.4, which test-cluster/verify builds ahead of this test. */
-  private static final String PREVIOUS_RELEASE = "23cf0aa6";
 
   private static final boolean LONG = Boolean.getBoolean("meshd.long");
   private static final Duration MIXED_VERSIONS_TIME = Duration.ofSeconds(LONG ? 60 : 0);
@@ -54,7 +48,7 @@ class UpgradeTest {
   @Test
   @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
   void opensDataOfFirstRelease() throws Exception {
-    try (ReleasedCluster nodes = new ReleasedCluster(FIRST_RELEASE, 1, 1, false)) {
+    try (ReleasedCluster nodes = new ReleasedCluster(getClass(), "0.1", 1, 1, false)) {
       UpgradeWorkload workload = new UpgradeWorkload(nodes);
       workload.record();
       nodes.upgrade("n1", "n2");
@@ -66,7 +60,7 @@ class UpgradeTest {
   @Test
   @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
   void opensDataOfSecondReleaseAndRefusesRulesUntilAllNodesAreUpgraded() throws Exception {
-    try (ReleasedCluster nodes = new ReleasedCluster(SECOND_RELEASE, 1, 1, true)) {
+    try (ReleasedCluster nodes = new ReleasedCluster(getClass(), "0.2", 1, 1, true)) {
       UpgradeWorkload workload = new UpgradeWorkload(nodes);
       // 0.2 accepts a template with a missing label. Such a service must go on running.
       addPayloadsAndFinishedTasks(nodes, workload, "data-{{.Service.Labels.missing}}");
@@ -91,10 +85,11 @@ class UpgradeTest {
     }
   }
 
-  @Test
+  @ParameterizedTest
+  @ValueSource(strings = {"0.3", "0.4"})
   @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
-  void opensDataOfThirdReleaseAndKeepsItsRules() throws Exception {
-    try (ReleasedCluster nodes = new ReleasedCluster(THIRD_RELEASE, 1, 1, true)) {
+  void opensDataOfLaterReleaseAndKeepsItsRules(String release) throws Exception {
+    try (ReleasedCluster nodes = new ReleasedCluster(getClass(), release, 1, 1, true)) {
       UpgradeWorkload workload = new UpgradeWorkload(nodes);
       addPayloadsAndFinishedTasks(nodes, workload, "data-");
       UpgradeRules rules = new UpgradeRules(nodes, workload);
@@ -111,7 +106,7 @@ class UpgradeTest {
   @Test
   @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
   void outsiderReachesTaskOnThirdReleaseWithStandIn() throws Exception {
-    try (ReleasedCluster nodes = new ReleasedCluster(THIRD_RELEASE, 1, 1, false)) {
+    try (ReleasedCluster nodes = new ReleasedCluster(getClass(), "0.3", 1, 1, false)) {
       Cluster cluster = nodes.cluster();
       nodes.upgrade("n1");
       new ServiceCommands(cluster)
@@ -148,8 +143,8 @@ class UpgradeTest {
 
   @Test
   @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
-  void containerOfPreviousReleaseKeepsResolvingAndDoctorNamesItsService() throws Exception {
-    try (ReleasedCluster nodes = new ReleasedCluster(PREVIOUS_RELEASE, 1, 0, true)) {
+  void containerOfFourthReleaseKeepsResolvingAndDoctorNamesItsService() throws Exception {
+    try (ReleasedCluster nodes = new ReleasedCluster(getClass(), "0.4", 1, 0, true)) {
       Cluster cluster = nodes.cluster();
       ServiceCommands services = new ServiceCommands(cluster);
       cluster.createNetwork("net");
@@ -183,7 +178,8 @@ class UpgradeTest {
   @Test
   void rollingUpgradeFromPreviousReleaseReplacesNoTask() throws Exception {
     try (ReleasedCluster nodes =
-        new ReleasedCluster(PREVIOUS_RELEASE, 3, LONG ? 2 : 1, LONG, "n3", "n4")) {
+        new ReleasedCluster(
+            getClass(), ReleasedCluster.PREVIOUS, 3, LONG ? 2 : 1, LONG, "n3", "n4")) {
       UpgradeWorkload workload = new UpgradeWorkload(nodes);
       addPayloadsAndFinishedTasks(nodes, workload, "data-");
       UpgradeRules rules = new UpgradeRules(nodes, workload);

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * <ul>
  *   <li>{@code -Dmeshd.matrix.cells=REGEX} runs the cells that match, such as {@code disk-.*}.
  *   <li>{@code -Dmeshd.matrix.results=FILE} appends the reports, and skips cells that passed there.
- *   <li>{@code -Dmeshd.matrix.release=COMMIT} tests a released version.
+ *   <li>{@code -Dmeshd.matrix.release=VERSION} tests a released version.
  * </ul>
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  *       with {@code -Dmeshd.managers=M}.
  *   <li>{@code -Dmeshd.keepGoing=true} continues after a step that does not settle, for which
  *       {@code -Dmeshd.settleSeconds=N} is the limit.
- *   <li>{@code -Dmeshd.matrix.release=COMMIT} tests a released version.
+ *   <li>{@code -Dmeshd.matrix.release=VERSION} tests a released version.
  * </ul>
  */
 class RandomFailuresTest {

@@ -17,8 +17,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Imports a file that commit cbce2524 saved from a Docker Swarm, and that never changes. Its
- * service seed had completed, with restart condition none; the update of app was paused.
+ * Imports a file that 0.2 saved from a Docker Swarm, and that never changes. Its service seed had
+ * completed, with restart condition none; the update of app was paused.
  */
 final class ServiceProgressTest {
   private static final String FILE = "/released/saved-swarm-1-cbce2524.json";

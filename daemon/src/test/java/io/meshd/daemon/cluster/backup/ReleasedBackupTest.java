@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Restores backups of format 2 that commit cbce2524 wrote. These files never change. */
+/** Restores backups of format 2 that 0.2 wrote. These files never change. */
 class ReleasedBackupTest {
   /** Of the throwaway swarm in {@code format-2-locked.backup}. */
   private static final String UNLOCK_KEY = "SWMKEY-1-P881RvXHVkCm3ufdh8ETiv7Y75e8TEVYfs3TPH1F0Bo";
