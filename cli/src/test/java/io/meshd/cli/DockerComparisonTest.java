@@ -75,6 +75,7 @@ final class DockerComparisonTest {
   }
 
   @TestFactory
+  @Tag("long")
   @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
   Stream<DynamicTest> newestClientPrintsTheSame(@TempDir Path directory) throws IOException {
     return eachCommand(

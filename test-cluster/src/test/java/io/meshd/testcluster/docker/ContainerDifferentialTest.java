@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.testcluster.harness.Cluster;
+import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.NodeApi;
 import java.time.Duration;
 import java.util.HashMap;
@@ -19,7 +20,6 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
  * Sends the same random commands for containers to meshd on n1 and to a Docker Swarm on n2, and
@@ -30,7 +30,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
  * quotes its title. For "Early refusal", all networks are attachable and no two containers choose
  * one address. "Assigned addresses" are compared by their owners.
  */
-@EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+@LongTier
 class ContainerDifferentialTest {
   private static final int STEPS = 40;
   private static final int CONTAINERS = 3;

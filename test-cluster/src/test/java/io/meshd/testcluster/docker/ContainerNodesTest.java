@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandWait;
+import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.Scenario;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,7 +19,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.testcontainers.containers.Network;
 import org.testcontainers.utility.MountableFile;
 
@@ -27,7 +27,7 @@ import org.testcontainers.utility.MountableFile;
  * runtime. This shows that meshd runs on a machine without a JVM, with Debian's packages alone.
  * Runs with {@code -Dmeshd.long=true}; PackageTest shows the same for one node.
  */
-@EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+@LongTier
 @Scenario
 @Tag("package")
 class ContainerNodesTest {

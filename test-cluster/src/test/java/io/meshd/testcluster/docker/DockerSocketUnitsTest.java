@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
 import io.meshd.testcluster.harness.CommandWait;
+import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.Scenario;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,13 +17,12 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
  * {@code meshd-docker-socket} with the package, systemd and Docker's own units, and a Traefik that
  * {@code docker run} starts. Needs micromamba, which installs Traefik from conda-forge.
  */
-@EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+@LongTier
 @Scenario
 @Tag("package")
 class DockerSocketUnitsTest {

@@ -7,15 +7,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
 import io.meshd.testcluster.harness.CommandWait;
+import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.ServiceCommands;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** docker_gwbridge on hosts whose owners have set its subnets, or the Engine's pools. */
-@EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+@LongTier
 class EgressBridgeTest {
   private static final String ENGINE = "docker -H unix:///run/docker.sock ";
   private static final String IDLE = " --stop-signal KILL busybox httpd -f -p 80";

@@ -6,16 +6,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandWait;
+import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.ServiceCommands;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** DNS in container tasks on hosts with their own settings. */
-@EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+@LongTier
 class EngineDnsSettingsTest {
   private static final String EXTERNAL = "198.51.100.7";
   private static final String VIP = "10.51.0.250";

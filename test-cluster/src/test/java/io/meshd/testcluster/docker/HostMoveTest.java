@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandWait;
+import io.meshd.testcluster.harness.LongTier;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,14 +13,13 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
  * Moves two hosts with a stack, a Compose project and plain containers from a Docker Swarm to meshd
  * and back.
  */
 @Tag("newest-engine")
-@EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+@LongTier
 class HostMoveTest {
   private static final String ENGINE = " -H unix:///run/docker.sock ";
   private static final String SLEEP = " --stop-signal KILL busybox sleep 100000";

@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandWait;
+import io.meshd.testcluster.harness.LongTier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** Kills meshd while {@code swarm leave} waits for a task. */
-@EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+@LongTier
 class InterruptedLeaveTest {
   private static final String IGNORES_SIGNAL =
       " sh -c 'trap \"echo stopping\" TERM; echo ready; while :; do sleep 0.1; done'";

@@ -9,6 +9,7 @@ import io.meshd.api.Json;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
 import io.meshd.testcluster.harness.CommandWait;
+import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.NodeApi;
 import io.meshd.testcluster.harness.Scenario;
 import java.io.IOException;
@@ -25,7 +26,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
  * A Docker Swarm on its usual ports, whose networks are carried by meshd on other ports. The
@@ -282,7 +282,7 @@ public class MigrationTest {
 
   @Test
   @Order(4)
-  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  @LongTier
   void networkSurvivesRestartsOfMeshdAndDocker() {
     cluster.stop("n1");
     cluster.start("n1");

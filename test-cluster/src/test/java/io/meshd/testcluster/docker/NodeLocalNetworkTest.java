@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandWait;
+import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.SharesCluster;
 import io.meshd.testcluster.harness.StockCli;
 import java.util.ArrayList;
@@ -13,7 +14,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** Networks of the scope swarm that have a local driver of the Engine. */
 @SharesCluster(SharesCluster.Shape.DOCKER)
@@ -120,7 +120,7 @@ class NodeLocalNetworkTest {
 
   /** An Engine cannot forget a plugin, so this needs a cluster that no other class uses. */
   @Test
-  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  @LongTier
   void pluginOfGlobalScopeIsRefusedAndOneOfLocalScopeWorks() {
     String plugin =
         """

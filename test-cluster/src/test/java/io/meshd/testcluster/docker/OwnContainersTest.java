@@ -7,12 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
 import io.meshd.testcluster.harness.CommandWait;
+import io.meshd.testcluster.harness.LongTier;
 import java.nio.file.Files;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** The user's containers on overlays that come and go. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -72,7 +72,7 @@ class OwnContainersTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  @LongTier
   void leaveWithoutTheEngineIsFinishedWhenItIsBack() {
     cluster.createNetwork("back", "--attachable", "--subnet", "10.5.0.0/24");
     docker("run -d --name cache --network back --ip 10.5.0.55 --network-alias kept" + SLEEP);
@@ -95,7 +95,7 @@ class OwnContainersTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  @LongTier
   void tasksThatOutliveALeaveWithoutTheEngineAreStoppedWhenItIsBack() {
     restartEngineWith("{\"live-restore\": true}");
     docker(

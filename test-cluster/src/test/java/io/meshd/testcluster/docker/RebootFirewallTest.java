@@ -5,13 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
+import io.meshd.testcluster.harness.LongTier;
 import java.util.List;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A node after a reboot, when meshd starts before the Engine. */
-@EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+@LongTier
 class RebootFirewallTest {
   private static final String N1 = Cluster.address("n1");
 

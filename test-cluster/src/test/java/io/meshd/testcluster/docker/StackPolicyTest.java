@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
 import io.meshd.testcluster.harness.CommandWait;
+import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.NodeApi;
 import io.meshd.testcluster.harness.Scenario;
 import io.meshd.testcluster.harness.ServiceCommands;
@@ -22,7 +23,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
  * Deploys the stack file of docs/manual/SERVICES.md with the stock client: haproxy, an application
@@ -301,7 +301,7 @@ class StackPolicyTest {
 
   @Test
   @Order(4)
-  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  @LongTier
   void rulesHoldWhileMeshdRestarts() {
     cluster.kill("n2");
     cluster.start("n2");
@@ -312,7 +312,7 @@ class StackPolicyTest {
   /** After the restart before, the state on n2's disk may list n2 itself as silent. */
   @Test
   @Order(5)
-  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  @LongTier
   void rulesHoldAfterRestartWithoutManager() {
     cluster.stop("n1");
     try {
@@ -335,7 +335,7 @@ class StackPolicyTest {
 
   @Test
   @Order(6)
-  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  @LongTier
   void defaultDenyNetworkProtectsServicesAndContainersWithoutRules() {
     engine("n1", "docker run -d --name guest --network shop_front shop-app");
     awaitOutput("trace shop_proxy.1 guest:8000", "protected by io.meshd.default-policy");
@@ -353,7 +353,7 @@ class StackPolicyTest {
 
   @Test
   @Order(7)
-  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  @LongTier
   void replacementTaskIsProtectedFromItsStart() {
     services.update("shop_db", "--force");
     findDb();
@@ -375,7 +375,7 @@ class StackPolicyTest {
 
   @Test
   @Order(9)
-  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  @LongTier
   void onlyMeshdsRuleClosesTheEgressAddress() {
     String ping = "docker exec visitor timeout 2 redis-cli -h " + egress + " ping || echo closed";
     assertEquals("closed", engine("n2", ping));
@@ -386,7 +386,7 @@ class StackPolicyTest {
 
   @Test
   @Order(10)
-  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  @LongTier
   void containerRoutesBetweenTwoNetworksOnlyWithItsSetting() {
     cluster.createNetwork("left", "--subnet", "10.71.0.0/24");
     cluster.createNetwork("right", "--subnet", "10.72.0.0/24");

@@ -4,6 +4,7 @@ import static io.meshd.testcluster.harness.CommandWait.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.testcluster.harness.Cluster;
+import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.NodeApi;
 import io.meshd.testcluster.harness.ServedState;
 import io.meshd.testcluster.harness.ServiceCommands;
@@ -18,7 +19,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * run on n2, and have a connection through the published port and the virtual IP of each node. The
  * process's port preserves its clients' addresses.
  */
-@EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+@LongTier
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class TaskStopTest {

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
+import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.StockCli;
 import io.meshd.testcluster.harness.UserCertificates;
 import java.io.IOException;
@@ -16,7 +17,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
  * Docker's client, meshctl and curl on another host use the API over TCP of n1. In the long form n1
@@ -182,7 +182,7 @@ class TcpClientsTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  @LongTier
   void relaysToTheEngine() {
     String sum = sh("head -c 10000000 /dev/urandom >big; sha256sum <big");
     assertEquals(sum, sh("docker run --rm -i busybox cat <big | sha256sum"));
@@ -196,7 +196,7 @@ class TcpClientsTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  @LongTier
   void doesNotRespondOnFloatingAddress() {
     String floating = N1.replaceFirst("\\d+$", "50");
     sh(
@@ -211,7 +211,7 @@ class TcpClientsTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  @LongTier
   void doctorReportsBrokenRenewal() {
     cluster.sh("n1", "cp /run/tls/key.pem /run/tls/server-key.pem");
     String doctor = "meshctl doctor --local --format json";

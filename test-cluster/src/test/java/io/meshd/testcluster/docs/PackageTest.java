@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.meshd.api.Version;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
+import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.Scenario;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -67,8 +67,8 @@ class PackageTest {
 
   @Test
   @Order(1)
+  @LongTier // compresses both archives a second time
   void packagesAreReproducible() throws IOException {
-    assumeTrue(LONG, "needs meshd.long: compresses both archives a second time");
     Path tree = deb.resolveSibling("tree");
     Path again = cluster.state().resolve("again");
     cluster.script(ASSEMBLE, "--archive", tree.toString(), again.toString()).orFail();
@@ -268,8 +268,8 @@ class PackageTest {
 
   @Test
   @Order(6)
+  @LongTier // ServiceManagerTest has the watchdog without systemd
   void watchdogRestartsHungDaemon() {
-    assumeTrue(LONG, "needs meshd.long: ServiceManagerTest has the watchdog without systemd");
     run(
         "mkdir -p /run/systemd/system/meshd.service.d && printf '[Service]\\nWatchdogSec=4\\n'"
             + " > /run/systemd/system/meshd.service.d/quick.conf && systemctl daemon-reload"

@@ -10,6 +10,7 @@ import io.meshd.testcluster.docs.DocPages.Step;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
 import io.meshd.testcluster.harness.CommandWait;
+import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.ServiceCommands;
 import io.meshd.testcluster.harness.SharedCluster;
 import io.meshd.testcluster.harness.Task;
@@ -27,13 +28,12 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
  * Saves the files of docs/reference/RECIPES.md, types the commands that deploy them, and checks the
  * page's claims with traffic. Needs micromamba, for {@link RecipeImages}.
  */
-@EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+@LongTier
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class RecipesTest {

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
+import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.Scenario;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,10 +17,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** The package on a machine with systemd and Docker: reboots, a late address, and the purge. */
-@EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+@LongTier
 @Scenario
 @Tag("package")
 class ShutdownAndPurgeTest {

@@ -10,6 +10,7 @@ import io.meshd.testcluster.faults.FaultLoad.FailedRequest;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.ClusterCleanup;
 import io.meshd.testcluster.harness.GossipView;
+import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.NodeResources;
 import io.meshd.testcluster.harness.ServiceCommands;
 import io.meshd.testcluster.harness.SharedCluster;
@@ -25,7 +26,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
  * A cluster runs under load, changes and faults. Once idle again it holds no more resources than
@@ -34,7 +34,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
  * <p>Runs with {@code -Dmeshd.long=true}, for half an hour: leaks need time to show. {@code
  * -Dmeshd.seconds=N} sets another length and {@code -Dmeshd.seed=S} another schedule.
  */
-@EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+@LongTier
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(value = 1, unit = TimeUnit.HOURS)
 class SoakTest {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import io.meshd.testcluster.harness.Cluster;
+import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.hosts.ProbeStack.Service;
 import io.meshd.testcluster.hosts.ProbeStack.Stop;
 import java.util.ArrayList;
@@ -19,7 +20,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
  * For each {@link HostProfile}, runs the same services on meshd and on a Docker Swarm, and compares
@@ -27,7 +27,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
  * docs/reference/DOCKER.md. {@code -Dmeshd.profiles=REGEX} selects profiles.
  */
 @Tag("newest-engine")
-@EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+@LongTier
 class HostSettingsTest {
   /** A busy machine can make a probe time out, but a real difference shows every time. */
   private static final int ATTEMPTS = 3;

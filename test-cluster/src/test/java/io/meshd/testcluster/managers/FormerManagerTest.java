@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandWait;
+import io.meshd.testcluster.harness.LongTier;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** The certificate of a removed manager, at a manager that cannot know the current state. */
-@EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+@LongTier
 class FormerManagerTest {
   private static final String N1 = Cluster.address("n1") + ":2377";
 

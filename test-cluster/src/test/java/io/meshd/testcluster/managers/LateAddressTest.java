@@ -7,12 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
+import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.ServiceCommands;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** A node whose daemon starts while the machine lacks its address. */
 class LateAddressTest {
@@ -62,7 +62,7 @@ class LateAddressTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  @LongTier
   void nodeWithAnotherAddressLeavesAndStartsAnew() {
     try (Cluster cluster =
         Cluster.up("changed-address", "--nodes", "1", "--docker", "--flow-cache", "n1")) {
@@ -85,7 +85,7 @@ class LateAddressTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  @LongTier
   void tentativeAddressIsAwaited() {
     try (Cluster cluster = Cluster.up("tentative-address", "--nodes", "1", "--ipv6")) {
       cluster.stop("n1");

@@ -3,11 +3,11 @@ package io.meshd.testcluster.managers;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.meshd.testcluster.faults.Writers;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
+import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.NodeApi;
 import io.meshd.testcluster.harness.PortClient;
 import io.meshd.testcluster.harness.RequestLoad;
@@ -409,8 +409,8 @@ class ManagersTest {
    */
   @Test
   @Order(9)
+  @LongTier // restarts two managers, and watches them for ten seconds
   void removedManagersThatReturnTogetherElectNoLeader() {
-    assumeTrue(LONG, "needs meshd.long: restarts two managers, and watches them for ten seconds");
     List<String> lost = List.of("n2", "n4");
     changeRole("n1", "promote", "n2");
     awaitManagers("n2", "n1", "n2", "n4");
@@ -438,8 +438,8 @@ class ManagersTest {
   /** A firewall keeps n5 from asking for its new role before it is removed. */
   @Test
   @Order(10)
+  @LongTier // continues from the test before
   void managerThatIsDemotedAndRemovedAtOnceEndsItsTasks() {
-    assumeTrue(LONG, "needs meshd.long: continues from the test before");
     String task = "nginx: master";
     changeRole("n1", "promote", "n5");
     awaitManagers("n5", "n1", "n5");

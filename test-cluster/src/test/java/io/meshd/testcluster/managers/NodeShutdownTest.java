@@ -6,15 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
+import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.ServiceCommands;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** {@code meshd --stop-tasks} on a worker whose task has clients. */
-@EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+@LongTier
 class NodeShutdownTest {
   @Test
   void clientsLoseNoRequestAndNodeStartsNoTaskUntilRestart() throws Exception {

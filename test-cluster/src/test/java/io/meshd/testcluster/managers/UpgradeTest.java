@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
+import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.ServiceCommands;
 import io.meshd.testcluster.harness.Task;
 import io.meshd.testcluster.peer.Requests;
@@ -20,7 +21,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -46,7 +46,7 @@ class UpgradeTest {
   @TempDir Path folder;
 
   @Test
-  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  @LongTier
   void opensDataOfFirstRelease() throws Exception {
     try (ReleasedCluster nodes = new ReleasedCluster(getClass(), "0.1", 1, 1, false)) {
       UpgradeWorkload workload = new UpgradeWorkload(nodes);
@@ -58,7 +58,7 @@ class UpgradeTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  @LongTier
   void opensDataOfSecondReleaseAndRefusesRulesUntilAllNodesAreUpgraded() throws Exception {
     try (ReleasedCluster nodes = new ReleasedCluster(getClass(), "0.2", 1, 1, true)) {
       UpgradeWorkload workload = new UpgradeWorkload(nodes);
@@ -87,7 +87,7 @@ class UpgradeTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"0.3", "0.4"})
-  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  @LongTier
   void opensDataOfLaterReleaseAndKeepsItsRules(String release) throws Exception {
     try (ReleasedCluster nodes = new ReleasedCluster(getClass(), release, 1, 1, true)) {
       UpgradeWorkload workload = new UpgradeWorkload(nodes);
@@ -104,7 +104,7 @@ class UpgradeTest {
 
   /** The task's node is upgraded last. Its switch takes a client's stand-in, but not a node's. */
   @Test
-  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  @LongTier
   void outsiderReachesTaskOnThirdReleaseWithStandIn() throws Exception {
     try (ReleasedCluster nodes = new ReleasedCluster(getClass(), "0.3", 1, 1, false)) {
       Cluster cluster = nodes.cluster();
@@ -142,7 +142,7 @@ class UpgradeTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  @LongTier
   void containerOfFourthReleaseKeepsResolvingAndDoctorNamesItsService() throws Exception {
     try (ReleasedCluster nodes = new ReleasedCluster(getClass(), "0.4", 1, 0, true)) {
       Cluster cluster = nodes.cluster();

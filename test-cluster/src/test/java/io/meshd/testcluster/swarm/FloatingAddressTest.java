@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
 import io.meshd.testcluster.harness.CommandWait;
+import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.ServiceCommands;
 import io.meshd.testcluster.harness.SharesCluster;
 import io.meshd.testcluster.peer.Requests;
@@ -21,7 +22,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -291,7 +291,7 @@ class FloatingAddressTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"ip daddr 10.99.0.0/24", "udp dport 4789"})
-  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  @LongTier
   void addressesLeaveHolderThatIsCutOffButHasItsLink(String match) {
     String first = settledHolder();
     block(
@@ -310,7 +310,7 @@ class FloatingAddressTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  @LongTier
   void standbyNodeWatchesHolderByUnicast() {
     String standby = other(settledHolder());
     for (String requests :
@@ -322,7 +322,7 @@ class FloatingAddressTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  @LongTier
   void portOfAHostProgramIsRefusedWithTheRemedy() {
     Process server =
         cluster.background(
@@ -390,7 +390,7 @@ class FloatingAddressTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  @LongTier
   void noRequestFailsAtDrainAndCleanStopAndAddressesDoNotMoveBack() throws Exception {
     String first = settledHolder();
     String second = other(first);
@@ -411,7 +411,7 @@ class FloatingAddressTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  @LongTier
   void addressesStayWhileDaemonIsReplaced() {
     String holder = settledHolder();
     long taken = cluster.counter(other(holder), "floating.taken." + IPV4);
@@ -425,7 +425,7 @@ class FloatingAddressTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  @LongTier
   void addressesLeaveHungDaemonWithoutManager() {
     String holder = settledHolder();
     cluster.kill("n1");
@@ -440,7 +440,7 @@ class FloatingAddressTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  @LongTier
   void oneHolderIsLeftAfterPartitionAndAfterLinkFailure() {
     String first = settledHolder();
     cluster.cutNetwork(first);
@@ -467,7 +467,7 @@ class FloatingAddressTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+  @LongTier
   void servicesShareAPortOrAnAddressAndDoctorNamesUnusableAddresses() {
     String second = "10.98.0.51";
     services.startPageServer("second", "-p", "8080:80", "--label", LABEL + "=" + second);

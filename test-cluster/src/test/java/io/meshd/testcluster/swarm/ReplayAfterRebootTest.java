@@ -3,6 +3,7 @@ package io.meshd.testcluster.swarm;
 import static org.awaitility.Awaitility.await;
 
 import io.meshd.testcluster.harness.Cluster;
+import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.ServiceCommands;
 import io.meshd.testcluster.harness.SharesCluster;
 import java.nio.file.Files;
@@ -10,12 +11,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node that has lost {@code /run} still knows which encrypted datagrams it has received. */
 @SharesCluster
-@EnabledIfSystemProperty(named = "meshd.long", matches = "true")
+@LongTier
 class ReplayAfterRebootTest {
   /** The headers of the capture file, of its first packet, and of Ethernet, IPv4 and UDP. */
   private static final int PAYLOAD_OFFSET = 24 + 16 + 14 + 20 + 8;
