@@ -28,6 +28,9 @@ class GoldenNodeFilesTest {
     "records-0.3/task.json, tasks.runtime.StoredTask",
     "records-0.4/task.json, tasks.runtime.StoredTask",
     "records-0.4/view-notes.json, network.forwarding.StoredView$Notes",
+    "records-0.5/state.left, cluster.history.HistoryChoice$Left",
+    "records-0.5/task.json, tasks.runtime.StoredTask",
+    "records-0.5/view-notes.json, network.forwarding.StoredView$Notes",
   })
   void readsEveryField(String file, String type) throws Exception {
     byte[] released = Files.readAllBytes(FILES.resolve(file));
