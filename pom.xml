@@ -11,6 +11,7 @@
   <description>Overlay networks, service names and a routing mesh for containers, in userspace</description>
 
   <modules>
+    <module>test-cluster/progress</module>
     <module>ipam</module>
     <module>gossip</module>
     <module>dataplane</module>
@@ -50,14 +51,14 @@
          call inlined into a deep chain of callers ends the compiler's inlining in its middle, and a
          memory segment is then made per call: so the calls are compiled by themselves. -->
     <jvm.flags>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:CompileCommand=quiet -XX:CompileCommand=dontinline,io.meshd.dataplane.sys.Libc*::*</jvm.flags>
-    <!-- Test classes that run at once, each in a JVM of its own: more where they wait most of their time. -->
-    <test.forks>1</test.forks>
+    <!-- Test classes that run at once, each in a JVM of its own. test-cluster/verify sets its own number. -->
+    <test.forks>1C</test.forks>
     <!-- Of those JVMs. They live for a minute: the second compiler and the threads of the usual collector take the
          processors, and give little back. -->
     <test.flags>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</test.flags>
     <!-- The folder of their temporary files. -->
     <test.files>${java.io.tmpdir}</test.files>
-    <!-- test-cluster/verify runs the tests of nodes (module test-cluster) beside all others. -->
+    <!-- test-cluster/verify runs the tests of nodes (module test-cluster) after all others. -->
     <skipUnitTests>false</skipUnitTests>
     <skipClusterTests>false</skipClusterTests>
     <!-- When the SBOM is made and the licenses are checked. -->
@@ -124,6 +125,7 @@
       <dependency><groupId>io.meshd</groupId><artifactId>meshd-daemon</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.meshd</groupId><artifactId>meshd-package</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.meshd</groupId><artifactId>meshd-cli</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.meshd</groupId><artifactId>meshd-test-progress</artifactId><version>${project.version}</version></dependency>
     </dependencies>
   </dependencyManagement>
 

@@ -14,6 +14,7 @@
   <dependencies>
     <dependency><groupId>io.meshd</groupId><artifactId>meshd-api</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
+    <dependency><groupId>io.meshd</groupId><artifactId>meshd-test-progress</artifactId><scope>test</scope></dependency>
   </dependencies>
   <build>
     <plugins>

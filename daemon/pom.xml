@@ -11,9 +11,6 @@
   </parent>
   <artifactId>meshd-daemon</artifactId>
   <description>meshd, the daemon of every node</description>
-  <properties>
-    <test.forks>6</test.forks>
-  </properties>
   <dependencies>
     <dependency><groupId>io.meshd</groupId><artifactId>meshd-api</artifactId></dependency>
     <dependency><groupId>io.meshd</groupId><artifactId>meshd-dataplane</artifactId></dependency>
@@ -35,5 +32,6 @@
     <dependency><groupId>io.prometheus</groupId><artifactId>prometheus-metrics-exposition-textformats</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId></dependency>
+    <dependency><groupId>io.meshd</groupId><artifactId>meshd-test-progress</artifactId><scope>test</scope></dependency>
   </dependencies>
 </project>

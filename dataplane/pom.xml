@@ -12,7 +12,6 @@
   <artifactId>meshd-dataplane</artifactId>
   <description>Frames: TAP, switch, VXLAN, underlay</description>
   <properties>
-    <test.forks>2</test.forks>
     <!-- What allocates nothing does so once the second compiler has been there. -->
     <test.flags>-XX:+UseSerialGC</test.flags>
   </properties>
@@ -23,5 +22,6 @@
     <dependency><groupId>io.netty</groupId><artifactId>netty-transport-native-epoll</artifactId><classifier>linux-aarch_64</classifier></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.meshd</groupId><artifactId>meshd-test-progress</artifactId><scope>test</scope></dependency>
   </dependencies>
 </project>

@@ -12,5 +12,6 @@
   <artifactId>meshd-ipam</artifactId>
   <description>Pure allocation: pools, subnets, addresses, VNIs, published ports</description>
   <dependencies>
+    <dependency><groupId>io.meshd</groupId><artifactId>meshd-test-progress</artifactId><scope>test</scope></dependency>
   </dependencies>
 </project>

@@ -19,6 +19,7 @@
     <dependency><groupId>io.meshd</groupId><artifactId>meshd-package</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.code-intelligence</groupId><artifactId>jazzer</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.meshd</groupId><artifactId>meshd-test-progress</artifactId><scope>test</scope></dependency>
   </dependencies>
   <build>
     <plugins>
@@ -27,6 +28,8 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <skipExec>${skipClusterTests}</skipExec>
+          <!-- Classes share clusters, so they are threads of one JVM (junit-platform.properties). -->
+          <forkCount>1</forkCount>
           <environmentVariables>
             <!-- Its image cannot be had without a registry; the Engine ends with the test. -->
             <TESTCONTAINERS_RYUK_DISABLED>true</TESTCONTAINERS_RYUK_DISABLED>

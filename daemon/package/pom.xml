@@ -14,6 +14,7 @@
   <dependencies>
     <dependency><groupId>io.meshd</groupId><artifactId>meshd-cli</artifactId></dependency>
     <dependency><groupId>io.meshd</groupId><artifactId>meshd-daemon</artifactId></dependency>
+    <dependency><groupId>io.meshd</groupId><artifactId>meshd-test-progress</artifactId><scope>test</scope></dependency>
   </dependencies>
   <build>
     <plugins>

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 @SharesCluster(SharesCluster.Shape.DOCKER)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("newest-clients")
+@Tag("core")
 public class RowsTest {
   /** Also types the lines with meshctl, and fails on differences that are not listed. */
   private static final boolean LONG = Boolean.getBoolean("meshd.long");

@@ -6,9 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
 import java.nio.file.Files;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs {@code test-cluster/demo}, the first command of the README. */
+@Tag("core")
 class DemoTest {
   @Test
   void demoGetsAnswersAndCleansUp() {

@@ -19,6 +19,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
     matches = "true",
     disabledReason = "the pages show traces of nodes with the default settings")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("core")
 class DocSessionsTest {
   private static final String FIRST_PAGE = "docs/manual/INSTALLING.md";
   private static final Pattern TOKEN = Pattern.compile("SWM(TKN|KEY)-1-[-0-9A-Za-z+/]+");

@@ -14,12 +14,14 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Checks the README and docs/: a test types every command, every link leads somewhere, and every
  * class that a page names exists. {@link DocSessionsTest} types the sessions.
  */
+@Tag("core")
 class DocumentationTest {
   private static final String BESIDE_DOCKER_SWARM =
       "MigrationTest: types such commands beside a Docker Swarm";

@@ -11,9 +11,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs shellcheck on all shell scripts except the old ones in a list, which may only shrink. */
+@Tag("core")
 final class ShellcheckTest {
   private static final Path EXEMPT = Path.of("src/test/resources/shellcheck-exempt.txt");
 
