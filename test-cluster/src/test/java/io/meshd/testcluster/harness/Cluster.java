@@ -85,9 +85,6 @@ public final class Cluster implements AutoCloseable {
   }
 
   public static Cluster up(String test, String... options) {
-    if (!AotCaches.MADE.ok()) {
-      System.out.println("no AOT caches, so each start takes longer: " + AotCaches.MADE.err());
-    }
     Cluster cluster = named(test);
     try {
       cluster.script("up", withFlowCache(options)).orFail();
@@ -115,6 +112,9 @@ public final class Cluster implements AutoCloseable {
   }
 
   private static Cluster named(String test) {
+    if (!AotCaches.MADE.ok()) {
+      System.out.println("no AOT caches, so each start takes longer: " + AotCaches.MADE.err());
+    }
     String name = "t" + ProcessHandle.current().pid() + "-" + test;
     Thread onExit = new Thread(() -> scriptOn(name, "down").orFail());
     Runtime.getRuntime().addShutdownHook(onExit);
