@@ -98,9 +98,10 @@ class PortFailuresTest {
 
   @Test
   void portFailsWhileNodeHasNoSourcePorts() throws Exception {
-    namespaces.limitSourcePorts(1);
     try (ServerSocketChannel _ = namespaces.listenInNode(80)) {
       publish(Balancing.DEFAULT, 80);
+      // After the probe, whose port the server remembers for a second.
+      namespaces.limitSourcePorts(1);
       try (SocketChannel _ = namespaces.connect("127.0.0.1", 80)) {
         await().atMost(HANG).until(() -> accepts(80) && cause() == Cause.EXHAUSTED);
       }
