@@ -15,7 +15,7 @@ import org.junit.platform.launcher.TestIdentifier;
 
 /**
  * Appends a line for each event to the file that {@code MESHD_TEST_EVENTS} names, where {@code
- * test-cluster/lib/stage} reads it. All JVMs of a run share the file.
+ * test-cluster/lib/stage.sh} reads it. All JVMs of a run share the file.
  *
  * <pre>
  * began CLASS
