@@ -22,8 +22,12 @@ upgrade_scenario() {
   step install_previous_release
   step type_cluster_commands
   step check_readme_services
-  step open_connections
-  step upgrade_nodes
+  step open_connections n1
+  step upgrade_guest
+  # Not earlier: the emulated restart can take a minute by these nodes' clocks, and they reset connections to a node
+  # that has been dead for 30 s. UpgradeTest has that case at real speed.
+  step open_connections n2 n3
+  step upgrade_workers
   step check_open_connections
   step check_readme_services
   step check_client_address
@@ -160,10 +164,10 @@ logs_client_address() { # NODE
     manager service logs --raw shop_web | grep "^$CLIENT_IP .*/through-$1 "
 }
 
-# Two connections through each node, because the service has two tasks.
+# open_connections NODE...: two through each node, because the service has two tasks.
 open_connections() {
   local name
-  for name in n{1,2,3}.{1,2}; do
+  for name in "${@/%/.1}" "${@/%/.2}"; do
     hold_request "${name%.*}" >"$RUN/connection.$name" 2>&1 3>&- &
     eventually grep -x connected "$RUN/connection.$name"
   done
@@ -187,12 +191,15 @@ check_open_connections() {
   for output in "$RUN"/connection.*; do PATIENCE=300 eventually prints '</html>' cat "$output"; done
 }
 
-upgrade_nodes() {
-  local before node
-  before=$(running_tasks)
+upgrade_guest() {
+  TASKS_BEFORE=$(running_tasks)
   type_install_command
   eventually runs_current_release
   check_readme_services # with two nodes of the previous release
+}
+
+upgrade_workers() {
+  local before=$TASKS_BEFORE node
   for node in n2 n3; do
     "$TC/stop" --replaced $node
     "$TC/start" $node
