@@ -17,14 +17,14 @@ import org.pcollections.HashTreePMap;
 import org.pcollections.PMap;
 
 /** Creates records with every field set, also in nested records; always with the same values. */
-final class Filled {
+public final class Filled {
   private Filled() {}
 
   /** Values of fields that do not accept any text. */
   private static final Map<String, String> TEXTS =
       Map.of("at", "2026-01-01T00:00:00Z", "subnet", "10.9.0.0/24", "gateway", "10.9.0.1");
 
-  static <T> T of(Class<T> type) {
+  public static <T> T of(Class<T> type) {
     return type.cast(of(type, type.getSimpleName(), Map.of()));
   }
 
