@@ -142,7 +142,7 @@ final class CurrentRole implements AutoCloseable {
     try {
       return reader.open(node.id(), node.controlAddress(), pathAndQuery, limit);
     } catch (ApiException e) {
-      throw new IOException(e.text());
+      throw new IOException(e.text(), e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException("interrupted", e);

@@ -27,7 +27,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the parts of an active node for doctor, trace, the metrics and the dashboard. */
@@ -39,20 +38,10 @@ record NodeInspection(
         forwarding.dataplane(),
         forwarding.names(),
         forwarding.ingress(),
-        servers()::missing,
+        this::sockets,
         this::runningNetns,
         forwarding.floating().statuses(),
         forwarding.plumbing().bridges().firewall());
-  }
-
-  /** Reads each task's socket tables once, however many ports it is asked about. */
-  private CheckContext.Servers servers() {
-    Map<String, Optional<ListeningSockets>> byTask = new ConcurrentHashMap<>();
-    return (taskId, protocol, port, destination) ->
-        byTask
-            .computeIfAbsent(taskId, this::sockets)
-            .map(sockets -> sockets.missing(protocol, port, destination))
-            .orElse(null);
   }
 
   private Optional<ListeningSockets> sockets(String taskId) {
@@ -131,7 +120,7 @@ record NodeInspection(
                     .thenApply(reach -> new CheckContext.Reached(reach.packets(), reach.streams())),
             clocks,
             config.dataDir(),
-            servers(),
+            this::sockets,
             new TaskHost(
                 null,
                 Path.of("/run"),

@@ -24,7 +24,7 @@ public final class AdoptionCheck {
       String id = command.swarmId();
       if (state.networks().values().stream().anyMatch(one -> one.name().equals(id))
           || state.nodeLocalNetworks().values().stream().anyMatch(one -> one.name().equals(id))) {
-        throw Refusal.alreadyExists("network with name " + id + " already exists");
+        throw Refusal.alreadyExists(FixedText.NETWORK_NAME_TAKEN.text(id));
       }
       return null;
     } catch (Refusal refusal) {

@@ -9,21 +9,13 @@ import org.jspecify.annotations.Nullable;
  * @param holdsUpdate whether an update has stopped the node's last task, and waits for this one
  */
 public record AwaitedNode(String nodeId, boolean holdsUpdate) {
-  private static final String SCHEDULING = "pending task scheduling on node ";
-  private static final String UPDATE = "pending update on node ";
 
   /** Null for a task that has a node, or may get any. */
   public static @Nullable AwaitedNode of(TaskRecord task) {
-    String message = task.status().message();
-    if (!task.nodeId().isEmpty() || message == null) {
-      return null;
-    }
-    if (message.startsWith(UPDATE)) {
-      return new AwaitedNode(message.substring(UPDATE.length()), true);
-    }
-    return message.startsWith(SCHEDULING)
-        ? new AwaitedNode(message.substring(SCHEDULING.length()), false)
-        : null;
+    String message = task.nodeId().isEmpty() ? task.status().message() : null;
+    String held = FixedText.TASK_HOLDS_UPDATE.detailOf(message);
+    String nodeId = held == null ? FixedText.TASK_AWAITS_NODE.detailOf(message) : held;
+    return nodeId == null ? null : new AwaitedNode(nodeId, held != null);
   }
 
   /** The node that users see for a task, as in Swarm: its own or the awaited one; else empty. */
@@ -34,6 +26,6 @@ public record AwaitedNode(String nodeId, boolean holdsUpdate) {
 
   /** The status message of the waiting task. */
   public String message() {
-    return (holdsUpdate ? UPDATE : SCHEDULING) + nodeId;
+    return (holdsUpdate ? FixedText.TASK_HOLDS_UPDATE : FixedText.TASK_AWAITS_NODE).text(nodeId);
   }
 }

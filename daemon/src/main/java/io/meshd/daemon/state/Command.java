@@ -303,8 +303,11 @@ public sealed interface Command {
       @Nullable String rollback,
       @Nullable RegistryAuth registryAuth)
       implements Command {
-    /** {@code rollback} when a user asks for it; the leader names the failed task instead. */
-    public static final String BY_USER = "manually requested rollback";
+
+    /** False for the leader's rollback of a failed update. */
+    public boolean byUser() {
+      return rollback == null || FixedText.ROLLBACK_BY_USER.matches(rollback);
+    }
 
     /** An update that gives no new credentials. */
     public UpdateService(

@@ -232,8 +232,7 @@ final class Draft {
 
   /** Docker's message for a full network. */
   static String exhausted(NetworkRecord network) {
-    return "no available IPv4 addresses on this network's address pools: %s (%s)"
-        .formatted(network.name(), network.id());
+    return FixedText.NETWORK_FULL.text(network.name() + " (" + network.id() + ")");
   }
 
   void forgetNetwork(String networkId) {

@@ -53,8 +53,7 @@ final class HistoryTransitions {
   /** False for what managers, nodes or their Engines also do by themselves. */
   private static boolean isUsers(Command command) {
     return switch (command) {
-      case Command.UpdateService c ->
-          c.rollback() == null || c.rollback().equals(Command.UpdateService.BY_USER);
+      case Command.UpdateService c -> c.byUser();
       case Command.InitCluster _,
           Command.RestoreState _,
           Command.TakeOver _,

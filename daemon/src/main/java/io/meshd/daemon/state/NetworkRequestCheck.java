@@ -68,7 +68,7 @@ final class NetworkRequestCheck {
           Outcome.Reason.FORBIDDEN, name + " is a pre-defined network and cannot be created");
     }
     if (name.equals(GATEWAY_BRIDGE)) {
-      throw Refusal.alreadyExists("network with name " + name + " already exists");
+      throw Refusal.alreadyExists(FixedText.NETWORK_NAME_TAKEN.text(name));
     }
   }
 

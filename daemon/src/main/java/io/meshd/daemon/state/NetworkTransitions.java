@@ -80,7 +80,7 @@ final class NetworkTransitions {
 
   static void refuseTakenName(Draft draft, String name) {
     if (isNameTaken(draft, name)) {
-      throw Refusal.alreadyExists("network with name " + name + " already exists");
+      throw Refusal.alreadyExists(FixedText.NETWORK_NAME_TAKEN.text(name));
     }
   }
 

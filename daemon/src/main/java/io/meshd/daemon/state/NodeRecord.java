@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param number the smallest number free when the node joined, kept until it leaves ({@link
  *     NodeNumbers}). Null in the state of an older daemon, until the next command
  * @param status as the leader last saw it
+ * @param statusMessage for users; code asks for the {@link NodeCondition}
  * @param exclusionVersion the state version of the last change of {@code spec} after which the node
  *     no longer met the constraints of some service; null if there was none
  */
@@ -45,31 +46,6 @@ public record NodeRecord(
 
   /** Engine label with the address of the node's web page about the cluster, IP:port. */
   public static final String PAGE = "meshd.page";
-
-  /** Status message of {@link #silent} nodes. Stored in the log, and compared by other nodes. */
-  public static final String SILENT = "no response: traffic avoids the node, its tasks are kept";
-
-  /** End of the status message of {@link #impaired} nodes. Stored in the log. */
-  public static final String IMPAIRED = ": it keeps its tasks and gets no new ones";
-
-  /** In the status message of a node whose machine has lost its address, which follows. */
-  public static final String ADDRESS_GONE = "no interface has the node's address ";
-
-  /** Status message of a manager with autolock that only gossips. */
-  public static final String LOCKED =
-      "the manager is locked, or cannot reach the leader" + IMPAIRED;
-
-  /** Status message of {@link #stopped} nodes. Stored in the log, and compared by other nodes. */
-  public static final String STOPPED = "meshd was stopped";
-
-  /** Status message of {@link #unreachable} nodes. */
-  private static final String UNREACHABLE = "no response on the data path";
-
-  /** Status message of {@link #unattended} nodes. */
-  private static final String UNATTENDED = "no daemon, but its kernel carries frames";
-
-  /** End of the status message of {@link #stalled} nodes. */
-  private static final String STALLED = "; open connections are kept";
 
   /** Swarm's node states. */
   public enum NodeState {
@@ -101,12 +77,12 @@ public record NodeRecord(
 
   /** Whether the node is disconnected, and has announced that no daemon follows. */
   public boolean stopped() {
-    return status == NodeState.DISCONNECTED && STOPPED.equals(statusMessage);
+    return is(NodeCondition.STOPPED);
   }
 
   /** Whether the node does not respond, but not for long enough to be down and lose its tasks. */
   public boolean silent() {
-    return status == NodeState.UNKNOWN && SILENT.equals(statusMessage);
+    return is(NodeCondition.SILENT);
   }
 
   /**
@@ -114,17 +90,17 @@ public record NodeRecord(
    * apply the Raft log, or cannot write to its disk.
    */
   public boolean impaired() {
-    return status == NodeState.UNKNOWN && statusMessage != null && statusMessage.endsWith(IMPAIRED);
+    return is(NodeCondition.IMPAIRED);
   }
 
   /** Whether the node's heartbeats say that its machine has lost the node's address. */
   public boolean lacksAddress() {
-    return statusMessage != null && statusMessage.contains(ADDRESS_GONE);
+    return is(NodeCondition.IMPAIRED_BY_ADDRESS) || is(NodeCondition.NO_ADDRESS);
   }
 
   /** Whether the node sends heartbeats, so that a request to it is worth a try. */
   public boolean responds() {
-    return status == NodeState.READY || (impaired() && !LOCKED.equals(statusMessage));
+    return status == NodeState.READY || (impaired() && !is(NodeCondition.LOCKED));
   }
 
   /** Whether the node is down or {@link #silent}. */
@@ -202,48 +178,34 @@ public record NodeRecord(
     return edit.build();
   }
 
-  /** This node, down, but {@link #unattended}. Never in the log: each node finds it out itself. */
-  public NodeRecord withoutDaemon() {
+  /** This node in a condition that has no detail. */
+  public NodeRecord with(NodeCondition condition) {
     Edit edit = new Edit();
-    edit.status = NodeState.DOWN;
-    edit.statusMessage = UNATTENDED;
+    edit.status = condition.state();
+    edit.statusMessage = condition.text();
     return edit.build();
+  }
+
+  public boolean is(NodeCondition condition) {
+    return status == condition.state() && condition.matches(statusMessage);
   }
 
   /**
-   * Whether the node is down, while its kernel still carries the frames of open flows. For all
+   * Whether the node is down, while its kernel still forwards the frames of open flows. For all
    * others it is down.
    */
   public boolean unattended() {
-    return status == NodeState.DOWN
-        && statusMessage != null
-        && statusMessage.startsWith(UNATTENDED);
-  }
-
-  /** This node, ready, but {@link #unreachable}. Never in the log. */
-  public NodeRecord asUnreachable() {
-    Edit edit = new Edit();
-    edit.status = NodeState.READY;
-    edit.statusMessage = UNREACHABLE;
-    return edit.build();
+    return is(NodeCondition.UNATTENDED) || is(NodeCondition.UNATTENDED_AND_STALLED);
   }
 
   /** Whether the node is alive, but does not respond to this node's probes of the data path. */
   public boolean unreachable() {
-    return UNREACHABLE.equals(statusMessage);
-  }
-
-  /** This node, down, but {@link #stalled}. Never in the log. */
-  public NodeRecord asStalled() {
-    Edit edit = new Edit();
-    edit.status = NodeState.DOWN;
-    edit.statusMessage = (unattended() ? UNATTENDED : "no response") + STALLED;
-    return edit.build();
+    return is(NodeCondition.UNREACHABLE);
   }
 
   /** Whether the node is down for new connections, while open ones wait for its return. */
   public boolean stalled() {
-    return status == NodeState.DOWN && statusMessage != null && statusMessage.endsWith(STALLED);
+    return is(NodeCondition.STALLED) || is(NodeCondition.UNATTENDED_AND_STALLED);
   }
 
   /** The fields of the next record that may change, by name. */

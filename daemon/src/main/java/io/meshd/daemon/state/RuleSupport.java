@@ -39,10 +39,9 @@ public final class RuleSupport {
       case Command.CreateService create -> checkRules(draft, rules(create.spec()));
       case Command.UpdateService update -> {
         // The leader's rollback of a failed update must succeed. The doctor then names the node.
-        boolean byUser =
-            update.rollback() == null || update.rollback().equals(Command.UpdateService.BY_USER);
+
         List<Rule> rules = rules(update.spec());
-        if (byUser && !rules.isEmpty()) {
+        if (update.byUser() && !rules.isEmpty()) {
           rules.removeAll(rules(draft.service(update.service()).spec()));
           checkRules(draft, rules);
         }

@@ -124,7 +124,7 @@ public record ServiceRecord(
   public boolean keepsFailedSpec() {
     return updateStatus != null
         && "rollback_started".equals(updateStatus.state())
-        && !Command.UpdateService.BY_USER.equals(updateStatus.message())
+        && !FixedText.ROLLBACK_BY_USER.matches(updateStatus.message())
         && !spec.equals(previousSpec);
   }
 

@@ -64,7 +64,7 @@ final class ServiceTransitions {
       EndpointSpecCheck.checkNodes(draft, spec, old.spec());
     }
     // The leader rolls back even if a secret or config is gone: the failing task then names it.
-    if (command.rollback() == null || command.rollback().equals(Command.UpdateService.BY_USER)) {
+    if (command.byUser()) {
       PayloadReference.check(draft, spec.taskTemplate());
     }
     PublishNetwork.check(draft, spec);

@@ -2,12 +2,19 @@ package io.meshd.daemon.state;
 
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 
 import io.meshd.daemon.state.NodeRecord.NodeState;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -83,5 +90,18 @@ class GoldenSentencesTest {
 
     assertEquals(new AwaitedNode("n7", holdsUpdate), AwaitedNode.of(task.build()));
     assertEquals(message, new AwaitedNode("n7", holdsUpdate).message());
+  }
+
+  @Test
+  void sentencesKeepTheirWording() throws IOException {
+    List<String> lines =
+        Stream.of(Sentence.class.getPermittedSubclasses())
+            .flatMap(type -> Stream.of(type.getEnumConstants()))
+            .map(each -> each + " | " + ((Sentence) each).template())
+            .toList();
+
+    assertIterableEquals(
+        Files.readAllLines(Path.of("src/test/resources/io/meshd/daemon/state/sentences.txt")),
+        lines);
   }
 }

@@ -60,7 +60,7 @@ class RemovedNetworksTest {
     long version = cluster.service("db").version();
     cluster.done(
         new Command.UpdateService(
-            AT, "db", version, spec("db", 1, "old"), Command.UpdateService.BY_USER));
+            AT, "db", version, spec("db", 1, "old"), FixedText.ROLLBACK_BY_USER.text()));
     assertEquals(List.of(before), cluster.service("db").virtualIps());
   }
 

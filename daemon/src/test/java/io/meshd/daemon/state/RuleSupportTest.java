@@ -153,7 +153,7 @@ class RuleSupportTest {
     cluster.done(olderNodeJoins());
     assertTrue(
         cluster
-            .refusal(update(spec(1, ALLOW_LIST), Command.UpdateService.BY_USER))
+            .refusal(update(spec(1, ALLOW_LIST), FixedText.ROLLBACK_BY_USER.text()))
             .contains("host9"));
     cluster.done(update(spec(1, ALLOW_LIST), "update rolled back due to failure"));
   }

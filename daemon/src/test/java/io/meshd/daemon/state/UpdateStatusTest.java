@@ -55,7 +55,7 @@ class UpdateStatusTest {
 
   @Test
   void rollbackGoesOnAfterLateStatusOfItsUpdate() {
-    update(Command.UpdateService.BY_USER);
+    update(FixedText.ROLLBACK_BY_USER.text());
     for (String late : new String[] {"updating", "completed", "paused"}) {
       status(late, "first");
       assertEquals("rollback_started", shown());

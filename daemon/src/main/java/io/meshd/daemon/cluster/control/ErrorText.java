@@ -1,6 +1,7 @@
 package io.meshd.daemon.cluster.control;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.base.Throwables;
 import io.meshd.api.Json;
 import io.meshd.api.PlainText;
 import java.io.IOException;
@@ -32,16 +33,17 @@ public final class ErrorText {
 
   /** The message of the innermost cause, as Java's own exceptions often have none. */
   public static String of(IOException error) {
-    Throwable cause = error;
-    while (cause.getCause() != null) {
-      cause = cause.getCause();
-    }
+
     if (error instanceof HttpConnectTimeoutException || error instanceof SocketTimeoutException) {
       return "no response";
     }
-    if (cause instanceof ClosedChannelException || cause instanceof ConnectException) {
-      return "connection refused";
-    }
-    return String.valueOf(cause.getMessage());
+    return isRefusal(error)
+        ? "connection refused"
+        : String.valueOf(Throwables.getRootCause(error).getMessage());
+  }
+
+  static boolean isRefusal(IOException error) {
+    Throwable cause = Throwables.getRootCause(error);
+    return cause instanceof ClosedChannelException || cause instanceof ConnectException;
   }
 }

@@ -4,6 +4,8 @@ import io.meshd.daemon.cluster.control.NodeLiveness.GossipStatus;
 import io.meshd.daemon.cluster.control.NodeLiveness.Port;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.FixedText;
+import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.SwarmSettings;
@@ -78,19 +80,12 @@ final class LivenessRule {
   /** Keeps multiples of any period from overflowing. */
   private static final long LONGEST_PERIOD = Duration.ofDays(3650).toNanos();
 
-  /** Swarm's message. */
-  static final String FAILURE = "heartbeat failure";
-
-  static final String NO_CONTROL =
-      FAILURE
-          + ": the node responds to gossip, but cannot reach the leader's control port (TCP"
-          + " 2377), or its certificate has expired";
-  static final String NO_GOSSIP =
-      FAILURE + ": the node reaches the leader, but does not respond to gossip (TCP and UDP 7946)";
-  static final String LOCKED = NodeRecord.LOCKED;
-
   /** The status that a node should have. */
-  record Verdict(String nodeId, NodeState status, @Nullable String message) {}
+  record Verdict(String nodeId, NodeState status, @Nullable String message) {
+    static Verdict of(String nodeId, NodeCondition condition, Object... detail) {
+      return new Verdict(nodeId, condition.state(), condition.text(detail));
+    }
+  }
 
   /** A port that the leader should try, to pass a response to {@link #answered}. */
   record Probe(String nodeId, Port port) {}
@@ -313,20 +308,19 @@ final class LivenessRule {
   }
 
   private static boolean isDownWithoutGossip(NodeRecord record) {
-    String message = record.statusMessage();
-    return message != null && message.startsWith(NO_GOSSIP);
+    return record.is(NodeCondition.NO_GOSSIP) || record.is(NodeCondition.NO_ADDRESS);
   }
 
   private static boolean lacksAddress(Signs node) {
-    return node.impairment != null && node.impairment.reason.startsWith(NodeRecord.ADDRESS_GONE);
+    return node.impairment != null && FixedText.ADDRESS_GONE.matches(node.impairment.reason);
   }
 
-  /** The status message of a node that is down although it calls. */
-  private static String withoutGossip(Signs node) {
-    Impairment impairment = node.impairment;
-    return impairment != null && lacksAddress(node)
-        ? NO_GOSSIP + "; " + impairment.reason
-        : NO_GOSSIP;
+  /** For a node that is down although it calls. */
+  private static Verdict withoutGossip(String id, @Nullable Impairment impairment) {
+    String address = impairment == null ? null : FixedText.ADDRESS_GONE.detailOf(impairment.reason);
+    return address == null
+        ? Verdict.of(id, NodeCondition.NO_GOSSIP)
+        : Verdict.of(id, NodeCondition.NO_ADDRESS, address);
   }
 
   /**
@@ -415,7 +409,7 @@ final class LivenessRule {
     boolean calling = calledWithin(node, grace, now);
     Verdict unchanged = new Verdict(id, record.status(), record.statusMessage());
     if (node.departed) {
-      return new Verdict(id, NodeState.DOWN, FAILURE);
+      return Verdict.of(id, NodeCondition.FAILED);
     }
     if (node.pause != null
         && now - node.pause.until <= 0
@@ -426,7 +420,7 @@ final class LivenessRule {
     if (calling && !dead) {
       Impairment impairment = node.impairment;
       if (impairment != null && (record.impaired() || hasLasted(impairment))) {
-        return new Verdict(id, NodeState.UNKNOWN, impairment.reason + NodeRecord.IMPAIRED);
+        return Verdict.of(id, NodeCondition.IMPAIRED, impairment.reason);
       }
       boolean early =
           alive && record.status() == NodeState.DISCONNECTED && !isKnownAlive(node, now);
@@ -435,20 +429,20 @@ final class LivenessRule {
     long silence = now - later(since, node.lastCall);
     if (record.status() == NodeState.DOWN) {
       if (hasCalledFor(node, limit, now)) {
-        return new Verdict(id, NodeState.DOWN, withoutGossip(node));
+        return withoutGossip(id, node.impairment);
       }
       // Without calls the reason changes at most once: each change restarts the time until the node
       // is lost.
       boolean outdated =
-          (NO_CONTROL.equals(record.statusMessage()) && !alive && now - node.gossipSince > limit)
+          (record.is(NodeCondition.NO_CONTROL) && !alive && now - node.gossipSince > limit)
               || (isDownWithoutGossip(record) && silence > limit);
-      return outdated ? new Verdict(id, NodeState.DOWN, FAILURE) : unchanged;
+      return outdated ? Verdict.of(id, NodeCondition.FAILED) : unchanged;
     }
     if (alive && mayBeLocked(record, state)) {
       node.lastLocked = now;
       // The calls of a manager that is cut off from the leader come by a detour, and less often.
       long patience = node.impairment == null ? grace : limit;
-      return silence > patience ? new Verdict(id, NodeState.UNKNOWN, LOCKED) : unchanged;
+      return silence > patience ? Verdict.of(id, NodeCondition.LOCKED) : unchanged;
     }
     boolean searching = node.starting || later(since, node.lastCall) == since;
     // Swarm's new leader, too, gives each node twice the time for its first call.
@@ -458,9 +452,9 @@ final class LivenessRule {
             : limit;
     long failing = now - failingSince(node, now);
     if (failing > (isolated ? Math.max(allowed, ISOLATION_FACTOR * limit) : allowed)) {
-      String why =
-          calling ? withoutGossip(node) : alive && !hasStopped(node) ? NO_CONTROL : FAILURE;
-      return new Verdict(id, NodeState.DOWN, why);
+      NodeCondition why =
+          alive && !hasStopped(node) ? NodeCondition.NO_CONTROL : NodeCondition.FAILED;
+      return calling ? withoutGossip(id, node.impairment) : Verdict.of(id, why);
     }
     holding |= failing > allowed;
     boolean unheard = searching && node.gossip == GossipStatus.UNKNOWN;
@@ -468,7 +462,7 @@ final class LivenessRule {
         dead
             || ((!alive || hasStopped(node))
                 && silence > (unheard ? SEARCH_GRACES * grace : grace));
-    return silent ? new Verdict(id, NodeState.UNKNOWN, NodeRecord.SILENT) : unchanged;
+    return silent ? Verdict.of(id, NodeCondition.SILENT) : unchanged;
   }
 
   /** The node's last sign of life, or its death in gossip if that came first. */

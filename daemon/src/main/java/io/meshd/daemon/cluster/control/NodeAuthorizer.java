@@ -95,7 +95,7 @@ public final class NodeAuthorizer implements PeerAuthorizer {
       return new Verdict.Refused(
           RefusalReason.NOT_A_MEMBER,
           FORBIDDEN,
-          "Permission denied: node " + certified.nodeId() + " was removed from swarm");
+          RemovedNodeException.refusalOf(certified.nodeId()));
     }
     boolean manager = node.manager() && certified.role() == NodeRole.MANAGER;
     return new Verdict.Member(

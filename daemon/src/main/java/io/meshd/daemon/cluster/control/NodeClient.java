@@ -5,9 +5,11 @@ import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.security.TlsContexts;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.ConnectException;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.Map;
+import javax.net.ssl.SSLPeerUnverifiedException;
 
 /** Reads streams (for example a task's logs) from other nodes' :2377. */
 public final class NodeClient {
@@ -27,7 +29,9 @@ public final class NodeClient {
    * @param target path and query
    * @param limit time until the answer's head has arrived
    * @throws ApiException the node's own refusal
-   * @throws IOException with a complete sentence when the node cannot be reached or is another one
+   * @throws SSLPeerUnverifiedException if another node responds there
+   * @throws IOException with a complete sentence when the node cannot be reached; a {@link
+   *     ConnectException} or a {@link BusyNodeException} if that is the reason
    */
   public InputStream open(String nodeId, String address, String target, Duration limit)
       throws IOException, InterruptedException {
@@ -36,14 +40,15 @@ public final class NodeClient {
       answer = client.send(address, "GET", target, Map.of(), new byte[0], limit);
     } catch (IOException e) {
       String message = "node " + nodeId + " does not respond: " + ErrorText.of(e);
-      throw BusyNodeException.isLikely(e)
-          ? new BusyNodeException(message)
-          : new IOException(message);
+      if (BusyNodeException.isLikely(e)) {
+        throw new BusyNodeException(message);
+      }
+      throw ErrorText.isRefusal(e) ? new ConnectException(message) : new IOException(message);
     }
     String id = answer.sslSession().map(TlsContexts::peerId).orElse(null);
     if (!nodeId.equals(id)) {
       answer.body().close();
-      throw new IOException(
+      throw new SSLPeerUnverifiedException(
           "expected node " + nodeId + " at " + address + ", but found node " + id);
     }
     if (answer.statusCode() != 200) {

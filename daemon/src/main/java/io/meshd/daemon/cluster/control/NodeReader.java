@@ -1,5 +1,6 @@
 package io.meshd.daemon.cluster.control;
 
+import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.NodeRecord;
 import java.io.IOException;
 import java.io.InputStream;
@@ -15,8 +16,8 @@ public interface NodeReader {
    * Sends a GET request and returns the response's body as a stream. Closing it aborts the call.
    *
    * @param limit time until the answer's head has arrived
-   * @throws IOException with a complete sentence when the node does not answer, or answers with an
-   *     error
+   * @throws IOException with a complete sentence when the node does not answer, or responds with an
+   *     error, which is then the cause
    */
   InputStream get(NodeRecord node, String pathAndQuery, Duration limit)
       throws IOException, InterruptedException;
@@ -25,5 +26,10 @@ public interface NodeReader {
   default InputStream get(NodeRecord node, String pathAndQuery)
       throws IOException, InterruptedException {
     return get(node, pathAndQuery, LIMIT);
+  }
+
+  /** Whether an error of {@link #get} is the node's response 404. */
+  static boolean isNotFound(IOException error) {
+    return error.getCause() instanceof ApiException response && response.status() == 404;
   }
 }

@@ -32,13 +32,21 @@ public record NodeRequests(SwarmControl control, NodeReader reader) {
     A ask(K target) throws IOException, InterruptedException;
   }
 
-  /**
-   * @param answer null when there is none
-   * @param failure says why there is no answer; null when there is one
-   * @param late whether the failure looks like that of a busy node
-   */
-  public record Answer<K, A>(
-      K target, @Nullable A answer, @Nullable String failure, boolean late) {}
+  /** The result of a request: either {@code answer} or {@code error} is null. */
+  public record Answer<K, A>(K target, @Nullable A answer, @Nullable Throwable error) {
+
+    /** Says why there is no answer; null when there is one. */
+    public @Nullable String failure() {
+      return error == null
+          ? null
+          : PlainText.line(Objects.requireNonNullElse(error.getMessage(), "" + error));
+    }
+
+    /** Whether the failure looks like that of a busy node. */
+    public boolean late() {
+      return error instanceof BusyNodeException;
+    }
+  }
 
   /**
    * Reads a JSON document from a node, or calls {@code own} when it is this one.
@@ -116,20 +124,13 @@ public record NodeRequests(SwarmControl control, NodeReader reader) {
       throws InterruptedException {
     try {
       return new Answer<>(
-          target,
-          task.get(Math.max(0, end - System.nanoTime()), TimeUnit.NANOSECONDS),
-          null,
-          false);
+          target, task.get(Math.max(0, end - System.nanoTime()), TimeUnit.NANOSECONDS), null);
     } catch (TimeoutException e) {
       task.cancel(true);
-      return new Answer<>(target, null, "no response within " + limit.toSeconds() + " s", true);
-    } catch (ExecutionException e) {
-      Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
       return new Answer<>(
-          target,
-          null,
-          PlainText.line(Objects.requireNonNullElse(cause.getMessage(), "" + cause)),
-          cause instanceof BusyNodeException);
+          target, null, new BusyNodeException("no response within " + limit.toSeconds() + " s"));
+    } catch (ExecutionException e) {
+      return new Answer<>(target, null, Objects.requireNonNullElse(e.getCause(), e));
     }
   }
 }

@@ -1,7 +1,7 @@
 package io.meshd.daemon.cluster.control;
 
 import io.meshd.daemon.security.NodeIdentity;
-import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.FixedText;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
@@ -31,7 +31,7 @@ public final class OwnAddress {
       nextCheck = System.nanoTime() + INTERVAL.toNanos();
       gone = isGone();
     }
-    return gone ? NodeRecord.ADDRESS_GONE + identity.vtep() : other;
+    return gone ? FixedText.ADDRESS_GONE.text(identity.vtep()) : other;
   }
 
   private boolean isGone() {

@@ -53,10 +53,13 @@ public final class JoinHandler {
       throw new ApiException(503, RaftProposer.NO_LEADER);
     }
     AuditedProposer audited = new AuditedProposer(leading, Requester.joining(seenAddress));
+    NodeRole role = null;
     try {
-      return admit(call, seenAddress, audited, cluster);
+      role = roleOf(call.token(), cluster);
+      return admit(call, role, seenAddress, audited, cluster);
     } catch (ApiException e) {
-      long unlogged = refused.count(e.text().equals(INVALID_TOKEN));
+      boolean invalidToken = role == null;
+      long unlogged = refused.count(invalidToken);
       if (unlogged >= 0) {
         audited.refused(
             new Change("join", "node", call.description().hostname(), ""),
@@ -71,8 +74,11 @@ public final class JoinHandler {
   }
 
   private AgentMessages.JoinAnswer admit(
-      AgentMessages.JoinCall call, String seenAddress, Proposer leading, ClusterRecord cluster) {
-    NodeRole role = roleOf(call.token(), cluster);
+      AgentMessages.JoinCall call,
+      NodeRole role,
+      String seenAddress,
+      Proposer leading,
+      ClusterRecord cluster) {
     if (call.controlPort() < 1 || call.controlPort() > 65_535) {
       throw new ApiException(
           400, "invalid control port " + call.controlPort() + ": it must be from 1 to 65535");

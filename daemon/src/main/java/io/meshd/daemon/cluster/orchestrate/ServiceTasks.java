@@ -3,6 +3,7 @@ package io.meshd.daemon.cluster.orchestrate;
 import io.meshd.api.Services;
 import io.meshd.daemon.state.AwaitedNode;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
@@ -36,9 +37,6 @@ final class ServiceTasks {
 
   /** Tasks of a service that try for an address; the others wait until these have one. */
   private static final int MAX_ADDRESS_RETRIES = 100;
-
-  /** End of the message of an update that waits for a node. */
-  private static final String NOT_READY = ", which is not ready and has the old task";
 
   private final ClusterState state;
   private final ServiceRecord service;
@@ -268,10 +266,8 @@ final class ServiceTasks {
     if (progress != null) {
       plan.explain(service, progress);
     } else if (unready != null && plan.updates().isEmpty()) {
-      plan.explain(
-          service,
-          RollingUpdate.IN_PROGRESS + ", waiting for node " + unready.hostname() + NOT_READY);
-    } else if (shown != null && shown.endsWith(NOT_READY) && plan.updates().isEmpty()) {
+      plan.explain(service, FixedText.UPDATE_AWAITS_NODE.text(unready.hostname()));
+    } else if (FixedText.UPDATE_AWAITS_NODE.matches(shown) && plan.updates().isEmpty()) {
       plan.explain(service, RollingUpdate.IN_PROGRESS);
     }
   }
@@ -380,8 +376,7 @@ final class ServiceTasks {
   }
 
   private static boolean waitsForAddress(TaskRecord task) {
-    String err = task.status().err();
-    return task.attachments().isEmpty() && err != null && err.startsWith("no available IPv4");
+    return task.attachments().isEmpty() && FixedText.NETWORK_FULL.matches(task.status().err());
   }
 
   /** Trims the slot's history; during an update the tasks that show its result stay. */

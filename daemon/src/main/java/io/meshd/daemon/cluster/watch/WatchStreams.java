@@ -2,6 +2,7 @@ package io.meshd.daemon.cluster.watch;
 
 import io.meshd.daemon.cluster.command.RaftProposer;
 import io.meshd.daemon.cluster.control.NodeLiveness;
+import io.meshd.daemon.cluster.control.RemovedNodeException;
 import io.meshd.daemon.cluster.history.VersionSkips;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
@@ -57,7 +58,7 @@ public final class WatchStreams {
     ClusterState base = request.since() == 0 ? null : feed.at(request.since());
     WatchPosition position = new WatchPosition(nodeId, feed.current(), lines);
     if (!position.isMember()) {
-      throw new ApiException(403, "Permission denied: node " + nodeId + " was removed from swarm");
+      throw new ApiException(403, RemovedNodeException.refusalOf(nodeId));
     }
     liveness.returned(nodeId);
     try (OutputStream out = exchange.stream(200, "application/x-ndjson")) {

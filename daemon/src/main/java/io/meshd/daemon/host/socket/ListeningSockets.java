@@ -50,8 +50,10 @@ public record ListeningSockets(List<Server> servers) {
     return new ListeningSockets(List.copyOf(servers));
   }
 
-  /** Part of the answer of {@link #missing} about a server that listens only on loopback. */
-  public static final String ONLY_ON = ", only on ";
+  /** Whether a server has the port, on whichever address. */
+  public boolean has(String protocol, int port) {
+    return servers.stream().anyMatch(one -> one.port() == port && one.protocol().equals(protocol));
+  }
 
   /**
    * Explains why a packet to that port finds no server.
@@ -73,10 +75,9 @@ public record ListeningSockets(List<Server> servers) {
             .formatted(port, protocol.equals("udp") ? "/udp" : "");
     return onPort.isEmpty()
         ? message
-        : "%s%s%s: its server must listen on 0.0.0.0"
+        : "%s, only on %s: its server must listen on 0.0.0.0"
             .formatted(
                 message,
-                ONLY_ON,
                 String.join(
                     ", ",
                     onPort.stream().map(one -> Ipv6.textOf(one.address())).distinct().toList()));

@@ -5,6 +5,7 @@ import io.meshd.daemon.network.peers.Presence.Answers;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
+import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.ServiceRecord;
@@ -64,14 +65,15 @@ final class LiveState {
     for (NodeRecord node : state.nodes().values()) {
       NodeState now = stateOf(node);
       if (now == NodeState.DOWN && facts.unattended().contains(node.id())) {
-        NodeRecord unattended = node.withoutDaemon();
-        nodes = nodes.plus(node.id(), isStalled(node) ? unattended.asStalled() : unattended);
+        NodeCondition condition =
+            isStalled(node) ? NodeCondition.UNATTENDED_AND_STALLED : NodeCondition.UNATTENDED;
+        nodes = nodes.plus(node.id(), node.with(condition));
       } else if (isStalled(node)) {
-        nodes = nodes.plus(node.id(), node.asStalled());
+        nodes = nodes.plus(node.id(), node.with(NodeCondition.STALLED));
       } else if (now != NodeState.DOWN
           && now != NodeState.DISCONNECTED
           && facts.unreachable().contains(node.id())) {
-        nodes = nodes.plus(node.id(), node.asUnreachable());
+        nodes = nodes.plus(node.id(), node.with(NodeCondition.UNREACHABLE));
       } else if (now != node.status()) {
         nodes = nodes.plus(node.id(), node.withStatus(now));
       }

@@ -17,6 +17,7 @@ import io.meshd.daemon.cluster.control.LeaderForwarder;
 import io.meshd.daemon.cluster.control.Managers;
 import io.meshd.daemon.cluster.control.NodeInput;
 import io.meshd.daemon.cluster.control.NodeLiveness;
+import io.meshd.daemon.cluster.control.RemovedNodeException;
 import io.meshd.daemon.cluster.control.TaskReportHandler;
 import io.meshd.daemon.cluster.control.WhileActive;
 import io.meshd.daemon.cluster.history.RivalSearch;
@@ -367,7 +368,7 @@ public final class ControlRoutes {
         // The node may have joined while this manager was cut off.
         throw new ApiException(503, RaftProposer.NO_LEADER);
       }
-      throw new ApiException(403, "Permission denied: node " + nodeId + " was removed from swarm");
+      throw new ApiException(403, RemovedNodeException.refusalOf(nodeId));
     }
     return nodeId;
   }

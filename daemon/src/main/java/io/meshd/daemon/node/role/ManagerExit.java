@@ -4,6 +4,7 @@ import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.control.RemoteReports;
 import io.meshd.daemon.raft.ReplicatedLog;
 import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Outcome;
 import java.time.Duration;
@@ -60,7 +61,7 @@ final class ManagerExit {
                 Instant.now().toString(),
                 nodeId,
                 NodeRecord.NodeState.DISCONNECTED,
-                successorFollows ? null : NodeRecord.STOPPED));
+                successorFollows ? null : NodeCondition.STOPPED.text()));
     if (outcome instanceof Outcome.Refused refused) {
       LOG.info("cannot mark this node as DISCONNECTED: {}", refused.message());
     }

@@ -3,6 +3,7 @@ package io.meshd.daemon.observe.doctor;
 import io.meshd.api.Checkups;
 import io.meshd.daemon.cluster.history.HistoryConflict;
 import io.meshd.daemon.host.firewall.HostFirewall;
+import io.meshd.daemon.host.socket.ListeningSockets;
 import io.meshd.daemon.network.floating.FloatingStatus;
 import io.meshd.daemon.network.ingress.BindError;
 import io.meshd.daemon.network.ingress.PortStatus;
@@ -11,7 +12,6 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.dataplane.Dataplane;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -19,8 +19,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -62,7 +64,7 @@ public record CheckContext(
     Members members,
     Clocks clocks,
     Path dataDir,
-    Servers servers,
+    Function<String, Optional<ListeningSockets>> servers,
     TaskHost tasks,
     Engine engine,
     List<LimitedClient> limitedClients,
@@ -83,18 +85,6 @@ public record CheckContext(
 
   private static final Comparator<NodeRecord> BY_NAME =
       Comparator.comparing(NodeRecord::hostname).thenComparing(NodeRecord::id);
-
-  /** Finds out whether this node's tasks listen. */
-  @FunctionalInterface
-  public interface Servers {
-    /**
-     * @param protocol tcp or udp
-     * @param destination of a packet; null for any but loopback
-     * @return why no server takes the packet; null if one does, or if that is unknown
-     */
-    @Nullable String missing(
-        String taskId, String protocol, int port, @Nullable InetAddress destination);
-  }
 
   /**
    * A task, container or endpoint that had too many pending external DNS queries.

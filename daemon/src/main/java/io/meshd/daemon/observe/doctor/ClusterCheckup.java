@@ -60,7 +60,7 @@ final class ClusterCheckup {
   private final Notes notes;
 
   /** The nodes that did not answer in time, and why. */
-  private final Map<NodeRecord, String> late = new LinkedHashMap<>();
+  private final Map<NodeRecord, NodeRequests.Answer<?, ?>> late = new LinkedHashMap<>();
 
   /** Connects to the nodes' :2377. */
   @FunctionalInterface
@@ -157,19 +157,19 @@ final class ClusterCheckup {
 
   private void addSilent(NodeRequests.Answer<NodeRecord, ?> answer) {
     if (answer.late()) {
-      late.put(answer.target(), String.valueOf(answer.failure()));
+      late.put(answer.target(), answer);
     } else {
-      addUnchecked(answer.target(), String.valueOf(answer.failure()), false);
+      addUnchecked(answer.target(), answer, false);
     }
   }
 
   /** Tells nodes that are only too busy to answer from those that cannot be reached. */
   private void addLate() throws InterruptedException {
     Set<NodeRecord> busy = ports.accepting(List.copyOf(late.keySet()));
-    late.forEach((node, failure) -> addUnchecked(node, failure, busy.contains(node)));
+    late.forEach((node, failed) -> addUnchecked(node, failed, busy.contains(node)));
   }
 
-  private void addUnchecked(NodeRecord node, String failure, boolean busy) {
+  private void addUnchecked(NodeRecord node, NodeRequests.Answer<?, ?> failed, boolean busy) {
     if (node.lacksAddress()) {
       notes
           .on(node)
@@ -180,7 +180,7 @@ final class ClusterCheckup {
                   + " its new address");
       return;
     }
-    ControlFailure cause = ControlFailure.of(failure, busy);
+    ControlFailure cause = ControlFailure.of(failed, busy);
     boolean perhapsGone = node.status() == NodeState.DOWN && !busy;
     notes
         .on(node)
@@ -188,7 +188,7 @@ final class ClusterCheckup {
             busy && isReady(node) ? Result.WARNING : Result.ERROR,
             busy ? FindingCode.PEER_UNRESPONSIVE : FindingCode.NODE_UNREACHABLE,
             "%s, and the leader could not check it: %s: %s"
-                .formatted(status(node), cause.observation(node), failure),
+                .formatted(status(node), cause.observation(node), failed.failure()),
             cause.fix(node, "the managers")
                 + (perhapsGone
                     ? "; if it is permanently gone, run `meshctl node rm --force`"

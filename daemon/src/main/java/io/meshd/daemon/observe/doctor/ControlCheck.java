@@ -46,13 +46,13 @@ final class ControlCheck implements Check {
           "run `meshctl swarm unlock` on this node");
       return false;
     }
-    Map<NodeRecord, String> silent = new LinkedHashMap<>();
+    Map<NodeRecord, NodeRequests.Answer<?, ?>> silent = new LinkedHashMap<>();
     List<NodeRecord> late = new ArrayList<>();
     for (var answer : NodeRequests.ask(peers, LIMIT, node -> clocks.ask(node, 0))) {
       NodeRecord node = answer.target();
       Checkups.Time time = answer.answer();
       if (time == null) {
-        silent.put(node, String.valueOf(answer.failure()));
+        silent.put(node, answer);
         if (answer.late()) {
           late.add(node);
         }
@@ -68,9 +68,9 @@ final class ControlCheck implements Check {
     }
     Set<NodeRecord> slow = TcpProbe.accepting(late, ControlCheck::portOf);
     silent.forEach(
-        (node, failure) -> {
-          ControlFailure cause = ControlFailure.of(failure, slow.contains(node));
-          String text = cause.observation(node) + ": " + failure;
+        (node, failed) -> {
+          ControlFailure cause = ControlFailure.of(failed, slow.contains(node));
+          String text = cause.observation(node) + ": " + failed.failure();
           if (cause == ControlFailure.HUNG) {
             notes.about(node).warning(FindingCode.PEER_UNRESPONSIVE, text, cause.fix(node, own));
           } else {

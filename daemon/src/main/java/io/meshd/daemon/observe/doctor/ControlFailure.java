@@ -1,7 +1,10 @@
 package io.meshd.daemon.observe.doctor;
 
+import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.state.NodeRecord;
+import java.net.ConnectException;
 import java.util.regex.Pattern;
+import javax.net.ssl.SSLPeerUnverifiedException;
 
 /** Why a node's control port gave no response, as far as the asking node can observe it. */
 enum ControlFailure {
@@ -14,24 +17,22 @@ enum ControlFailure {
   OTHER_NODE,
   SILENT;
 
+  /** The JDK reports the other end's TLS alert only as text. */
   private static final Pattern CERTIFICATE_ERROR =
       Pattern.compile("(?i)certificate|NotBefore|NotAfter|validity");
 
-  /**
-   * @param error of the request
-   * @param hung whether the request timed out although the port accepts connections
-   */
-  static ControlFailure of(String error, boolean hung) {
-    if (error.contains("but found node")) {
+  /** {@code hung}: whether the request timed out although the port accepts connections. */
+  static ControlFailure of(NodeRequests.Answer<?, ?> failed, boolean hung) {
+    if (failed.error() instanceof SSLPeerUnverifiedException) {
       return OTHER_NODE;
     }
-    if (CERTIFICATE_ERROR.matcher(error).find()) {
+    if (CERTIFICATE_ERROR.matcher(String.valueOf(failed.failure())).find()) {
       return CERTIFICATE;
     }
     if (hung) {
       return HUNG;
     }
-    return error.contains("connection refused") ? REFUSED : SILENT;
+    return failed.error() instanceof ConnectException ? REFUSED : SILENT;
   }
 
   String observation(NodeRecord node) {

@@ -12,6 +12,8 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
 
 /** Checks that the tasks of this node listen on their published ports. */
 final class ServerCheck implements Check {
@@ -20,7 +22,11 @@ final class ServerCheck implements Check {
     judge(context.state(), context.nodeId(), context.servers(), notes);
   }
 
-  static void judge(ClusterState state, String nodeId, CheckContext.Servers servers, Notes notes) {
+  static void judge(
+      ClusterState state,
+      String nodeId,
+      Function<String, Optional<ListeningSockets>> servers,
+      Notes notes) {
     int ports = 0;
     for (TaskRecord task : state.tasks().values()) {
       ServiceRecord service = state.services().get(task.serviceId());
@@ -28,7 +34,9 @@ final class ServerCheck implements Check {
         continue;
       }
       ports += service.ports().size();
-      judge(service, task, servers, notes);
+      if (!service.ports().isEmpty()) {
+        servers.apply(task.id()).ifPresent(sockets -> judge(service, task, sockets, notes));
+      }
     }
     if (notes.isEmpty()) {
       notes.ok("this node's tasks listen on all their published ports (%d)".formatted(ports));
@@ -40,7 +48,7 @@ final class ServerCheck implements Check {
    * without a listener is only a note if the task listens on another.
    */
   private static void judge(
-      ServiceRecord service, TaskRecord task, CheckContext.Servers servers, Notes notes) {
+      ServiceRecord service, TaskRecord task, ListeningSockets sockets, Notes notes) {
     Map<PortConfig, String> missing = new LinkedHashMap<>();
     for (PortConfig port : service.ports()) {
       String protocol = ServiceSpecs.protocol(port);
@@ -49,8 +57,7 @@ final class ServerCheck implements Check {
           ServiceSpecs.ingress(port) && !task.attachments().isEmpty()
               ? InetAddress.ofLiteral(task.attachments().getFirst().address())
               : null;
-      String reason =
-          servers.missing(task.id(), protocol, service.targetPort(task, port), destination);
+      String reason = sockets.missing(protocol, service.targetPort(task, port), destination);
       if (reason != null) {
         missing.put(port, reason);
       }
@@ -61,7 +68,8 @@ final class ServerCheck implements Check {
     missing.forEach(
         (port, reason) -> {
           String label = ServiceSpecs.publishedPort(port) + "/" + ServiceSpecs.protocol(port);
-          if (listens && !reason.contains(ListeningSockets.ONLY_ON)) {
+          if (listens
+              && !sockets.has(ServiceSpecs.protocol(port), service.targetPort(task, port))) {
             closed.add(label);
             return;
           }

@@ -310,7 +310,10 @@ final class TaskPaths {
           for (Map.Entry<Integer, PathAttempt> probe : probes.entrySet()) {
             String problem = probe.getValue().problem();
             answers.add(
-                new Answer<>(probe.getKey(), problem == null ? true : null, problem, false));
+                new Answer<>(
+                    probe.getKey(),
+                    problem == null ? true : null,
+                    problem == null ? null : new IOException(problem)));
           }
           Map<Integer, String> failed = FirewallCheck.unreachable(own.hostMode, answers);
           for (Map.Entry<Integer, String> port : failed.entrySet()) {

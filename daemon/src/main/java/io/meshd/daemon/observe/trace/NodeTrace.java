@@ -4,6 +4,7 @@ import io.meshd.api.Traces;
 import io.meshd.daemon.host.firewall.DockerUserDenial;
 import io.meshd.daemon.host.firewall.HostFirewall;
 import io.meshd.daemon.host.socket.ListeningPort;
+import io.meshd.daemon.host.socket.ListeningSockets;
 import io.meshd.daemon.network.dns.NameTrial;
 import io.meshd.daemon.network.dns.NodeNames;
 import io.meshd.daemon.network.floating.FloatingStatus;
@@ -31,6 +32,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -45,28 +47,16 @@ public final class NodeTrace {
   private final Dataplane dataplane;
   private final NodeNames names;
   private final Ingress ingress;
-  private final Servers servers;
+  private final Function<String, Optional<ListeningSockets>> servers;
   private final Function<String, @Nullable Path> taskNamespaces;
   private final List<FloatingStatus> floating;
   private final HostFirewall firewall;
-
-  /** Finds out whether this node's tasks listen. */
-  @FunctionalInterface
-  public interface Servers {
-    /**
-     * @param protocol tcp or udp
-     * @param destination of a packet; null for one from the node's own bridge
-     * @return why no server takes the packet; null if one does, or if that is unknown
-     */
-    @Nullable String missing(
-        String taskId, String protocol, int port, @Nullable InetAddress destination);
-  }
 
   public NodeTrace(
       Dataplane dataplane,
       NodeNames names,
       Ingress ingress,
-      Servers servers,
+      Function<String, Optional<ListeningSockets>> servers,
       Function<String, @Nullable Path> taskNamespaces,
       List<FloatingStatus> floating,
       HostFirewall firewall) {
@@ -133,12 +123,12 @@ public final class NodeTrace {
 
   private Traces.Server server(Traces.Listen listen) {
     String destination = listen.destination();
+    InetAddress to = destination == null ? null : InetAddress.ofLiteral(destination);
     return new Traces.Server(
-        servers.missing(
-            listen.taskId(),
-            listen.protocol(),
-            listen.port(),
-            destination == null ? null : InetAddress.ofLiteral(destination)));
+        servers
+            .apply(listen.taskId())
+            .map(sockets -> sockets.missing(listen.protocol(), listen.port(), to))
+            .orElse(null));
   }
 
   private static String port(Traces.Send send) {

@@ -12,6 +12,7 @@ import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.rest.request.Lookup;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
@@ -194,7 +195,7 @@ public final class LogRoutes {
     String id = exchange.param("id");
     TaskLogs.Selection selection = LogRequest.selection(exchange, exchange.flag("times"));
     if (tasks == null || !tasks.knows(id)) {
-      throw new ApiException(404, RemoteLogs.unknownTask(id));
+      throw new ApiException(404, FixedText.TASK_NOT_HERE.text(id));
     }
     // A leader of an earlier version sends no such parameter.
     boolean parts = exchange.query("times") != null;

@@ -28,11 +28,6 @@ final class RemoteLogs {
     this.nodes = nodes;
   }
 
-  /** The error of a node that has deleted the task's log, which is not reported as missing. */
-  static String unknownTask(String taskId) {
-    return "task " + taskId + " is not on this node";
-  }
-
   static String unavailable(NodeRecord node) {
     return "node " + node.hostname() + " is not available";
   }
@@ -73,8 +68,8 @@ final class RemoteLogs {
                 }
               });
     } catch (IOException e) {
-      if (unknownTask(taskId).equals(e.getMessage())) {
-        return true;
+      if (NodeReader.isNotFound(e)) {
+        return true; // the node has deleted the log, which is not reported as missing
       }
       throw e;
     }

@@ -22,6 +22,7 @@ import io.meshd.daemon.rest.request.RequestFields;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.EndingNetworks;
+import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeLocalNetwork;
 import io.meshd.daemon.state.Outcome;
@@ -360,7 +361,7 @@ final class NetworkRoutes {
   }
 
   private static ApiException nameTaken(String name) {
-    return new ApiException(409, "network with name %s already exists".formatted(name));
+    return new ApiException(409, FixedText.NETWORK_NAME_TAKEN.text(name));
   }
 
   /** Creates a network, on the leader. */
@@ -402,7 +403,8 @@ final class NetworkRoutes {
               201, new Networks.CreateResponse(done.id(), String.join("; ", warnings)));
       case Outcome.Refused refused ->
           // Docker's daemon checks the name itself, so this message has no gRPC prefix.
-          throw ClusterAccess.error(refused, !refused.message().startsWith("network with name "));
+          throw ClusterAccess.error(
+              refused, !FixedText.NETWORK_NAME_TAKEN.matches(refused.message()));
     }
   }
 

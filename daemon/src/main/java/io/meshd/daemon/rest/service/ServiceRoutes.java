@@ -17,6 +17,7 @@ import io.meshd.daemon.rest.request.RequestFields;
 import io.meshd.daemon.rest.request.SpecVersions;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.RegistryAuth;
@@ -223,7 +224,7 @@ final class ServiceRoutes {
       spec =
           ServiceEdit.of(
               LabelSettings.apply(previous, previous, fields::warn), previous, proposer.state());
-      why = Command.UpdateService.BY_USER;
+      why = FixedText.ROLLBACK_BY_USER.text();
     }
     // Existing containers wait for an Engine that is down; a process would be replaced by nothing.
     if (!ServiceSpecs.container(service.spec())) {

@@ -2,6 +2,7 @@ package io.meshd.daemon.tasks.plugin;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.http.ApiException;
+import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.EngineAnswer;
 import io.meshd.daemon.tasks.engine.NoEngineException;
@@ -30,7 +31,7 @@ final class MissedStarts implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MissedStarts.class);
 
   /** Begins the plugin's errors that end by themselves. dockerd keeps them with the container. */
-  static final String NOT_READY = "meshd is not ready: ";
+  static final String NOT_READY = FixedText.PLUGIN_NOT_READY.text();
 
   /**
    * Parts of dockerd's errors while meshd does not run: before meshd's first start, and after it

@@ -10,6 +10,8 @@ import io.meshd.api.Nodes;
 import io.meshd.daemon.cluster.control.NodeLiveness.GossipStatus;
 import io.meshd.daemon.cluster.control.NodeLiveness.Port;
 import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.FixedText;
+import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.SwarmSettings;
 import io.meshd.daemon.state.TestCluster;
@@ -139,14 +141,14 @@ final class LivenessRuleTest {
   void nodeThatOnlyGossipsIsDownWithTheReason() {
     set("n2", GossipStatus.ALIVE, false);
     assertEquals(List.of("16 n2 DOWN"), pass(60));
-    assertEquals(LivenessRule.NO_CONTROL, node("n2").statusMessage());
+    assertEquals(NodeCondition.NO_CONTROL.text(), node("n2").statusMessage());
   }
 
   @Test
   void nodeThatOnlyCallsIsDownWithTheReason() {
     set("n2", GossipStatus.DEAD, true);
     assertEquals(List.of("1 n2 silent", "17 n2 DOWN"), pass(60));
-    assertEquals(LivenessRule.NO_GOSSIP, node("n2").statusMessage());
+    assertEquals(NodeCondition.NO_GOSSIP.text(), node("n2").statusMessage());
   }
 
   @Test
@@ -179,7 +181,7 @@ final class LivenessRuleTest {
     rule.paused("n2", true, now);
     set("n2", GossipStatus.ALIVE, false);
     assertEquals(List.of("1 n2 DISCONNECTED", "10 n2 UNKNOWN"), pass(600));
-    assertEquals(LivenessRule.LOCKED, node("n2").statusMessage());
+    assertEquals(NodeCondition.LOCKED.text(), node("n2").statusMessage());
     gossip.put("n2", GossipStatus.SUSPECT);
     assertEquals(List.of("1 n2 silent"), pass(2));
     gossip.put("n2", GossipStatus.ALIVE);
@@ -269,7 +271,7 @@ final class LivenessRuleTest {
     assertEquals(List.of(), pass(3));
     rule.setImpairment("n2", "disk full", now);
     assertEquals(List.of("1 n2 UNKNOWN"), pass(100));
-    assertEquals("disk full" + NodeRecord.IMPAIRED, node("n2").statusMessage());
+    assertEquals(NodeCondition.IMPAIRED.text("disk full"), node("n2").statusMessage());
     rule.setImpairment("n2", "", now);
     assertEquals(List.of("1 n2 READY"), pass(5));
   }
@@ -365,7 +367,7 @@ final class LivenessRuleTest {
   void nodesWithoutTheirAddressesAreDownWithTheReasonEvenIfTheyAreTheMajority() {
     for (String id : List.of("n2", "n3")) {
       unreachable.add(id);
-      rule.setImpairment(id, NodeRecord.ADDRESS_GONE + "10.0.0.9", now);
+      rule.setImpairment(id, FixedText.ADDRESS_GONE.text("10.0.0.9"), now);
       set(id, GossipStatus.DEAD, true);
     }
     assertEquals(List.of("1 n2 silent", "1 n3 silent", "17 n2 DOWN", "17 n3 DOWN"), pass(60));

@@ -13,6 +13,7 @@ import io.meshd.api.Nodes;
 import io.meshd.api.Services;
 import io.meshd.api.settings.DrainTimeout;
 import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.RestartTiming;
 import io.meshd.daemon.state.TaskRecord;
@@ -568,7 +569,7 @@ class DecisionsTest {
     sim.stuck = task -> task.nodeId().equals(locked);
     cluster.done(
         new Command.SetNodeStatus(
-            sim.at(), locked, NodeRecord.NodeState.UNKNOWN, NodeRecord.LOCKED));
+            sim.at(), locked, NodeRecord.NodeState.UNKNOWN, NodeCondition.LOCKED.text()));
 
     cluster.done(
         cluster.update("web", spec.withTaskTemplate(spec.taskTemplate().withForceUpdate(1))));
@@ -586,7 +587,10 @@ class DecisionsTest {
     sim.settle();
     cluster.done(
         new Command.SetNodeStatus(
-            sim.at(), "n2", NodeRecord.NodeState.UNKNOWN, "disk full" + NodeRecord.IMPAIRED));
+            sim.at(),
+            "n2",
+            NodeRecord.NodeState.UNKNOWN,
+            NodeCondition.IMPAIRED.text("disk full")));
 
     sim.run(Duration.ofSeconds(4));
     assertEquals(5, sim.running().size());

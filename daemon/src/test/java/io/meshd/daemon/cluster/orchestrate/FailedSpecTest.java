@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Services;
 import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.RegistryAuth;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
@@ -84,7 +85,7 @@ class FailedSpecTest {
             "web",
             web.version(),
             Objects.requireNonNull(web.rollbackSpec()),
-            Command.UpdateService.BY_USER));
+            FixedText.ROLLBACK_BY_USER.text()));
     sim.run(Duration.ofMinutes(1));
     Services.ServiceSpec previous = Objects.requireNonNull(cluster.service("web").rollbackSpec());
     assertEquals(List.of("v2"), previous.taskTemplate().containerSpec().command());

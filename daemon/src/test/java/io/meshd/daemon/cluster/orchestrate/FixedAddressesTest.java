@@ -18,6 +18,7 @@ import io.meshd.daemon.state.AddressUsage;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.RestoredState;
 import io.meshd.daemon.state.ServiceRecord;
@@ -256,7 +257,7 @@ class FixedAddressesTest {
             "db",
             service.version(),
             Objects.requireNonNull(service.previousSpec()),
-            Command.UpdateService.BY_USER));
+            FixedText.ROLLBACK_BY_USER.text()));
     run();
     assertEquals("{1=10.9.0.3, 2=10.9.0.4, 3=10.9.0.5}", addresses());
     assertEquals(before.get(1).id(), slot(2).id());
@@ -361,7 +362,7 @@ class FixedAddressesTest {
             "db",
             cluster.service("db").version(),
             before,
-            Command.UpdateService.BY_USER));
+            FixedText.ROLLBACK_BY_USER.text()));
     run();
     assertEquals("{1=10.9.0.3}", addresses());
 

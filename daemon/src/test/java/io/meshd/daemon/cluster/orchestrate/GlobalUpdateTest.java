@@ -11,6 +11,7 @@ import io.meshd.api.Services;
 import io.meshd.daemon.state.AwaitedNode;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.CommandFormat;
+import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
@@ -262,7 +263,8 @@ class GlobalUpdateTest {
     cluster.done(createService("s", agent(0)));
     sim.settle();
     cluster.done(
-        new Command.SetNodeStatus(sim.at(), "n1", NodeRecord.NodeState.UNKNOWN, NodeRecord.LOCKED));
+        new Command.SetNodeStatus(
+            sim.at(), "n1", NodeRecord.NodeState.UNKNOWN, NodeCondition.LOCKED.text()));
 
     cluster.done(cluster.update("agent", agent(1)));
     sim.run(HOUR);

@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import io.meshd.api.Containers;
 import io.meshd.api.Services;
 import io.meshd.daemon.state.Command;
-import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.TestCluster;
 import java.time.Duration;
@@ -40,7 +40,9 @@ class StopFirstTest {
     String old = sim.running().getFirst().id();
     sim.stuck = each -> each.id().equals(old);
     if (locked) {
-      cluster.done(new Command.SetNodeStatus(sim.at(), "n1", NodeState.UNKNOWN, NodeRecord.LOCKED));
+      cluster.done(
+          new Command.SetNodeStatus(
+              sim.at(), "n1", NodeState.UNKNOWN, NodeCondition.LOCKED.text()));
     }
     cluster.done(
         cluster.update("db", spec.withTaskTemplate(spec.taskTemplate().withForceUpdate(1))));

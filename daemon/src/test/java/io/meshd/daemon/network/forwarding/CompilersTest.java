@@ -11,7 +11,7 @@ import io.meshd.daemon.network.ingress.PreservationConfig;
 import io.meshd.daemon.network.ingress.TestPorts;
 import io.meshd.daemon.state.AdoptedNetwork;
 import io.meshd.daemon.state.NetworkRecord;
-import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
@@ -293,7 +293,7 @@ class CompilersTest {
     cluster.nodeStatus("n2", NodeState.DOWN);
     assertEquals(List.of(), compile("n1").networks().getFirst().services().getFirst().backends());
     assertEquals(Set.of(there), IngressCompiler.lost(cluster.state()));
-    cluster.changeNode("n2", NodeRecord::withoutDaemon);
+    cluster.changeNode("n2", node -> node.with(NodeCondition.UNATTENDED));
     assertEquals(Set.of(), IngressCompiler.lost(cluster.state()));
     assertEquals(List.of(), ingressBackends());
     assertEquals(List.of(), takingNew());
@@ -314,7 +314,7 @@ class CompilersTest {
         LeaderState.port("tcp", 80, 8080, "ingress"));
     cluster.status(task("n2", "10.0.1.3"), TaskState.RUNNING);
     task("n1", "10.0.1.6");
-    cluster.changeNode("n2", NodeRecord::asStalled);
+    cluster.changeNode("n2", node -> node.with(NodeCondition.STALLED));
     assertEquals(List.of(), ingressBackends());
     assertEquals(List.of(), takingNew());
     assertTrue(
@@ -329,7 +329,7 @@ class CompilersTest {
     task("n1", "10.0.2.6");
     cluster.status(task("n2", "10.0.2.3"), TaskState.RUNNING);
     assertEquals(List.of("10.0.2.3"), takingNew());
-    cluster.changeNode("n2", NodeRecord::withoutDaemon);
+    cluster.changeNode("n2", node -> node.with(NodeCondition.UNATTENDED));
     assertEquals(List.of(), compile("n1").networks().getFirst().services().getFirst().backends());
   }
 

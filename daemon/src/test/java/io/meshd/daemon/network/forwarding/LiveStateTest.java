@@ -19,6 +19,7 @@ import io.meshd.daemon.network.peers.WholeLiveState;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.TaskRecord;
@@ -78,7 +79,7 @@ class LiveStateTest {
     TestCluster nodes = TestCluster.of(2);
     nodes.done(
         new Command.SetNodeStatus(
-            TestCluster.AT, "n2", NodeRecord.NodeState.UNKNOWN, NodeRecord.SILENT));
+            TestCluster.AT, "n2", NodeRecord.NodeState.UNKNOWN, NodeCondition.SILENT.text()));
     for (Life life : Life.values()) {
       ClusterState live =
           WholeLiveState.of(nodes.state(), new PeerFacts(Map.of("n2", life), Map.of()), "n1");
@@ -113,7 +114,7 @@ class LiveStateTest {
     TestCluster nodes = TestCluster.of(2);
     nodes.done(
         new Command.SetNodeStatus(
-            TestCluster.AT, "n2", NodeRecord.NodeState.UNKNOWN, NodeRecord.SILENT));
+            TestCluster.AT, "n2", NodeRecord.NodeState.UNKNOWN, NodeCondition.SILENT.text()));
     ClusterState live = WholeLiveState.of(nodes.state(), PeerFacts.NONE, "n2");
     assertEquals(NodeRecord.NodeState.UNKNOWN, requireNonNull(live.nodes().get("n2")).status());
   }
@@ -258,7 +259,7 @@ class LiveStateTest {
     TestCluster nodes = TestCluster.of(2);
     nodes.done(
         new Command.SetNodeStatus(
-            TestCluster.AT, "n2", NodeState.DISCONNECTED, NodeRecord.STOPPED));
+            TestCluster.AT, "n2", NodeState.DISCONNECTED, NodeCondition.STOPPED.text()));
     for (Life life : Life.values()) {
       PeerFacts facts = new PeerFacts(Map.of("n2", life), Map.of(), Set.of(), Set.of("n2"));
       NodeRecord n2 =

@@ -16,6 +16,7 @@ import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -33,7 +34,7 @@ class ClusterCheckupTest {
   private final Clock clock = Clock.fixed(Instant.EPOCH, ZoneOffset.UTC);
 
   private Set<String> accepting = Set.of();
-  private IOException failure = new IOException("connection refused");
+  private IOException failure = new ConnectException("connection refused");
 
   private List<Finding> faults(Map<String, Long> ahead, String unreachable)
       throws InterruptedException {

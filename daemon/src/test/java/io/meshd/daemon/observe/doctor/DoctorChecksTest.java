@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 
 import io.meshd.api.Checkups.Finding;
 import io.meshd.api.Checkups.Result;
@@ -39,6 +40,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -336,8 +338,9 @@ class DoctorChecksTest {
         "n2",
         Map.of("21/tcp", "ftp", "3000/tcp", "ftp", "8080/tcp", "dead"),
         List.of(
-            new NodeRequests.Answer<>(21, true, null, false),
-            new NodeRequests.Answer<>(port, answer, answer == null ? "silence" : null, false)),
+            new NodeRequests.Answer<>(21, true, null),
+            new NodeRequests.Answer<>(
+                port, answer, answer == null ? new IOException("silence") : null)),
         notes);
     assertEquals(result, notes.findings().getFirst().result(), notes.findings().toString());
   }
@@ -351,15 +354,15 @@ class DoctorChecksTest {
             TestCluster.with(TestCluster.spec("web", 1), "vip", TestCluster.port(8080, 80))));
     cluster.tasks("web", "n1", "t1");
     cluster.report(TaskState.RUNNING, "t1");
-    ServerCheck.judge(cluster.state(), "n2", (task, protocol, port, to) -> "not asked", notes);
+    ServerCheck.judge(cluster.state(), "n2", _ -> fail("not asked"), notes);
     assertEquals("this node's tasks listen on all their published ports (0)", only().text());
     Notes here = new Notes("n1", "servers");
     ServerCheck.judge(
-        cluster.state(), "n1", (task, protocol, port, to) -> "nobody listens on :" + port, here);
+        cluster.state(), "n1", _ -> Optional.of(new ListeningSockets(List.of())), here);
     Finding finding = here.findings().getFirst();
     assertEquals(Result.WARNING, finding.result());
     assertEquals(
-        "task web.1.t1: nobody listens on :80, but published port 8080/tcp forwards to it",
+        "task web.1.t1: nothing is listening on :80 in this task, but published port 8080/tcp forwards to it",
         finding.text());
   }
 
@@ -425,11 +428,7 @@ class DoctorChecksTest {
             List.of(
                 new ListeningSockets.Server("tcp", InetAddress.ofLiteral("0.0.0.0"), 21),
                 new ListeningSockets.Server("tcp", InetAddress.ofLiteral("127.0.0.1"), 80)));
-    ServerCheck.judge(
-        cluster.state(),
-        "n1",
-        (_, protocol, port, to) -> sockets.missing(protocol, port, to),
-        notes);
+    ServerCheck.judge(cluster.state(), "n1", _ -> Optional.of(sockets), notes);
     assertEquals(
         List.of(Result.WARNING, Result.NOTE),
         notes.findings().stream().map(Finding::result).toList());

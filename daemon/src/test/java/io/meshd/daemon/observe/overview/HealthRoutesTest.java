@@ -19,6 +19,7 @@ import io.meshd.daemon.rest.RestApi;
 import io.meshd.daemon.rest.system.HostFacts;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.TaskRecord;
@@ -104,7 +105,8 @@ class HealthRoutesTest {
     cluster.status(2, NodeState.DISCONNECTED);
     assertEquals(200, status("/healthz/web"));
     cluster.done(
-        new Command.SetNodeStatus(TestCluster.AT, "n2", NodeState.UNKNOWN, NodeRecord.SILENT));
+        new Command.SetNodeStatus(
+            TestCluster.AT, "n2", NodeState.UNKNOWN, NodeCondition.SILENT.text()));
     assertEquals(503, status("/healthz/web"));
     cluster.status(2, NodeState.DOWN);
     assertEquals(503, status("/healthz/web"));

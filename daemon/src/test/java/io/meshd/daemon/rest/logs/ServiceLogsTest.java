@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.RawHttpClient;
 import io.meshd.daemon.rest.ApiOnSocket;
 import io.meshd.daemon.state.Command;
@@ -33,7 +34,7 @@ import org.junit.jupiter.api.Test;
 final class ServiceLogsTest extends ApiOnSocket {
   private static final String LOGS = "/services/web/logs?stdout=1&stderr=1";
   private static final Instant TIME = Instant.parse("2026-01-02T03:04:05.1Z");
-  private String refusal = "";
+  private @Nullable IOException refusal;
 
   /** Whether n2 has a version that knows no times. */
   private boolean earlier;
@@ -49,8 +50,8 @@ final class ServiceLogsTest extends ApiOnSocket {
     if (dead != null) {
       return new Socket(dead.getInetAddress(), dead.getLocalPort()).getInputStream();
     }
-    if (!refusal.isEmpty()) {
-      throw new IOException(refusal);
+    if (refusal != null) {
+      throw refusal;
     }
     asked = path;
     ByteArrayOutputStream log = new ByteArrayOutputStream();
@@ -93,7 +94,7 @@ final class ServiceLogsTest extends ApiOnSocket {
   @Test
   void terminalOutputHasNoFrames() throws IOException {
     tasks.run("task1", 1, "a", "b");
-    refusal = "task task2 is not on this node";
+    refusal = new IOException(new ApiException(404, "no such task"));
     String spec =
         SERVICE
             .replace("\"Command\":[\"serve\"]", "\"Image\":\"web:1\",\"TTY\":true")
@@ -251,7 +252,7 @@ final class ServiceLogsTest extends ApiOnSocket {
   void reportsNodeThatDoesNotAnswer() throws IOException {
     tasks.run("task1", 1, "here");
     runService(SERVICE);
-    refusal = "node n2 does not respond: timed out";
+    refusal = new IOException("node n2 does not respond: timed out");
     assertEquals("1 here\n" + incomplete("node n2 does not respond: timed out"), frames(LOGS));
   }
 
@@ -260,7 +261,7 @@ final class ServiceLogsTest extends ApiOnSocket {
   void doesNotReportDeletedLogAsMissing() throws IOException {
     tasks.run("task1", 1, "here");
     runService(SERVICE);
-    refusal = "task task2 is not on this node";
+    refusal = new IOException(new ApiException(404, "no such task"));
     assertEquals("1 here\n", frames(LOGS));
   }
 }
