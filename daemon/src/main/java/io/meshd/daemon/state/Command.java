@@ -285,7 +285,7 @@ public sealed interface Command {
 
     @Override
     public int format() {
-      return ServiceSpecs.format(spec);
+      return SpecGate.formatOf(spec);
     }
   }
 
@@ -321,7 +321,7 @@ public sealed interface Command {
 
     @Override
     public int format() {
-      return ServiceSpecs.format(spec);
+      return SpecGate.formatOf(spec);
     }
 
     @Override

@@ -176,8 +176,7 @@ final class EndpointSpecCheck {
   /** Only if every node would apply such a weight. */
   private static boolean matchesInOtherCase(Draft draft, String hostname) {
     return draft.means(CommandFormat.WEIGHTS_IN_ANY_CASE)
-        && draft.nodes.values().stream()
-            .allMatch(n -> CommandFormat.of(n.description()) >= CommandFormat.WEIGHTS_IN_ANY_CASE)
+        && draft.nodes.values().stream().allMatch(n -> n.knows(CommandFormat.WEIGHTS_IN_ANY_CASE))
         && draft.nodes.values().stream().anyMatch(n -> n.hostname().equalsIgnoreCase(hostname));
   }
 

@@ -40,12 +40,6 @@ public final class HostAccessCheck {
     }
   }
 
-  /** Whether the node's meshd would run the task without these settings. */
-  public static boolean isTooOld(NodeRecord node, Services.TaskSpec task) {
-    return isUsedBy(task)
-        && CommandFormat.of(node.description()) < CommandFormat.ACCESS_AND_ADDRESSES;
-  }
-
   /** Whether the task is privileged, and the node does not allow that. */
   public static boolean forbidsPrivileged(NodeRecord node, Services.TaskSpec task) {
     return privileged(task) && !permissions(node).privileged();
@@ -66,7 +60,7 @@ public final class HostAccessCheck {
     return HostPermissions.of(engine == null ? null : engine.labels());
   }
 
-  private static boolean isUsedBy(Services.TaskSpec task) {
+  static boolean isUsedBy(Services.TaskSpec task) {
     return privileged(task) || !devices(task).isEmpty() || shmSize(task) != 0;
   }
 
@@ -85,7 +79,7 @@ public final class HostAccessCheck {
     return host == null || host.shmSize() == null ? 0 : host.shmSize();
   }
 
-  private static @Nullable HostAccess host(Services.TaskSpec task) {
+  static @Nullable HostAccess host(Services.TaskSpec task) {
     return task.containerSpec() == null ? null : task.containerSpec().host();
   }
 }

@@ -136,19 +136,9 @@ public record NodeRecord(
     return labels == null ? Map.of() : labels;
   }
 
-  /** Whether the node's meshd supports secrets and configs, which earlier versions do not. */
-  public boolean supportsPayloads() {
-    return CommandFormat.of(description) >= CommandFormat.PAYLOADS;
-  }
-
-  /** Whether the node's meshd can run tasks on the node's own network. */
-  public boolean supportsHostNetwork() {
-    return CommandFormat.of(description) >= CommandFormat.HOST_NETWORK;
-  }
-
-  /** Whether the node's meshd can run tasks of which {@link ServiceSpecs#needsFormat10} holds. */
-  public boolean supportsFormat10() {
-    return CommandFormat.of(description) >= CommandFormat.NODE_LOCAL_NETWORKS;
+  /** Whether the node's meshd has that {@link CommandFormat}. */
+  public boolean knows(int format) {
+    return CommandFormat.of(description) >= format;
   }
 
   /** Whether the node has an Engine that is too old for a feature. */
@@ -159,7 +149,7 @@ public record NodeRecord(
 
   /** Whether the node's meshd can have endpoints on the network. */
   public boolean supports(NetworkRecord network) {
-    return network.moreSubnets() == null || CommandFormat.of(description) >= CommandFormat.SUBNETS;
+    return network.moreSubnets() == null || knows(CommandFormat.SUBNETS);
   }
 
   /** Whether a change of the node has excluded tasks since the last change of a service. */

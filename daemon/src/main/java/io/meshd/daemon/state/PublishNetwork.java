@@ -112,7 +112,7 @@ public final class PublishNetwork {
    * would give it no name server, and egress even from internal networks.
    */
   static boolean isSupportedBy(NodeRecord node) {
-    return CommandFormat.of(node.description()) >= CommandFormat.PUBLISH_NETWORK;
+    return node.knows(CommandFormat.PUBLISH_NETWORK);
   }
 
   /** The attachments that a task keeps on its node; {@code nodeId} is empty while it is pending. */

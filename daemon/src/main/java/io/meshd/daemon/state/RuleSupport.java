@@ -1,7 +1,7 @@
 package io.meshd.daemon.state;
 
 import io.meshd.api.Nodes;
-import io.meshd.api.Services;
+import io.meshd.daemon.state.SpecGate.Rule;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -11,11 +11,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps rules away from nodes that would ignore them: those before {@link
- * CommandFormat#ACCESS_AND_ADDRESSES}. Rules are allow-lists, floating addresses, policies, routes
- * and the default policies of networks, which every node has to enforce. A port with {@code
- * preserve-strict} is a rule that needs {@link CommandFormat#STAND_IN_ADDRESSES}, and an exclusive
- * floating address needs {@link CommandFormat#EXCLUSIVE_ADDRESSES}.
+ * Keeps rules away from nodes that would ignore them. Rules are the settings that every node has to
+ * enforce: some of services ({@link SpecGate}), and the default policies of networks.
  *
  * <ul>
  *   <li>A new or changed rule is refused while the cluster has an older node, even one that is
@@ -25,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  *       the overlays, from which its published ports reach the tasks.
  * </ul>
  *
- * All this begins when the managers agree on that format, so logs of earlier versions give the same
- * state as before. Until then the API refuses rules.
+ * All this begins when the managers agree on {@link CommandFormat#ACCESS_AND_ADDRESSES}, so logs of
+ * earlier versions give the same state as before. Until then the API refuses rules.
  */
 public final class RuleSupport {
   private static final String DRAIN = "drain";
@@ -36,13 +33,13 @@ public final class RuleSupport {
   /** Refuses a command that would bring a rule and an older node together. */
   static void check(Draft draft, Command command) {
     switch (command) {
-      case Command.CreateService create -> checkRules(draft, rules(create.spec()));
+      case Command.CreateService create -> checkRules(draft, SpecGate.rulesOf(create.spec()));
       case Command.UpdateService update -> {
         // The leader's rollback of a failed update must succeed. The doctor then names the node.
 
-        List<Rule> rules = rules(update.spec());
+        List<Rule> rules = new ArrayList<>(SpecGate.rulesOf(update.spec()));
         if (update.byUser() && !rules.isEmpty()) {
-          rules.removeAll(rules(draft.service(update.service()).spec()));
+          rules.removeAll(SpecGate.rulesOf(draft.service(update.service()).spec()));
           checkRules(draft, rules);
         }
       }
@@ -101,44 +98,6 @@ public final class RuleSupport {
     }
   }
 
-  /** {@code kind}: for a sentence. {@code value}: tells a changed rule from an unchanged one. */
-  private record Rule(String kind, Object value, int format) {
-    Rule(String kind, Object value) {
-      this(kind, value, CommandFormat.ACCESS_AND_ADDRESSES);
-    }
-  }
-
-  private static List<Rule> rules(Services.ServiceSpec spec) {
-    List<Rule> rules = new ArrayList<>();
-    for (Services.PortConfig port : ServiceSpecs.ports(spec)) {
-      if (port.allow() != null) {
-        rules.add(
-            new Rule("an allow-list", List.of(ServiceSpecs.publishedPort(port), port.allow())));
-      }
-      if (ServiceSpecs.preservesStrictly(port)) {
-        rules.add(
-            new Rule(
-                "a port with preserve-strict",
-                ServiceSpecs.publishedPort(port),
-                CommandFormat.STAND_IN_ADDRESSES));
-      }
-      if (port.floatingIps() != null) {
-        rules.add(new Rule("a floating address", port.floatingIps()));
-      }
-    }
-    if (FloatingIps.isExclusive(spec)) {
-      rules.add(new Rule("an exclusive floating address", true, CommandFormat.EXCLUSIVE_ADDRESSES));
-    }
-    Services.EndpointSpec endpoint = spec.endpointSpec();
-    if (endpoint != null && endpoint.policy() != null && endpoint.policy().allowFrom() != null) {
-      rules.add(new Rule("a policy", endpoint.policy()));
-    }
-    if (endpoint != null && endpoint.routes() != null) {
-      rules.add(new Rule("a route", endpoint.routes()));
-    }
-    return rules;
-  }
-
   private static boolean isAdopted(Draft draft, String swarmId) {
     return draft.networks.values().stream()
         .anyMatch(network -> network.swarm() != null && network.swarm().id().equals(swarmId));
@@ -146,7 +105,8 @@ public final class RuleSupport {
 
   private static void checkDefault(Draft draft, String policy) {
     if (!policy.equals("allow")) {
-      checkRules(draft, List.of(new Rule("a default policy", policy)));
+      checkRules(
+          draft, List.of(new Rule("a default policy", policy, CommandFormat.ACCESS_AND_ADDRESSES)));
     }
   }
 
@@ -190,7 +150,7 @@ public final class RuleSupport {
             services.stream()
                 .flatMap(
                     one ->
-                        rules(one.spec()).stream()
+                        SpecGate.rulesOf(one.spec()).stream()
                             .filter(rule -> rule.format() > format)
                             .map(rule -> "service " + one.name() + " has " + rule.kind())),
             networks.stream()
@@ -227,13 +187,13 @@ public final class RuleSupport {
   }
 
   /** The nodes that cannot enforce rules. */
-  public static List<NodeRecord> older(Collection<NodeRecord> nodes) {
+  private static List<NodeRecord> older(Collection<NodeRecord> nodes) {
     return older(nodes, CommandFormat.ACCESS_AND_ADDRESSES);
   }
 
   /** The nodes that do not know this {@link CommandFormat}. */
-  public static List<NodeRecord> older(Collection<NodeRecord> nodes, int format) {
-    return nodes.stream().filter(node -> CommandFormat.of(node.description()) < format).toList();
+  private static List<NodeRecord> older(Collection<NodeRecord> nodes, int format) {
+    return nodes.stream().filter(node -> !node.knows(format)).toList();
   }
 
   private static boolean isOlder(Nodes.NodeDescription node) {

@@ -20,72 +20,14 @@ public final class ServiceSpecs {
 
   private ServiceSpecs() {}
 
-  /** The lowest {@link CommandFormat} that supports such a service. */
-  static int format(Services.ServiceSpec spec) {
-    if (spec.endpointSpec() != null && spec.endpointSpec().floatingExclusive() != null) {
-      return CommandFormat.EXCLUSIVE_ADDRESSES;
-    }
-    if (PublishNetwork.setting(spec) != null) {
-      return CommandFormat.PUBLISH_NETWORK;
-    }
-    if (ports(spec).stream().anyMatch(port -> port != null && preservesStrictly(port))) {
-      return CommandFormat.STAND_IN_ADDRESSES;
-    }
-    if (format11Setting(spec) != null) {
-      return CommandFormat.ACCESS_AND_ADDRESSES;
-    }
-    if (spec.taskTemplate() != null && hasSwapOrImageOptions(spec.taskTemplate())) {
-      return CommandFormat.SWAP_AND_IMAGE_OPTIONS;
-    }
-    if (spec.taskTemplate() != null && !GenericResources.reserved(spec.taskTemplate()).isEmpty()) {
-      return CommandFormat.GENERIC_RESOURCES;
-    }
-    if (job(spec)) {
-      return CommandFormat.JOBS;
-    }
-    if (spec.taskTemplate() != null && onHostNetwork(attachments(spec))) {
-      return CommandFormat.HOST_NETWORK;
-    }
-    if (spec.taskTemplate() != null && PayloadReference.any(spec.taskTemplate())) {
-      return CommandFormat.PAYLOADS;
-    }
-    return container(spec) ? CommandFormat.CONTAINERS : CommandFormat.FIRST;
-  }
-
-  /** Names a setting of the spec that a meshd before log format 11 does not know; null if none. */
-  static @Nullable String format11Setting(Services.ServiceSpec spec) {
-    for (Services.PortConfig port : ports(spec)) {
-      if (port != null && port.allow() != null) {
-        return "an allow-list";
-      }
-      if (port != null && port.floatingIps() != null) {
-        return "a floating address";
-      }
-    }
-    Services.EndpointSpec endpoint = spec.endpointSpec();
-    if (endpoint != null && endpoint.policy() != null) {
-      return "a policy";
-    }
-    if (endpoint != null && endpoint.routes() != null) {
-      return "routes";
-    }
-    if (endpoint != null && endpoint.addresses() != null) {
-      return "fixed addresses";
-    }
-    Services.TaskSpec task = spec.taskTemplate();
-    return task != null && task.containerSpec() != null && task.containerSpec().host() != null
-        ? "devices, privileged mode or a shared memory size"
-        : null;
-  }
-
-  private static boolean hasSwapOrImageOptions(Services.TaskSpec task) {
+  static boolean hasSwapOrImageOptions(Services.TaskSpec task) {
     return field(task.resources(), "SwapBytes") != null
         || field(task.resources(), "MemorySwappiness") != null
         || mounts(task).stream().anyMatch(mount -> mount.imageOptions() != null);
   }
 
-  /** Whether a meshd before log format 10 would run this task without some of its settings. */
-  public static boolean needsFormat10(Services.TaskSpec task) {
+  /** Whether the task has such options, options of interfaces, or node-local networks. */
+  static boolean hasEngineOptions(Services.TaskSpec task) {
     return hasSwapOrImageOptions(task)
         || !nodeLocalNetworks(task).isEmpty()
         || EngineFeature.ENDPOINT_SYSCTLS.isUsedBy(task)
@@ -233,6 +175,10 @@ public final class ServiceSpecs {
   /** Whether the tasks use their nodes' own interfaces, as all processes of the node do. */
   public static boolean onHostNetwork(Services.TaskSpec task) {
     return task.networks() != null && onHostNetwork(task.networks());
+  }
+
+  static boolean namesHostNetwork(Services.ServiceSpec spec) {
+    return spec.taskTemplate() != null && onHostNetwork(attachments(spec));
   }
 
   private static boolean onHostNetwork(List<Services.NetworkAttachmentConfig> attachments) {

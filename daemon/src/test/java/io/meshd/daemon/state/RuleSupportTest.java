@@ -126,7 +126,7 @@ class RuleSupportTest {
     List<Services.PortConfig> ports = port(null, List.of("192.0.2.50")).ports();
     Services.ServiceSpec exclusive =
         spec(1, new Services.EndpointSpec(null, ports, null, null, null, null, null, null, true));
-    assertEquals(13, ServiceSpecs.format(exclusive));
+    assertEquals(13, SpecGate.formatOf(exclusive));
     cluster.describe("n2", Map.of("meshd.log-format", "12"));
     cluster.done(TestCluster.createService("s", spec(1, new Services.EndpointSpec(null, ports))));
     assertTrue(cluster.refusal(update(exclusive, null)).contains("too old on host2"));

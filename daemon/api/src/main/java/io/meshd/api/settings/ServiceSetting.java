@@ -3,33 +3,42 @@ package io.meshd.api.settings;
 import com.fasterxml.jackson.core.JsonPointer;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.api.settings.SettingValues.Syntax;
 
 /**
- * The table of meshd's settings: the word in the label's key, and the field of the spec. A setting
- * belongs to the service ({@code io.meshd.WORD}) or to a published port ({@code
- * io.meshd.port.443.WORD}). Its owner is the JSON of that spec or port.
+ * The table of meshd's settings: the word in the label's key, the field of the spec, and the
+ * value's syntax. New ones go last. A setting belongs to the service ({@code io.meshd.WORD}) or to
+ * a published port ({@code io.meshd.port.443.WORD}). Its owner is the JSON of that spec or port.
  */
 public enum ServiceSetting {
-  AFFINITY("endpoint-affinity", "/EndpointSpec/Balancing/Affinity"),
-  PREFER_LOCAL("endpoint-prefer-local", "/EndpointSpec/Balancing/PreferLocal"),
-  WEIGHTS("endpoint-weight", "/EndpointSpec/Balancing/Weights"),
-  SLOW_START("endpoint-slow-start", "/EndpointSpec/Balancing/SlowStart"),
-  EJECT("endpoint-eject", "/EndpointSpec/Balancing/EjectOutliers"),
-  PUBLISH_WITH_DNSRR("publish-with-dnsrr", "/EndpointSpec/IngressDNSRR"),
-  HOST_IP("ip", "/HostIP"),
-  CLIENT_ADDRESS("client-address", "/ClientAddress"),
-  ALLOW("allow", "/Allow"),
-  FLOATING_IPS("floating-ip", "/FloatingIPs"),
-  ALLOW_FROM("allow-from", "/EndpointSpec/Policy/AllowFrom"),
-  POLICY_MODE("policy-mode", "/EndpointSpec/Policy/Mode"),
-  ROUTES("routes", "/EndpointSpec/Routes"),
-  VIRTUAL_IPS("vip", "/EndpointSpec/Addresses/VirtualIPs"),
-  SLOT_ADDRESSES("slot-addresses", "/EndpointSpec/Addresses/Slots"),
-  DEVICES("devices", "/TaskTemplate/ContainerSpec/HostAccess/Devices"),
-  PRIVILEGED("privileged", "/TaskTemplate/ContainerSpec/HostAccess/Privileged"),
-  SHM_SIZE("shm-size", "/TaskTemplate/ContainerSpec/HostAccess/ShmSize"),
-  PUBLISH_NETWORK("publish-network", "/EndpointSpec/PublishNetwork"),
-  FLOATING_EXCLUSIVE("floating-exclusive", "/EndpointSpec/FloatingExclusive");
+  AFFINITY(
+      "endpoint-affinity", "/EndpointSpec/Balancing/Affinity", Syntax.WORD, "none", "client-ip"),
+  PREFER_LOCAL("endpoint-prefer-local", "/EndpointSpec/Balancing/PreferLocal", Syntax.BOOLEAN),
+  WEIGHTS("endpoint-weight", "/EndpointSpec/Balancing/Weights", Syntax.WEIGHTS),
+  SLOW_START("endpoint-slow-start", "/EndpointSpec/Balancing/SlowStart", Syntax.DURATION),
+  EJECT("endpoint-eject", "/EndpointSpec/Balancing/EjectOutliers", Syntax.BOOLEAN),
+  PUBLISH_WITH_DNSRR("publish-with-dnsrr", "/EndpointSpec/IngressDNSRR", Syntax.BOOLEAN),
+  HOST_IP("ip", "/HostIP", Syntax.TEXT),
+  CLIENT_ADDRESS(
+      "client-address",
+      "/ClientAddress",
+      Syntax.WORD,
+      "snat",
+      "proxy-v2",
+      "preserve",
+      "preserve-strict"),
+  ALLOW("allow", "/Allow", Syntax.CLIENTS),
+  FLOATING_IPS("floating-ip", "/FloatingIPs", Syntax.ADDRESSES),
+  ALLOW_FROM("allow-from", "/EndpointSpec/Policy/AllowFrom", Syntax.RULES),
+  POLICY_MODE("policy-mode", "/EndpointSpec/Policy/Mode", Syntax.WORD, "enforce", "audit"),
+  ROUTES("routes", "/EndpointSpec/Routes", Syntax.ADDRESSES),
+  VIRTUAL_IPS("vip", "/EndpointSpec/Addresses/VirtualIPs", Syntax.ADDRESSES),
+  SLOT_ADDRESSES("slot-addresses", "/EndpointSpec/Addresses/Slots", Syntax.ADDRESSES),
+  DEVICES("devices", "/TaskTemplate/ContainerSpec/HostAccess/Devices", Syntax.DEVICES),
+  PRIVILEGED("privileged", "/TaskTemplate/ContainerSpec/HostAccess/Privileged", Syntax.BOOLEAN),
+  SHM_SIZE("shm-size", "/TaskTemplate/ContainerSpec/HostAccess/ShmSize", Syntax.SIZE),
+  PUBLISH_NETWORK("publish-network", "/EndpointSpec/PublishNetwork", Syntax.TEXT),
+  FLOATING_EXCLUSIVE("floating-exclusive", "/EndpointSpec/FloatingExclusive", Syntax.BOOLEAN);
 
   /** Stands for an empty list of clients, which admits nobody. */
   public static final String NOBODY = "none";
@@ -39,10 +48,16 @@ public enum ServiceSetting {
 
   private final String word;
   private final String path;
+  private final Syntax syntax;
 
-  ServiceSetting(String word, String path) {
+  @SuppressWarnings("ImmutableEnumChecker") // never written
+  private final String[] choices;
+
+  ServiceSetting(String word, String path, Syntax syntax, String... choices) {
     this.word = word;
     this.path = path;
+    this.syntax = syntax;
+    this.choices = choices;
   }
 
   public String word() {
@@ -53,18 +68,13 @@ public enum ServiceSetting {
     return path.lastIndexOf('/') == 0;
   }
 
-  /** Whether a meshd before Raft log format 11 ignores the field. */
-  public boolean needsFormat11() {
-    return compareTo(ALLOW) >= 0;
-  }
-
   /**
    * The field's value for the text of a label or flag.
    *
    * @throws IllegalArgumentException with what is allowed
    */
   public JsonNode parse(String text) {
-    return SettingValues.parse(this, text);
+    return SettingValues.parse(syntax, text, choices);
   }
 
   /** The field's value; a missing node if it is not set. */

@@ -22,28 +22,38 @@ public final class SettingValues {
 
   private SettingValues() {}
 
-  static JsonNode parse(ServiceSetting setting, String written) {
+  enum Syntax {
+    WORD,
+    BOOLEAN,
+    DURATION,
+    SIZE,
+    WEIGHTS,
+    TEXT,
+    ADDRESSES,
+    CLIENTS,
+    RULES,
+    DEVICES
+  }
+
+  static JsonNode parse(Syntax syntax, String written, String... choices) {
     String text = trim(written);
     // Not a reset: an unset variable in a stack file must not remove a rule.
     require(!text.isEmpty(), "the value is empty");
     String lower = text.toLowerCase(Locale.ROOT);
     String word = lower.replace(" ", "");
-    return switch (setting) {
-      case AFFINITY -> NODES.textNode(oneOf(text, "none", "client-ip"));
-      case CLIENT_ADDRESS ->
-          NODES.textNode(oneOf(text, "snat", "proxy-v2", "preserve", "preserve-strict"));
-      case POLICY_MODE -> NODES.textNode(oneOf(text, "enforce", "audit"));
-      case PREFER_LOCAL, EJECT, PUBLISH_WITH_DNSRR, PRIVILEGED, FLOATING_EXCLUSIVE -> {
+    return switch (syntax) {
+      case WORD -> NODES.textNode(oneOf(text, choices));
+      case BOOLEAN -> {
         require(TRUE.contains(word) || FALSE.contains(word), "use true or false");
         yield NODES.booleanNode(TRUE.contains(word));
       }
-      case SLOW_START -> NODES.numberNode(duration(text));
-      case SHM_SIZE -> NODES.numberNode(size(word));
+      case DURATION -> NODES.numberNode(duration(text));
+      case SIZE -> NODES.numberNode(size(word));
       case WEIGHTS -> weights(items(text, "[=:]"));
-      case HOST_IP, PUBLISH_NETWORK -> NODES.textNode(text);
-      case FLOATING_IPS, ROUTES, VIRTUAL_IPS, SLOT_ADDRESSES -> list(items(lower, "/"));
-      case ALLOW -> clients(items(lower, "/"));
-      case ALLOW_FROM -> clients(items(text, "[:/-]"));
+      case TEXT -> NODES.textNode(text);
+      case ADDRESSES -> list(items(lower, "/"));
+      case CLIENTS -> clients(items(lower, "/"));
+      case RULES -> clients(items(text, "[:/-]"));
       case DEVICES -> list(items(text, "[:=]").stream().sorted().toList());
     };
   }

@@ -10,10 +10,10 @@ import io.meshd.daemon.state.GenericResources;
 import io.meshd.daemon.state.HostAccessCheck;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
-import io.meshd.daemon.state.PayloadReference;
 import io.meshd.daemon.state.PublishNetwork;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.SpecGate;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
 import java.time.Instant;
@@ -59,7 +59,7 @@ final class NodePicker {
   private boolean refused;
   private @Nullable NodeError error;
 
-  /** The last task without a node. Its like get none either, as loads only grow in a decision. */
+  /** The last task without a node. Equal tasks get none, because loads only grow in a decision. */
   private @Nullable Unplaced unplaced;
 
   private record Unplaced(String serviceId, Services.TaskSpec task, Choice choice) {}
@@ -114,7 +114,7 @@ final class NodePicker {
       List<NetworkRecord> networks,
       List<Services.PortConfig> hostPorts,
       List<Nodes.EnginePlugin> plugins,
-      boolean needsFormat10,
+      @Nullable SpecGate<?> gate,
       @Nullable EngineFeature engineFeature) {
 
     Services.@Nullable Placement placement() {
@@ -131,7 +131,7 @@ final class NodePicker {
         PublishNetwork.taskNetworks(service.spec(), state.networks()),
         fixedHostPorts(service.ports()),
         EnginePlugins.required(task),
-        ServiceSpecs.needsFormat10(task),
+        SpecGate.newestOf(task),
         ServiceSpecs.container(service.spec()) ? EngineFeature.newestRequired(task) : null);
   }
 
@@ -300,7 +300,7 @@ final class NodePicker {
 
   private Choice refuse(Demand demand, Map<Obstacle, Long> obstacles) {
     refused = true;
-    return new Choice("", Obstacle.explain(obstacles, demand.engineFeature));
+    return new Choice("", Obstacle.explain(obstacles, demand.gate, demand.engineFeature));
   }
 
   /** Leaves a task without a node, until a change of the state ends the reason. */
@@ -380,24 +380,17 @@ final class NodePicker {
     if (ServiceSpecs.container(demand.service.spec()) && !node.runsContainers()) {
       return Optional.of(Obstacle.NO_ENGINE);
     }
-    if (PayloadReference.any(demand.task) && !node.supportsPayloads()) {
-      return Optional.of(Obstacle.NO_PAYLOADS);
-    }
-    if (ServiceSpecs.onHostNetwork(demand.task) && !node.supportsHostNetwork()) {
-      return Optional.of(Obstacle.NO_HOST_NETWORK);
-    }
+
     if (demand.networks.stream().anyMatch(network -> !node.supports(network))) {
       return Optional.of(Obstacle.NO_SUBNETS);
     }
-    if (demand.needsFormat10 && !node.supportsFormat10()) {
+    if (demand.gate != null && !node.knows(demand.gate.format())) {
       return Optional.of(Obstacle.OLD_MESHD);
     }
     if (demand.engineFeature != null && node.lacks(demand.engineFeature)) {
       return Optional.of(Obstacle.OLD_ENGINE);
     }
-    if (HostAccessCheck.isTooOld(node, demand.task)) {
-      return Optional.of(Obstacle.NO_HOST_ACCESS);
-    }
+
     if (HostAccessCheck.forbidsPrivileged(node, demand.task)) {
       return Optional.of(Obstacle.PRIVILEGED);
     }

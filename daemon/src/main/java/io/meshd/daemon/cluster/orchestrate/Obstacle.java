@@ -2,6 +2,7 @@ package io.meshd.daemon.cluster.orchestrate;
 
 import io.meshd.api.HostPermissions;
 import io.meshd.daemon.state.EngineFeature;
+import io.meshd.daemon.state.SpecGate;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -15,19 +16,16 @@ enum Obstacle {
   CONSTRAINTS,
   PLATFORM,
   NO_ENGINE,
-  NO_PAYLOADS,
-  NO_HOST_NETWORK,
   NO_SUBNETS,
   OLD_MESHD,
   OLD_ENGINE,
-  NO_HOST_ACCESS,
   PRIVILEGED,
   DEVICES,
   HOST_PORT,
   MAX_REPLICAS,
   ERROR;
 
-  private String explain(long count, @Nullable EngineFeature feature) {
+  private String explain(long count, @Nullable SpecGate<?> gate, @Nullable EngineFeature feature) {
     String on = count == 1 ? "1 node" : count + " nodes";
     return switch (this) {
       case UNAVAILABLE -> on + " not available for new tasks";
@@ -36,15 +34,10 @@ enum Obstacle {
       case CONSTRAINTS -> "scheduling constraints not satisfied on " + on;
       case PLATFORM -> "unsupported platform on " + on;
       case NO_ENGINE -> "no Docker Engine on " + on;
-      case NO_PAYLOADS -> "meshd too old for secrets and configs on " + on;
-      case NO_HOST_NETWORK -> "meshd too old for services on the host network on " + on;
       case NO_SUBNETS -> "meshd too old for networks with multiple subnets on " + on;
-      case OLD_MESHD ->
-          "meshd too old for swap settings, image mounts, interface options and node-local networks on "
-              + on;
+      case OLD_MESHD -> "meshd too old for " + Objects.requireNonNull(gate).name() + " on " + on;
       case OLD_ENGINE ->
           "Docker Engine too old for " + Objects.requireNonNull(feature).text() + " on " + on;
-      case NO_HOST_ACCESS -> "meshd too old for devices, privileged and shm-size on " + on;
       case PRIVILEGED ->
           "privileged mode not allowed on %s: set %s in meshd.yaml"
               .formatted(on, HostPermissions.PRIVILEGED_KEY);
@@ -60,9 +53,10 @@ enum Obstacle {
   /**
    * Swarm's explanation of a pending task, from the number of nodes with each obstacle.
    *
-   * @param feature the newest that the task needs of an Engine
+   * @param feature the newest that the task needs of an Engine, as {@code gate} is of meshd
    */
-  static String explain(Map<Obstacle, Long> obstacles, @Nullable EngineFeature feature) {
+  static String explain(
+      Map<Obstacle, Long> obstacles, @Nullable SpecGate<?> gate, @Nullable EngineFeature feature) {
     if (obstacles.isEmpty()) {
       return "no suitable node";
     }
@@ -72,7 +66,7 @@ enum Obstacle {
                 Map.Entry.<Obstacle, Long>comparingByValue()
                     .reversed()
                     .thenComparing(Map.Entry.comparingByKey()))
-            .map(entry -> entry.getKey().explain(entry.getValue(), feature))
+            .map(entry -> entry.getKey().explain(entry.getValue(), gate, feature))
             .toList();
     return "no suitable node (" + String.join("; ", reasons) + ")";
   }

@@ -203,8 +203,7 @@ final class SlotBuilder {
     Long nanos = task.spec().containerSpec().stopGracePeriod();
     Duration grace = nanos == null ? DEFAULT_GRACE : Duration.ofNanos(nanos);
     NodeRecord node = state.nodes().get(task.nodeId());
-    boolean older =
-        node != null && CommandFormat.of(node.description()) < CommandFormat.DRAIN_TIMEOUT;
+    boolean older = node != null && !node.knows(CommandFormat.DRAIN_TIMEOUT);
     Duration all =
         (older ? grace : DrainTimeout.of(service.spec(), grace)).plus(grace).plus(MARGIN);
     return all.compareTo(MIN_STOP_TIMEOUT) > 0 ? all : MIN_STOP_TIMEOUT;

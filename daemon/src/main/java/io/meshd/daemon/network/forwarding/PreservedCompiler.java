@@ -10,7 +10,6 @@ import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.Ipv4Subnet;
 import io.meshd.daemon.state.NodeAddress;
 import io.meshd.daemon.state.NodeRecord;
-import io.meshd.daemon.state.RuleSupport;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.dataplane.ForwardingSpec.NodeSlice;
 import io.meshd.dataplane.ForwardingSpec.Preserved;
@@ -140,7 +139,8 @@ final class PreservedCompiler {
     }
     Integer number = node == null ? null : node.number();
     boolean known =
-        RuleSupport.older(state.nodes().values(), CommandFormat.STAND_IN_ADDRESSES).stream()
+        state.nodes().values().stream()
+            .filter(other -> !other.knows(CommandFormat.STAND_IN_ADDRESSES))
             .allMatch(older -> older.status() == NodeRecord.NodeState.DOWN);
     return new PreservationConfig(
         slice == null ? 0 : slice.first(),

@@ -17,8 +17,10 @@ import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.RuleSupport;
 import io.meshd.daemon.state.ServiceRecord;
 import java.io.IOException;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +30,10 @@ import org.jspecify.annotations.Nullable;
 public final class OlderManagers {
   private static final List<String> LABELS =
       List.of("/Labels", "/TaskTemplate/ContainerSpec/Labels");
+
+  /** The settings that such a manager has. */
+  private static final Set<ServiceSetting> KNOWN =
+      EnumSet.range(ServiceSetting.AFFINITY, ServiceSetting.CLIENT_ADDRESS);
 
   private OlderManagers() {}
 
@@ -64,13 +70,13 @@ public final class OlderManagers {
     }
     if (spec instanceof ObjectNode object) {
       ServiceLabels.of(object).assignments().stream()
-          .filter(label -> label.setting().needsFormat11())
+          .filter(label -> !KNOWN.contains(label.setting()))
           .forEach(label -> refuse("label " + label.key(), state));
     }
     for (ServiceSetting setting : ServiceSetting.values()) {
       for (JsonNode owner : setting.ofPort() ? spec.at("/EndpointSpec/Ports") : List.of(spec)) {
         JsonNode value = setting.get(owner);
-        if (setting.needsFormat11() && !value.isMissingNode() && !value.isNull()) {
+        if (!KNOWN.contains(setting) && !value.isMissingNode() && !value.isNull()) {
           refuse("the setting " + setting.word(), state);
         }
       }

@@ -51,7 +51,7 @@ public final class LabelSettings {
       }
       label.setting().set(label.owner(), label.value());
     }
-    return withSettings(spec, tree);
+    return Json.MAPPER.convertValue(tree, ServiceSpec.class);
   }
 
   /** The spec without the fields that the labels of {@code old} have set. */
@@ -61,15 +61,7 @@ public final class LabelSettings {
     }
     ObjectNode tree = Json.MAPPER.valueToTree(spec);
     ServiceLabels.of(Json.MAPPER.valueToTree(old.labels()), tree).reset();
-    return withSettings(spec, tree);
-  }
-
-  private static ServiceSpec withSettings(ServiceSpec spec, ObjectNode tree) {
-    ServiceSpec changed = Json.MAPPER.convertValue(tree, ServiceSpec.class);
-    Services.TaskSpec task = spec.taskTemplate();
-    Services.HostAccess host = changed.taskTemplate().containerSpec().host();
-    return spec.withEndpointSpec(changed.endpointSpec())
-        .withTaskTemplate(task.with(task.containerSpec().withHost(host), task.runtime()));
+    return Json.MAPPER.convertValue(tree, ServiceSpec.class);
   }
 
   /** A sentence for each invalid or misplaced label, by its place, key and value. */

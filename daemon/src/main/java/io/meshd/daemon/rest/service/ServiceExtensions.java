@@ -27,8 +27,8 @@ final class ServiceExtensions {
   private ServiceExtensions() {}
 
   private static final String MESHCTL = "meshctl";
-  private static final List<String> ENDPOINT_FIELDS = names(Services.EndpointSpec.class);
-  private static final List<String> CONTAINER_FIELDS = names(Services.ContainerSpec.class);
+  private static final String PORTS = "/EndpointSpec/Ports";
+
   private static final List<String> PORT_FIELDS = names(Services.PortConfig.class);
 
   /** The fields of a port that ingress mode and host mode have in common. */
@@ -59,24 +59,30 @@ final class ServiceExtensions {
     if (knowsAll(exchange)) {
       return;
     }
-    JsonNode before = Json.MAPPER.valueToTree(old).path("EndpointSpec");
+    JsonNode before = Json.MAPPER.valueToTree(old);
     String agent = exchange.header("User-Agent");
     if (agent != null && agent.startsWith(MESHCTL)) {
-      var _ = match(requested.at("/EndpointSpec/Ports"), before.path("Ports"), NEWER_FIELDS);
+      var _ = match(requested.at(PORTS), before.at(PORTS), NEWER_FIELDS);
       return;
-    }
-    if (requested.at("/TaskTemplate/ContainerSpec") instanceof ObjectNode container) {
-      copy(
-          CONTAINER_FIELDS, Json.MAPPER.valueToTree(old.taskTemplate().containerSpec()), container);
     }
     JsonNode endpoint = requested.path("EndpointSpec");
     if (endpoint.isMissingNode() || endpoint.isNull()) {
       requested.remove(List.of("EndpointSpec"));
-      endpoint = requested.putObject("EndpointSpec");
+      requested.putObject("EndpointSpec");
     }
-    if (endpoint instanceof ObjectNode object) {
-      copy(ENDPOINT_FIELDS, before, object);
-      ports(object.path("Ports"), before.path("Ports"));
+    copyAll(Services.ServiceSpec.class, before, requested);
+    ports(requested.at(PORTS), before.at(PORTS));
+  }
+
+  /** Copies the missing meshd fields of a record, and of Docker's records in it. */
+  private static void copyAll(Class<?> type, JsonNode from, ObjectNode to) {
+    for (RecordComponent component : type.getRecordComponents()) {
+      String name = name(component);
+      if (component.isAnnotationPresent(Extension.class)) {
+        copy(List.of(name), from, to);
+      } else if (component.getType().isRecord() && to.path(name) instanceof ObjectNode inner) {
+        copyAll(component.getType(), from.path(name), inner);
+      }
     }
   }
 

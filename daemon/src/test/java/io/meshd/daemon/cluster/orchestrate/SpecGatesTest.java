@@ -70,7 +70,7 @@ class SpecGatesTest {
         if (known.at(field.getKey()).isMissingNode() && !field.getKey().endsWith(NODE_LOCAL)) {
           assertTrue(
               formatOf(field.getValue()) > format,
-              "managers of format %d lack %s: it needs a gate with a later format"
+              "managers of format %d lack %s: it needs a SpecGate with a later format"
                   .formatted(format, field.getKey()));
         }
       }

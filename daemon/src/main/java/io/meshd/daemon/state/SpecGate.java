@@ -1,0 +1,129 @@
+package io.meshd.daemon.state;
+
+import static io.meshd.daemon.state.ServiceSpecs.publishedPort;
+
+import io.meshd.api.Services.EndpointSpec;
+import io.meshd.api.Services.PortConfig;
+import io.meshd.api.Services.ServiceSpec;
+import io.meshd.api.Services.TaskSpec;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Since which {@link CommandFormat} a setting of services exists, and which nodes must know it. All
+ * managers always must, or they would store different specs from one log entry. Old entries replay
+ * by these gates, so a released one never changes.
+ *
+ * @param values what a spec has of the setting; null for a field that is not set
+ * @param name for a sentence about a node that is too old
+ * @param isRule whether every node has to enforce a value
+ * @param isUsedBy whether a task's node has to know the setting
+ */
+public record SpecGate<V>(
+    int format,
+    Function<ServiceSpec, Stream<@Nullable V>> values,
+    String name,
+    Predicate<V> isRule,
+    Predicate<TaskSpec> isUsedBy) {
+
+  private static final List<SpecGate<?>> ALL =
+      newestFirst(
+          ofSpec(CommandFormat.CONTAINERS, ServiceSpecs::container),
+          ofTask(CommandFormat.PAYLOADS, PayloadReference::any)
+              .onTasksNode("secrets and configs", PayloadReference::any),
+          ofSpec(CommandFormat.JOBS, ServiceSpecs::job),
+          ofSpec(CommandFormat.HOST_NETWORK, ServiceSpecs::namesHostNetwork)
+              .onTasksNode("services on the host network", ServiceSpecs::onHostNetwork),
+          ofTask(
+              CommandFormat.GENERIC_RESOURCES, task -> !GenericResources.reserved(task).isEmpty()),
+          ofTask(CommandFormat.SWAP_AND_IMAGE_OPTIONS, ServiceSpecs::hasSwapOrImageOptions)
+              .onTasksNode(
+                  "swap settings, image mounts, interface options and node-local networks",
+                  ServiceSpecs::hasEngineOptions),
+          ofPort(
+                  CommandFormat.ACCESS_AND_ADDRESSES,
+                  port -> port.allow() == null ? null : List.of(publishedPort(port), port.allow()))
+              .onAllNodes("an allow-list", _ -> true),
+          ofPort(CommandFormat.ACCESS_AND_ADDRESSES, PortConfig::floatingIps)
+              .onAllNodes("a floating address", _ -> true),
+          ofEndpoint(CommandFormat.ACCESS_AND_ADDRESSES, EndpointSpec::policy)
+              .onAllNodes("a policy", policy -> policy.allowFrom() != null),
+          ofEndpoint(CommandFormat.ACCESS_AND_ADDRESSES, EndpointSpec::routes)
+              .onAllNodes("a route", _ -> true),
+          ofEndpoint(CommandFormat.ACCESS_AND_ADDRESSES, EndpointSpec::addresses),
+          ofTask(CommandFormat.ACCESS_AND_ADDRESSES, task -> HostAccessCheck.host(task) != null)
+              .onTasksNode("devices, privileged and shm-size", HostAccessCheck::isUsedBy),
+          ofEndpoint(CommandFormat.PUBLISH_NETWORK, EndpointSpec::publishNetwork),
+          ofPort(
+                  CommandFormat.STAND_IN_ADDRESSES,
+                  port -> ServiceSpecs.preservesStrictly(port) ? publishedPort(port) : null)
+              .onAllNodes("a port with preserve-strict", _ -> true),
+          ofEndpoint(CommandFormat.EXCLUSIVE_ADDRESSES, EndpointSpec::floatingExclusive)
+              .onAllNodes("an exclusive floating address", exclusive -> exclusive));
+
+  /** What every node has to enforce. {@code value} tells a changed rule from an unchanged one. */
+  record Rule(String kind, Object value, int format) {}
+
+  /** The format that the managers need for a spec. */
+  static int formatOf(ServiceSpec spec) {
+    return ALL.stream()
+        .filter(gate -> gate.values.apply(spec).anyMatch(Objects::nonNull))
+        .mapToInt(SpecGate::format)
+        .findFirst()
+        .orElse(CommandFormat.FIRST);
+  }
+
+  /** The newest setting that a task's node must know; null for none. */
+  public static @Nullable SpecGate<?> newestOf(TaskSpec task) {
+    return ALL.stream().filter(gate -> gate.isUsedBy.test(task)).findFirst().orElse(null);
+  }
+
+  static List<Rule> rulesOf(ServiceSpec spec) {
+    return ALL.stream().flatMap(gate -> gate.rules(spec)).toList();
+  }
+
+  private Stream<Rule> rules(ServiceSpec spec) {
+    return values
+        .apply(spec)
+        .filter(value -> value != null && isRule.test(value))
+        .map(value -> new Rule(name, value, format));
+  }
+
+  private SpecGate(int format, Function<ServiceSpec, Stream<@Nullable V>> values) {
+    this(format, values, "", _ -> false, _ -> false);
+  }
+
+  private static List<SpecGate<?>> newestFirst(SpecGate<?>... gates) {
+    return Stream.of(gates).sorted(Comparator.comparingInt(gate -> -gate.format)).toList();
+  }
+
+  private static SpecGate<ServiceSpec> ofSpec(int format, Predicate<ServiceSpec> isSet) {
+    return new SpecGate<>(format, spec -> Stream.of(spec).filter(isSet));
+  }
+
+  private static SpecGate<TaskSpec> ofTask(int format, Predicate<TaskSpec> isSet) {
+    return new SpecGate<>(format, spec -> Stream.ofNullable(spec.taskTemplate()).filter(isSet));
+  }
+
+  private static <V> SpecGate<V> ofEndpoint(int format, Function<EndpointSpec, @Nullable V> field) {
+    return new SpecGate<>(format, spec -> Stream.ofNullable(spec.endpointSpec()).map(field));
+  }
+
+  private static <V> SpecGate<V> ofPort(int format, Function<PortConfig, @Nullable V> field) {
+    return new SpecGate<>(
+        format, spec -> ServiceSpecs.ports(spec).stream().filter(Objects::nonNull).map(field));
+  }
+
+  private SpecGate<V> onAllNodes(String words, Predicate<V> when) {
+    return new SpecGate<>(format, values, words, when, isUsedBy);
+  }
+
+  private SpecGate<V> onTasksNode(String words, Predicate<TaskSpec> when) {
+    return new SpecGate<>(format, values, words, isRule, when);
+  }
+}
