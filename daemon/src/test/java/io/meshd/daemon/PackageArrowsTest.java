@@ -8,6 +8,7 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPac
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner;
+import static com.tngtech.archunit.core.domain.properties.HasParameterTypes.Predicates.rawParameterTypes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -295,6 +296,17 @@ class PackageArrowsTest {
         .dependOnClassesThat()
         .resideInAPackage(seen)
         .allowEmptyShould(true)
+        .check(CLASSES);
+  }
+
+  @Test
+  void nothingWaitsOnMonitorWithTimeout() {
+    noClasses()
+        .should()
+        .callMethodWhere(
+            target(nameMatching("wait|timedWait"))
+                .and(not(target(rawParameterTypes(new String[0])))))
+        .because("a virtual thread can miss that timeout: use ChangeSignal")
         .check(CLASSES);
   }
 }

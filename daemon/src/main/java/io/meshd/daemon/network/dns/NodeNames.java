@@ -13,6 +13,7 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.dataplane.sys.DescriptorKeeper;
+import io.meshd.dataplane.sys.thread.ChangeSignal;
 import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -22,7 +23,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -51,13 +51,13 @@ public final class NodeNames implements StateListener, AutoCloseable {
   private final ControlLoop loop =
       new ControlLoop("names", "update DNS", this::update).onPlatformThread();
 
-  // Guarded by this.
-  private @Nullable ClusterState newest;
-  private Map<String, Path> sandboxes = Map.of();
-  private boolean caughtUp;
+  private volatile @Nullable ClusterState newest;
+  private volatile Map<String, Path> sandboxes = Map.of();
+  private volatile boolean caughtUp;
+  private final ChangeSignal changed = new ChangeSignal();
 
   /** The {@link #sandboxes} of the last pass, whether it succeeded or not. */
-  private Map<String, Path> applied = Map.of();
+  private volatile Map<String, Path> applied = Map.of();
 
   // Used on the thread only.
   private @Nullable ClusterState compiled;
@@ -197,24 +197,21 @@ public final class NodeNames implements StateListener, AutoCloseable {
    *
    * @param byId their network namespaces, by the cluster's IDs of their tasks or endpoints
    */
-  public synchronized void setContainers(Map<String, Path> byId) {
+  public void setContainers(Map<String, Path> byId) {
     if (byId.equals(sandboxes)) {
       return;
     }
     sandboxes = Map.copyOf(byId);
     loop.wake();
-    long until = System.nanoTime() + APPLY_LIMIT.toNanos();
     try {
-      while (newest != null && !applied.equals(sandboxes) && until - System.nanoTime() > 0) {
-        TimeUnit.NANOSECONDS.timedWait(this, until - System.nanoTime());
-      }
+      var _ = changed.await(APPLY_LIMIT, () -> newest == null || applied.equals(sandboxes));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
   /** The last argument of {@link #setContainers}. */
-  public synchronized Map<String, Path> containers() {
+  public Map<String, Path> containers() {
     return sandboxes;
   }
 
@@ -229,14 +226,9 @@ public final class NodeNames implements StateListener, AutoCloseable {
   }
 
   private void update() throws IOException {
-    ClusterState state;
-    Map<String, Path> here;
-    boolean current;
-    synchronized (this) {
-      current = caughtUp;
-      state = newest;
-      here = sandboxes;
-    }
+    boolean current = caughtUp; // first, so that the state is at least as new
+    ClusterState state = newest;
+    Map<String, Path> here = sandboxes;
     if (state == null) {
       return;
     }
@@ -246,10 +238,8 @@ public final class NodeNames implements StateListener, AutoCloseable {
       if (current) {
         server.router().held().release();
       }
-      synchronized (this) {
-        applied = here;
-        notifyAll();
-      }
+      applied = here;
+      changed.signal();
     }
   }
 

@@ -13,6 +13,7 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.dataplane.IpAddress;
+import io.meshd.dataplane.sys.thread.ChangeSignal;
 import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
 import java.time.Duration;
@@ -26,7 +27,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -52,6 +52,7 @@ public final class FloatingAddresses implements StateListener, AutoCloseable {
   private final Peers peers;
   private final Supplier<@Nullable List<PortStatus>> ports;
   private final Supplier<Set<IpAddress>> silentVteps;
+  private final ChangeSignal ticked = new ChangeSignal();
   private final ControlLoop loop =
       new ControlLoop("floating", "manage the floating addresses", this::run)
           .stuckAfter(Duration.ofSeconds(30))
@@ -124,15 +125,8 @@ public final class FloatingAddresses implements StateListener, AutoCloseable {
     if (!closed && !(wanted.isEmpty() && addresses.isEmpty() && portFilter.isEmpty())) {
       idle = false;
       loop.repeatIn(Election.TICK);
+      ticked.signal(); // takes effect when this lock is released
       tick();
-    }
-  }
-
-  /** Releases the lock meanwhile. */
-  private void pause(Duration time) throws InterruptedException {
-    long end = System.nanoTime() + time.toNanos();
-    for (long left = time.toNanos(); left > 0; left = end - System.nanoTime()) {
-      TimeUnit.NANOSECONDS.timedWait(this, left);
     }
   }
 
@@ -323,22 +317,25 @@ public final class FloatingAddresses implements StateListener, AutoCloseable {
    * Hands this node's addresses over to other nodes, which takes up to some seconds. If another
    * daemon follows, leaves them to that one instead.
    */
-  public synchronized void stop(boolean successorFollows) {
-    if (successorFollows) {
-      addresses.values().forEach(address -> address.keepFor(RESTART_LIMIT));
-    } else {
-      stopping = true;
-      long end = System.nanoTime() + HANDOVER_LIMIT.toNanos();
-      try {
-        while (System.nanoTime() - end < 0
-            && addresses.values().stream().anyMatch(a -> a.claim().role() != Claim.Role.UNABLE)) {
-          pause(Duration.ofMillis(20));
-        }
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
+  public void stop(boolean successorFollows) {
+    synchronized (this) {
+      if (successorFollows) {
+        addresses.values().forEach(address -> address.keepFor(RESTART_LIMIT));
+        close();
+        return;
       }
+      stopping = true;
+    }
+    try {
+      var _ = ticked.await(HANDOVER_LIMIT, this::hasHandedOver);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     }
     close();
+  }
+
+  private synchronized boolean hasHandedOver() {
+    return addresses.values().stream().allMatch(a -> a.claim().role() == Claim.Role.UNABLE);
   }
 
   /** Gives up the remaining addresses at once. */

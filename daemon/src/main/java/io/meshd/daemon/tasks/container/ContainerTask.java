@@ -14,8 +14,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,13 +33,16 @@ import org.slf4j.LoggerFactory;
  * process is gone. The Engine knows the exit code of such a task: where that decides whether the
  * task is replaced, the task waits for it.
  *
+ * <p>Other threads only post {@link Event}s, which that thread handles in order. The exception is
+ * {@link #stop}, which is on disk when it returns, and interrupts a pull.
+ *
  * <p>A health check of the image or the service decides when the task is ready, and ends the task
  * when it fails. Without one, the task is ready when it listens on its published ports ({@link
  * Readiness}).
  */
 final class ContainerTask extends ManagedTask {
   private static final Logger LOG = LoggerFactory.getLogger(ContainerTask.class);
-  private static final long RETRY_MILLIS = 500;
+  private static final Duration RETRY = Duration.ofMillis(500);
 
   /** How long a new task waits for an Engine that does not answer, without the time of pulls. */
   private static final Duration PREPARE_LIMIT = Duration.ofSeconds(20);
@@ -67,26 +73,44 @@ final class ContainerTask extends ManagedTask {
         new Limits(PREPARE_LIMIT, EXIT_CODE_LIMIT, Duration.ofMillis(EnginePolls.MILLIS));
   }
 
+  private enum Event {
+    LAUNCH,
+    /** The container may have another state. */
+    CHANGE,
+    STOP,
+    /** The Engine has sent the container a signal. */
+    SIGNAL,
+    STOP_FAILED
+  }
+
+  private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
   private final ContainerFile file;
   private final EngineContainers engine;
   private final Limits limits;
   private final EnginePolls polls = new EnginePolls();
   private final Thread thread;
 
-  /** Decides when the running container is ready; used by the task's thread only. */
-  private @Nullable Readiness readiness;
+  private volatile boolean closed;
 
-  /** When the process was found gone without an exit code; used by the task's thread only. */
+  // The rest is for the task's thread only. Times are those of System.nanoTime.
+  private @Nullable Readiness readiness;
+  private boolean launched;
+  private boolean hasChanged;
+  private boolean endsUnhealthy;
+
+  /** When the process was found gone without an exit code. */
   private @Nullable Long lostNanos;
 
-  /** Whether this daemon has asked the Engine to stop the container. */
-  private volatile boolean stopSent;
+  /** When to ask the Engine to stop the container. */
+  private @Nullable Long stopNanos;
 
-  // Guarded by this.
-  private boolean launched;
-  private boolean hasEvent;
-  private boolean endsUnhealthy;
-  private boolean closed;
+  /** The end of the grace period, if the request that sent the stop signal is gone. */
+  private @Nullable Long killNanos;
+
+  /** Whether this daemon has asked the Engine to stop the container, and not failed since. */
+  private boolean stopPending;
+
+  private boolean stopSent;
 
   ContainerTask(
       StoredTask stored,
@@ -106,36 +130,89 @@ final class ContainerTask extends ManagedTask {
   }
 
   /** The network namespace of the container's first process, while that runs. */
-  synchronized @Nullable Path netns() {
-    Integer pid = stored().pid();
-    boolean there = stored().phase() == Phase.STARTING || stored().phase() == Phase.RUNNING;
-    return there && pid != null && stored().isProcessAlive()
-        ? Path.of("/proc/" + pid + "/ns/net")
+  @Nullable Path netns() {
+    StoredTask now = stored();
+    boolean there = now.phase() == Phase.STARTING || now.phase() == Phase.RUNNING;
+    return there && now.pid() != null && now.isProcessAlive()
+        ? Path.of("/proc/" + now.pid() + "/ns/net")
         : null;
   }
 
   /** Lets the container start: the task's port in the switch exists. */
   @Override
-  public synchronized void launch() {
-    launched = true;
-    notifyAll();
+  public void launch() {
+    post(Event.LAUNCH);
   }
 
   /** Asks the Engine for the container's state soon, after an event. */
-  synchronized void look() {
-    hasEvent = true;
-    notifyAll();
+  void look() {
+    post(Event.CHANGE);
   }
 
-  private synchronized void clearEvent() {
-    hasEvent = false;
+  /** Takes the Engine's event for a signal: a request to stop responds only after the exit. */
+  void onSignal() {
+    post(Event.SIGNAL);
+  }
+
+  /** Wakes the task's thread if another one has rejected the task. */
+  @Override
+  protected void beforeEndIsReported() {
+    look();
+  }
+
+  private void post(Event event) {
+    if (!events.contains(event)) {
+      events.add(event);
+    }
+  }
+
+  private void handle(Event event) {
+    switch (event) {
+      case LAUNCH -> launched = true;
+      case CHANGE -> hasChanged = true;
+      case STOP -> stopAfter(Duration.ZERO);
+      case SIGNAL -> {
+        if (stopSent && !closed) {
+          signalled();
+        }
+      }
+      case STOP_FAILED -> {
+        stopPending = false;
+        stopAfter(RETRY);
+      }
+    }
+  }
+
+  /** Handles events for that time; false as soon as the container may have changed. */
+  private boolean pause(Duration time) throws InterruptedException {
+    long end = System.nanoTime() + time.toNanos();
+    do {
+      long wake = stopNanos != null && stopNanos - end < 0 ? stopNanos : end;
+      Event event = events.poll(hasChanged ? 0 : wake - System.nanoTime(), TimeUnit.NANOSECONDS);
+      for (; event != null; event = events.poll()) {
+        handle(event);
+      }
+      if (stopNanos != null && stopNanos - System.nanoTime() <= 0) {
+        requestStop();
+      }
+    } while (!hasChanged && end - System.nanoTime() > 0);
+    return !hasChanged;
+  }
+
+  /** Handles the waiting events, before a call to the Engine that covers their changes. */
+  private void catchUp() throws InterruptedException {
+    var _ = pause(Duration.ZERO);
+    hasChanged = !isActive();
   }
 
   private void run() {
     try {
       if (stored().phase().compareTo(Phase.STARTING) < 0) {
         prepare();
-        awaitLaunch();
+        while (isActive() && !launched) {
+          handle(events.take());
+        }
+        beginStart();
         startIfUntouched();
       }
       while (isActive()) {
@@ -158,11 +235,11 @@ final class ContainerTask extends ManagedTask {
         throw e;
       }
       Failures.record("task " + task().name(), e);
-      var _ = pause(limits.poll().toMillis());
+      var _ = pause(limits.poll());
     }
   }
 
-  private synchronized boolean isActive() {
+  private boolean isActive() {
     return !closed && !stored().phase().terminal();
   }
 
@@ -172,7 +249,7 @@ final class ContainerTask extends ManagedTask {
     LongAdder pulling = new LongAdder();
     Long failing = null;
     while (isActive()) {
-      clearEvent();
+      catchUp();
       try {
         String id = engine.create(task(), pulling::add);
         advance(stored().withContainer(id));
@@ -188,26 +265,21 @@ final class ContainerTask extends ManagedTask {
           reject(e);
           return;
         }
-        var _ = pause(RETRY_MILLIS);
+        var _ = pause(RETRY);
       }
     }
   }
 
-  private synchronized void awaitLaunch() throws InterruptedException {
-    while (isActive() && !launched) {
-      wait();
-    }
+  private synchronized void beginStart() {
     if (isActive() && !isStopping()) {
       change(stored().to(Phase.STARTING, "starting", null));
     }
   }
 
   /** Starts the new container without asking for its state, unless it has had an event. */
-  private void startIfUntouched() {
-    synchronized (this) {
-      if (!isActive() || isStopping() || hasEvent) {
-        return;
-      }
+  private void startIfUntouched() throws InterruptedException {
+    if (!pause(Duration.ZERO) || !isActive() || isStopping()) {
+      return;
     }
     try {
       start(Objects.requireNonNull(stored().containerId()));
@@ -218,7 +290,7 @@ final class ContainerTask extends ManagedTask {
 
   /** Asks the Engine for the container's state once, acts on it, and waits for the next time. */
   private void follow() throws InterruptedException {
-    clearEvent();
+    catchUp();
     String id = Objects.requireNonNull(stored().containerId());
     ContainerState container;
     try {
@@ -234,7 +306,7 @@ final class ContainerTask extends ManagedTask {
     } catch (IOException e) {
       LOG.debug("task {}: {}", task().id(), e.toString());
       findLost();
-      var _ = pause(RETRY_MILLIS);
+      var _ = pause(RETRY);
       return;
     }
     if (container == null) {
@@ -255,14 +327,14 @@ final class ContainerTask extends ManagedTask {
   }
 
   private void awaitNews() throws InterruptedException {
-    while (pause(limits.poll().toMillis()) && !polls.due(stored())) {
+    while (pause(limits.poll()) && !polls.due(stored())) {
       // nothing has happened to the container
     }
   }
 
   /** Continues with the container of a task whose file was corrupt. */
-  private synchronized void adopt(ContainerState container) {
-    change(stored().withContainer(container.id()));
+  private void adopt(ContainerState container) {
+    update(now -> now.withContainer(container.id()));
     if (container.fresh()) { // it may lack networks
       end(Phase.FAILED, NOT_STARTED + "the task's file was corrupt", null);
     }
@@ -295,7 +367,7 @@ final class ContainerTask extends ManagedTask {
         running(container.pid());
       } else {
         watch(container);
-        var _ = pause(limits.poll().toMillis());
+        var _ = pause(limits.poll());
       }
     } else if (listens(container.pid())) {
       running(container.pid());
@@ -316,11 +388,8 @@ final class ContainerTask extends ManagedTask {
     try {
       for (TaskSockets now = TaskSockets.of(pid); !readiness.over(now); now = TaskSockets.of(pid)) {
         reportPorts(pid, readiness, now);
-        var _ = pause(Readiness.POLL_INTERVAL.toMillis());
-        synchronized (this) {
-          if (hasEvent || isStopping() || closed) {
-            return false;
-          }
+        if (!pause(Readiness.POLL_INTERVAL) || isStopping()) {
+          return false;
         }
       }
       return true;
@@ -330,20 +399,20 @@ final class ContainerTask extends ManagedTask {
   }
 
   /** Ends a running task whose container is unhealthy, or was restarted by another program. */
-  private synchronized void watch(ContainerState container) {
+  private void watch(ContainerState container) {
     Integer pid = stored().pid();
     if (stored().phase() == Phase.RUNNING
         && (pid == null || pid != container.pid())
         && !isStopping()) {
-      Thread.ofVirtual().name("container-restarted").start(this::stopRestarted);
       end(Phase.FAILED, "task: container was restarted outside meshd", null);
+      stopRestarted();
       return;
     }
     boolean unhealthy = container.health().equals("unhealthy") || stored().isUnhealthy();
     if (unhealthy && !endsUnhealthy && !isStopping()) {
       endsUnhealthy = true;
-      change(stored().unhealthy());
-      Thread.ofVirtual().name("container-unhealthy").start(() -> shutDown(UNHEALTHY_DELAY));
+      update(StoredTask::unhealthy);
+      stopAfter(UNHEALTHY_DELAY);
     }
   }
 
@@ -355,7 +424,7 @@ final class ContainerTask extends ManagedTask {
     if (lostNanos == null && now.runs() && now.hasProcessExited()) {
       lostNanos = System.nanoTime();
       if (waits) {
-        change(now.withoutProcess());
+        update(StoredTask::withoutProcess);
       }
     }
     if (lostNanos != null
@@ -364,11 +433,9 @@ final class ContainerTask extends ManagedTask {
     }
   }
 
-  private synchronized void ended(ContainerState container) {
+  private void ended(ContainerState container) {
     int code = container.exitCode();
-    if (stored().stopRequested()) {
-      end(Phase.SHUTDOWN, null, code);
-    } else if (stored().isUnhealthy()) {
+    if (stored().isUnhealthy()) {
       end(Phase.FAILED, "task: non-zero exit (" + code + "): " + UNHEALTHY, code);
     } else if (!container.error().isEmpty()) {
       end(Phase.FAILED, NOT_STARTED + EngineErrors.withFix(container.error()), code);
@@ -410,7 +477,7 @@ final class ContainerTask extends ManagedTask {
       thread.interrupt();
       end(Phase.SHUTDOWN, null, null);
     } else {
-      Thread.ofVirtual().name("container-stop").start(() -> shutDown(Duration.ZERO));
+      post(Event.STOP);
     }
   }
 
@@ -424,50 +491,42 @@ final class ContainerTask extends ManagedTask {
     }
   }
 
-  private void shutDown(Duration delay) {
-    String id = Objects.requireNonNull(stored().containerId());
+  private void stopAfter(Duration delay) {
+    if (!stopPending) {
+      stopNanos = System.nanoTime() + delay.toNanos();
+    }
+  }
+
+  /** A container that has had its stop signal gets no second one, only SIGKILL in due time. */
+  private void requestStop() {
+    stopNanos = null;
+    if (killNanos == null && stored().signalledAt() != null) {
+      killNanos = System.nanoTime() + stored().graceLeft(Instant.now()).toNanos();
+    }
+    if (killNanos != null && killNanos - System.nanoTime() > 0) {
+      stopNanos = killNanos;
+    } else if (isActive()) {
+      stopPending = true;
+      stopSent = true;
+      Duration grace = Duration.ofNanos(killNanos == null ? task().stopGraceNanos() : 0);
+      Thread.ofVirtual().name("container-stop").start(() -> post(stopContainer(grace)));
+    }
+  }
+
+  /** Blocks until the container has exited, so it is the one call on another thread. */
+  private Event stopContainer(Duration grace) {
     try {
-      Thread.sleep(delay);
-      while (isActive()) {
-        try {
-          if (stored().signalledAt() == null) {
-            stopSent = true;
-            engine.existing().stop(id, Duration.ofNanos(task().stopGraceNanos()));
-          } else if (outlastsGrace()) {
-            engine.existing().stop(id, Duration.ZERO);
-          }
-          look();
-          return;
-        } catch (IOException e) {
-          LOG.debug("cannot stop task {}: {}", task().id(), e.toString());
-          Thread.sleep(RETRY_MILLIS);
-        }
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+      engine.existing().stop(Objects.requireNonNull(stored().containerId()), grace);
+      return Event.CHANGE;
+    } catch (IOException e) {
+      LOG.debug("cannot stop task {}: {}", task().id(), e.toString());
+      return Event.STOP_FAILED;
     }
   }
 
-  /** Waits for the rest of the grace period; false if the task ends, or is closed, before. */
-  private synchronized boolean outlastsGrace() throws InterruptedException {
-    long until = System.nanoTime() + stored().graceLeft(Instant.now()).toNanos();
-    while (isActive() && until - System.nanoTime() > 0) {
-      TimeUnit.NANOSECONDS.timedWait(this, until - System.nanoTime());
-    }
-    return isActive();
-  }
-
-  /** Takes the Engine's event for a signal: a request to stop responds only after the exit. */
-  void onSignal() {
-    if (stopSent) {
-      Thread.ofVirtual().name("container-signalled").start(this::noteSignal);
-    }
-  }
-
-  private synchronized void noteSignal() {
-    if (!closed) {
-      signalled();
-    }
+  /** Changes the task in one step, because a drain or a stop may change it too. */
+  private synchronized void update(UnaryOperator<StoredTask> step) {
+    change(step.apply(stored()));
   }
 
   /** Notes that the task's ports in the switch are gone. */
@@ -481,20 +540,7 @@ final class ContainerTask extends ManagedTask {
   synchronized void close() {
     closed = true;
     thread.interrupt();
-    notifyAll();
-  }
-
-  /** Waits for an event; true if the time was up without one. */
-  private synchronized boolean pause(long millis) throws InterruptedException {
-    long until = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
-    while (!hasEvent && !closed) {
-      long left = until - System.nanoTime();
-      if (left <= 0) {
-        return true;
-      }
-      TimeUnit.NANOSECONDS.timedWait(this, left);
-    }
-    return false;
+    look(); // a call to the Engine may swallow the interrupt
   }
 
   @Override

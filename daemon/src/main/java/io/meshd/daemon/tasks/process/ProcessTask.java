@@ -13,6 +13,7 @@ import io.meshd.dataplane.sys.Libc;
 import io.meshd.dataplane.sys.thread.Failures;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +29,8 @@ final class ProcessTask extends ManagedTask {
   private static final Logger LOG = LoggerFactory.getLogger(ProcessTask.class);
   private static final int CHECKS_UNTIL_LOST = 3;
   private static final long START_NANOS = TimeUnit.SECONDS.toNanos(30);
-  private static final long KILL_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final Duration KILL_INTERVAL = Duration.ofSeconds(5);
+  private static final Duration START_POLL = Duration.ofMillis(20);
 
   private final TaskFolder folder;
   private final TaskOutput output;
@@ -281,17 +283,21 @@ final class ProcessTask extends ManagedTask {
   private void stopProcess() {
     String signal = task().stopSignal();
     try {
-      boolean ended = await(START_NANOS, () -> folder.process() != null);
+      long end = System.nanoTime() + START_NANOS;
+      boolean ended = stored().phase().terminal();
+      while (!ended && folder.process() == null && end - System.nanoTime() > 0) {
+        ended = endsWithin(START_POLL);
+      }
       if (!ended && folder.process() != null) {
         if (stored().signalledAt() == null) {
           signal(signal == null || signal.isEmpty() ? "TERM" : signal);
           signalled();
         }
-        ended = await(stored().graceLeft(Instant.now()).toNanos(), () -> false);
+        ended = endsWithin(stored().graceLeft(Instant.now()));
       }
       while (!ended) {
         signal("KILL");
-        ended = await(KILL_NANOS, () -> false);
+        ended = endsWithin(KILL_INTERVAL);
       }
     } catch (IOException e) {
       LOG.warn("cannot stop task {}: {}", task().id(), messageOf(e));
@@ -299,25 +305,6 @@ final class ProcessTask extends ManagedTask {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-  }
-
-  @FunctionalInterface
-  private interface Condition {
-    boolean holds() throws IOException;
-  }
-
-  /** Waits for the end of the task or for the condition; true if the task has ended. */
-  private synchronized boolean await(long nanos, Condition condition)
-      throws InterruptedException, IOException {
-    long until = System.nanoTime() + nanos;
-    while (!stored().phase().terminal() && !condition.holds()) {
-      long left = until - System.nanoTime();
-      if (left <= 0) {
-        break;
-      }
-      wait(Math.clamp(TimeUnit.NANOSECONDS.toMillis(left), 1, 200));
-    }
-    return stored().phase().terminal();
   }
 
   private void signal(String name) throws IOException {

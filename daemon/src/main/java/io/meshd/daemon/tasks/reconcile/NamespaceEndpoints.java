@@ -3,13 +3,13 @@ package io.meshd.daemon.tasks.reconcile;
 import io.meshd.api.Paths;
 import io.meshd.api.http.UnixHttp;
 import io.meshd.daemon.state.EndpointRecord;
+import io.meshd.dataplane.sys.thread.ChangeSignal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,6 +43,7 @@ public final class NamespaceEndpoints {
   }
 
   private final Map<String, Status> statuses = new HashMap<>();
+  private final ChangeSignal changed = new ChangeSignal();
   private @Nullable UnixHttp api;
 
   NamespaceEndpoints() {}
@@ -64,20 +65,19 @@ public final class NamespaceEndpoints {
    *
    * @throws IOException with the reason, after several failed attempts or at the limit
    */
-  public synchronized void awaitInterface(String id, Duration limit)
-      throws IOException, InterruptedException {
-    long end = System.nanoTime() + limit.toNanos();
-    while (true) {
+  public void awaitInterface(String id, Duration limit) throws IOException, InterruptedException {
+    var _ = changed.await(limit, () -> isDecided(id));
+    synchronized (this) {
       Status status = statuses.getOrDefault(id, new Status());
-      if (!status.device.isEmpty()) {
-        return;
-      }
-      long left = end - System.nanoTime();
-      if (status.failures >= MAX_FAILURES || left <= 0) {
+      if (status.device.isEmpty()) {
         throw new IOException(status.problem);
       }
-      TimeUnit.NANOSECONDS.timedWait(this, left);
     }
+  }
+
+  private synchronized boolean isDecided(String id) {
+    Status status = statuses.get(id);
+    return status != null && (!status.device.isEmpty() || status.failures >= MAX_FAILURES);
   }
 
   synchronized void retain(Set<String> ids) {
@@ -88,7 +88,7 @@ public final class NamespaceEndpoints {
     Status status = status(id);
     status.device = device;
     status.failures = 0;
-    notifyAll();
+    changed.signal();
   }
 
   synchronized void failed(String id, String problem) {
@@ -96,7 +96,7 @@ public final class NamespaceEndpoints {
     status.device = "";
     status.problem = problem;
     status.failures++;
-    notifyAll();
+    changed.signal();
   }
 
   synchronized void namespaceExists(String id) {

@@ -1,6 +1,7 @@
 package io.meshd.daemon.tasks.runtime;
 
 import io.meshd.daemon.tasks.runtime.TaskStatus.Phase;
+import io.meshd.dataplane.sys.thread.ChangeSignal;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
@@ -21,9 +22,8 @@ import org.slf4j.LoggerFactory;
  * </pre>
  *
  * Every step is on disk before it is reported, except those of {@link #advance}. The public methods
- * return soon and can be repeated. All state is guarded by {@code this}, whose waiters are notified
- * of each change; {@link #stored} and {@link #status} read without the lock, because a step may
- * wait for the disk.
+ * return soon and can be repeated. All state is guarded by {@code this}; {@link #stored} and {@link
+ * #status} read without the lock, because a step may wait for the disk.
  */
 public abstract class ManagedTask {
   private static final Logger LOG = LoggerFactory.getLogger(ManagedTask.class);
@@ -33,6 +33,7 @@ public abstract class ManagedTask {
   protected static final String INTERRUPTED = "task: stopped by the node's shutdown";
 
   private final TaskStatus.Listener listener;
+  private final ChangeSignal changed = new ChangeSignal();
   private volatile StoredTask stored;
 
   /** That of {@link #stored} once its step is complete, so an ended task holds no ports. */
@@ -122,7 +123,7 @@ public abstract class ManagedTask {
     if (!stored.stopRequested()) {
       keep(stored.stopping());
     }
-    notifyAll();
+    changed.signal();
     return true;
   }
 
@@ -169,18 +170,19 @@ public abstract class ManagedTask {
     return false;
   }
 
-  /** Waits for a change, at most for that time; false if the task is ending. */
-  @SuppressWarnings("WaitNotInLoop") // the caller's loop checks again after every wake-up
-  private synchronized boolean outlasts(Duration pause) {
+  /** Waits for that time; false if the task is ending before. */
+  private boolean outlasts(Duration pause) {
     try {
-      if (!isEnding()) {
-        wait(pause.toMillis());
-      }
-      return !isEnding();
+      return !changed.await(pause, this::isEnding);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;
     }
+  }
+
+  /** Whether the task ends within that time. The caller must not hold the task's lock. */
+  protected final boolean endsWithin(Duration time) throws InterruptedException {
+    return changed.await(time, () -> stored.phase().terminal());
   }
 
   /** Reports on which of its published ports the starting task listens, if that has changed. */
@@ -223,7 +225,7 @@ public abstract class ManagedTask {
   private void report() {
     status = stored.status();
     listener.onStatus(stored.task().id(), status);
-    notifyAll();
+    changed.signal();
   }
 
   /** Frees what the next task may want as soon as it hears of this one's end. */

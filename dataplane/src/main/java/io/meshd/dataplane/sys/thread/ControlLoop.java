@@ -8,8 +8,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -60,15 +58,7 @@ public final class ControlLoop implements AutoCloseable {
   private volatile @Nullable Thread thread;
   private volatile boolean stopped;
 
-  /**
-   * Not a monitor: before JDK 25.0.4, a virtual thread can miss the timeout of {@link Object#wait}
-   * after an earlier wait was notified (JDK-8373120), and the loop would then never retry.
-   */
-  private final ReentrantLock lock = new ReentrantLock();
-
-  private final Condition changed = lock.newCondition();
-
-  // Written under the lock.
+  private final ChangeSignal changed = new ChangeSignal();
   private volatile boolean woken;
   private volatile boolean urgent;
 
@@ -159,17 +149,16 @@ public final class ControlLoop implements AutoCloseable {
   /** Asks for a pass that begins after this call. */
   public void wake() {
     if (!woken) {
-      change(() -> woken = true);
+      woken = true;
+      changed.signal();
     }
   }
 
   /** Also ends a {@link #pause}. */
   public void wakeUrgently() {
-    change(
-        () -> {
-          woken = true;
-          urgent = true;
-        });
+    urgent = true;
+    woken = true;
+    changed.signal();
   }
 
   /**
@@ -177,11 +166,8 @@ public final class ControlLoop implements AutoCloseable {
    */
   public void pause(Duration time) throws InterruptedException {
     await(time.toNanos(), () -> urgent);
-    change(
-        () -> {
-          woken = false;
-          urgent = false;
-        });
+    woken = false;
+    urgent = false;
   }
 
   /** For a pass: sets the longest time from its end to the next one, even if it fails. */
@@ -220,7 +206,7 @@ public final class ControlLoop implements AutoCloseable {
   private void run() {
     try {
       while (!stopped) {
-        change(() -> woken = false);
+        woken = false;
         requestedDelay = null;
         boolean done = attempt(pass);
         if (done && once) {
@@ -286,30 +272,14 @@ public final class ControlLoop implements AutoCloseable {
     }
   }
 
-  private void change(Runnable action) {
-    lock.lock();
-    try {
-      action.run();
-      changed.signalAll();
-    } finally {
-      lock.unlock();
-    }
-  }
-
   private void await(long nanos, BooleanSupplier over) throws InterruptedException {
-    lock.lock();
-    try {
-      for (long left = nanos; left > 0 && !stopped && !over.getAsBoolean(); ) {
-        left = changed.awaitNanos(left);
-      }
-    } finally {
-      lock.unlock();
-    }
+    var _ = changed.await(Duration.ofNanos(nanos), () -> stopped || over.getAsBoolean());
   }
 
   /** Starts no further pass, and lets a running one finish. Does not wait. */
   public synchronized void stop() {
-    change(() -> stopped = true);
+    stopped = true;
+    changed.signal();
   }
 
   /** Stops the loop, and waits for the end of a running pass. */
