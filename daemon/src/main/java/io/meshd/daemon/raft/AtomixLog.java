@@ -13,6 +13,8 @@ import io.atomix.utils.concurrent.ThreadContextFactory;
 import io.atomix.utils.concurrent.ThreadModel;
 import io.meshd.daemon.host.disk.DataKeys;
 import io.meshd.daemon.host.disk.DurableFiles;
+import io.meshd.dataplane.sys.thread.Backoff;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -358,7 +360,13 @@ public final class AtomixLog implements ReplicatedLog {
     monitor.start(rules::leaderCommit);
     if (rejoin != null) {
       LOG.warn("this manager is rejoining the Raft cluster. {}", rejoin.advice());
-      Thread.ofVirtual().name("raft-rejoin").start(raft.guard().once(() -> rejoin(rejoin)));
+      var _ = proposals.connect();
+      Joining joining = joining();
+      new ControlLoop("raft-rejoin", "rejoin the Raft cluster", () -> rejoin(rejoin, joining))
+          .retryWith(Backoff.everySecond())
+          .untilSuccess()
+          .neverStuck()
+          .start();
     } else if (start instanceof Start.Again && isAlone() && !disk.hasRoom()) {
       Thread.ofVirtual().name("raft-disk").start(raft.guard().once(this::startOnceDiskHasRoom));
     } else {
@@ -408,33 +416,24 @@ public final class AtomixLog implements ReplicatedLog {
     }
   }
 
-  /** Tries to join again under the new name until it succeeds or the log is closed. */
-  private void rejoin(Rejoin rejoin) {
-    Joining joining = joining();
-    var _ = proposals.connect();
-    while (!hasEnded()) {
-      try {
+  /** Joins again under the new name, unless the log is closed meanwhile. */
+  private void rejoin(Rejoin rejoin, Joining joining) throws IOException {
+    try {
+      if (!hasEnded()) {
         joining.receiveLog(rejoin.others(), JOIN_LIMIT);
         removeFormer(rejoin.former());
-        if (hasEnded()) {
-          return;
-        }
+      }
+      if (!hasEnded()) {
         // Before the vote, as in a join: a restart would otherwise delete the log of a voter.
         Rejoin.done(settings.directory());
         joining.awaitVote(this::hasEnded);
-        if (hasEnded()) {
-          return;
-        }
+      }
+      if (!hasEnded()) {
         var _ = leadership.start();
         LOG.info("this manager has rejoined the Raft cluster as {}", member);
-        return;
-      } catch (IOException | RuntimeException e) {
-        LOG.warn(
-            "this manager cannot rejoin the Raft cluster yet: {}. {}",
-            e.getMessage(),
-            rejoin.advice());
-        LockSupport.parkNanos(Duration.ofSeconds(1).toNanos());
       }
+    } catch (IOException | RuntimeException e) {
+      throw new IOException(e.getMessage() + ". " + rejoin.advice(), e);
     }
   }
 

@@ -3,9 +3,10 @@ package io.meshd.daemon.network.ingress;
 import io.meshd.daemon.host.socket.ListeningPort;
 import io.meshd.daemon.host.socket.RefusedClient;
 import io.meshd.daemon.host.socket.SocketKeeper;
-import io.meshd.dataplane.sys.thread.Failures;
+import io.meshd.dataplane.sys.thread.ControlLoop;
 import io.meshd.ipam.Ipv6;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -40,13 +41,18 @@ import org.jspecify.annotations.Nullable;
  * and accepted sockets belong to their listener's namespace.
  */
 public final class Ingress implements AutoCloseable {
-  private static final long RETRY_MILLIS = 1000;
 
   /**
-   * Interval of {@link #retry} while nothing is left to do: the keeper's process is checked, and
+   * Runs every second until all ports are settled. Then it only checks the keeper's process, and
    * the addresses of ports that other programs have on some.
    */
-  private static final long CHECK_MILLIS = 5000;
+  private final ControlLoop retries =
+      new ControlLoop("ingress-retry", "bind the published ports", () -> runOnHost(this::retry))
+          .every(Duration.ofSeconds(5))
+          .when(() -> !this.settled)
+          .onPlatformThread();
+
+  private volatile boolean settled;
 
   /** How long connections of the last process wait for the first {@link #apply}. */
   private static final long RESUME_NANOS = TimeUnit.MINUTES.toNanos(2);
@@ -96,7 +102,7 @@ public final class Ingress implements AutoCloseable {
         Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().daemon().name("ingress-host").factory());
     watches = new ServerWatches(loops, host, this::followServer);
-    next = host.schedule(this::retry, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+    retries.start();
   }
 
   /**
@@ -248,7 +254,7 @@ public final class Ingress implements AutoCloseable {
       handover.resumeConnections(ports.values(), loops, limiter);
     }
     reportPorts(List.of());
-    planRetry();
+    settled = ports.values().stream().allMatch(PublishedPort::isSettled);
   }
 
   private static void unpublish(PublishedPort port, Predicate<String> stillRouted) {
@@ -327,27 +333,19 @@ public final class Ingress implements AutoCloseable {
     return all;
   }
 
-  private void planRetry() {
-    next.cancel(false);
-    boolean done = applied && ports.values().stream().allMatch(PublishedPort::isSettled);
-    next = host.schedule(this::retry, done ? CHECK_MILLIS : RETRY_MILLIS, TimeUnit.MILLISECONDS);
-  }
-
   private void retry() {
-    try {
-      if (applied) { // settling before would close sockets that the last process left for apply()
-        ports.values().forEach(PublishedPort::retry);
-        keeper.settle();
-        if (!handedOver) {
-          reportPorts(List.of());
-        }
-      } else if (System.nanoTime() - openedNanos > RESUME_NANOS) {
-        new HandoverReader(keeper).close();
+    if (stopping) {
+      return; // it might listen again
+    }
+    if (applied) { // settling before would close sockets that the last process left for apply()
+      ports.values().forEach(PublishedPort::retry);
+      keeper.settle();
+      if (!handedOver) {
+        reportPorts(List.of());
       }
-    } catch (RuntimeException | Error e) {
-      Failures.record("published ports", e);
-    } finally {
-      planRetry();
+      settled = ports.values().stream().allMatch(PublishedPort::isSettled);
+    } else if (System.nanoTime() - openedNanos > RESUME_NANOS) {
+      new HandoverReader(keeper).close();
     }
   }
 
@@ -466,7 +464,6 @@ public final class Ingress implements AutoCloseable {
   public void stopListening() {
     runOnHost(
         () -> {
-          next.cancel(false); // it might listen again
           stopping = true;
           ports.values().forEach(PublishedPort::refuse);
           ports.values().forEach(port -> port.health.stopping());
@@ -493,6 +490,7 @@ public final class Ingress implements AutoCloseable {
    */
   @Override
   public void close() {
+    retries.finish();
     runOnHost(this::closePorts);
     host.shutdownNow();
     loops.close();
