@@ -19,6 +19,7 @@ import io.meshd.daemon.tasks.container.LeftContainers;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.plugin.DeferredLeaveCleanup;
 import io.meshd.daemon.tasks.plugin.StandbyPlugin;
+import io.meshd.dataplane.sys.OpenParts;
 import io.meshd.dataplane.sys.thread.PeriodicCheck;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -42,6 +42,7 @@ import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.ForwardingSpec;
 import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.sys.Netns;
+import io.meshd.dataplane.sys.OpenParts;
 import io.meshd.dataplane.sys.thread.CarrierThreads;
 import io.meshd.dataplane.sys.thread.Failures;
 import io.meshd.dataplane.sys.thread.PeriodicCheck;

@@ -25,6 +25,7 @@ import io.meshd.daemon.tasks.reconcile.TaskPayloads;
 import io.meshd.daemon.tasks.reconcile.TaskReports;
 import io.meshd.daemon.tasks.runtime.CombinedRuntime;
 import io.meshd.daemon.tasks.runtime.PayloadFolders;
+import io.meshd.dataplane.sys.OpenParts;
 import io.meshd.dataplane.sys.PrivateFiles;
 import java.io.IOException;
 import java.nio.file.Path;

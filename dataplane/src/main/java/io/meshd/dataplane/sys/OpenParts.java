@@ -1,4 +1,4 @@
-package io.meshd.daemon.node;
+package io.meshd.dataplane.sys;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -6,12 +6,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Closes parts in the opposite order of their opening. */
-final class OpenParts implements AutoCloseable {
+public final class OpenParts implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(OpenParts.class);
 
   private final Deque<AutoCloseable> opened = new ArrayDeque<>();
 
-  <T extends AutoCloseable> T add(T part) {
+  public <T extends AutoCloseable> T add(T part) {
     opened.push(part);
     return part;
   }
