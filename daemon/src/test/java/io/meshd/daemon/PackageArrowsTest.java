@@ -17,6 +17,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import io.meshd.daemon.raft.AtomixLog;
 import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.Ipv6Address;
 import io.meshd.ipam.AddressSet;
@@ -231,6 +232,15 @@ class PackageArrowsTest {
   @Test
   void onlyRaftUsesAtomix() {
     onlyIn("io.atomix..", ROOT + ".raft..");
+    noClasses()
+        .that()
+        .resideOutsideOfPackage(ROOT + ".raft..")
+        .and()
+        .doNotHaveSimpleName("ManagersLog")
+        .should()
+        .dependOnClassesThat()
+        .belongToAnyOf(AtomixLog.class)
+        .check(CLASSES);
   }
 
   /** Everybody may use single addresses and blocks of them; only pools assign addresses. */

@@ -82,8 +82,8 @@ final class CurrentRole implements AutoCloseable {
     StateGate opened = new StateGate(peers, to::upToDate, tellPeers.andThen(onCurrent));
     gate = opened;
     if (to instanceof ManagerRole manager) {
-      manager.setLivenessSource(this::livenessOf, this::answers);
-      manager.setKeyHolderSource(this::keyHoldingOf);
+      manager.duties().setLivenessSource(this::livenessOf, this::answers);
+      manager.duties().setKeyHolderSource(this::keyHoldingOf);
     }
     to.subscribe(opened);
     to.start();

@@ -167,7 +167,7 @@ record LocalSwarm(
   @Override
   public Map<String, String> schedulingProblems() {
     return role().orElse(null) instanceof ManagerRole manager
-        ? manager.schedulingProblems()
+        ? manager.duties().schedulingProblems()
         : Map.of();
   }
 

@@ -7,12 +7,12 @@ import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.node.role.ClusterRole;
 import io.meshd.daemon.node.role.LockedRole;
 import io.meshd.daemon.node.role.ManagerRole;
+import io.meshd.daemon.node.role.ManagersLog;
 import io.meshd.daemon.node.role.NodeContext;
 import io.meshd.daemon.node.role.RoleCertificate;
 import io.meshd.daemon.node.role.RoleFollower;
 import io.meshd.daemon.node.role.RoleOpener;
 import io.meshd.daemon.node.role.SwarmRequests;
-import io.meshd.daemon.raft.AtomixLog;
 import io.meshd.daemon.security.IdentityStore;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.NodeIdentity;
@@ -180,7 +180,7 @@ final class RoleChanges {
         listen == null ? identity : listenAt(listen, identity),
         context -> {
           try {
-            var _ = AtomixLog.forceAlone(roles.logDirectory(), identities.dataKeys());
+            ManagersLog.forceAlone(roles.logDirectory(), identities.dataKeys());
           } catch (IOException e) {
             failure.set(e.getMessage());
             return roles.control().openManager(context, roles.logDirectory());

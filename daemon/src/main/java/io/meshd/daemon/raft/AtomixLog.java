@@ -636,18 +636,12 @@ public final class AtomixLog implements ReplicatedLog {
         new NoLeaderException("no response from a leader: " + cause));
   }
 
-  /**
-   * Keeps this member out of elections during this time from now on; zero ends that. For a
-   * restarted member that does not know yet whether the others still count on it.
-   */
+  @Override
   public void abstain(Duration time) {
     rules.abstain(time);
   }
 
-  /**
-   * Stops leading, and stays out of the next election. Unlike {@link #stepDown}, this works if no
-   * member can connect to this one. The only voter keeps leading.
-   */
+  @Override
   public void resign(String reason) {
     raft.getThreadContext()
         .execute(
@@ -682,7 +676,7 @@ public final class AtomixLog implements ReplicatedLog {
     return id == null || monitor.isStalled() ? null : id.id();
   }
 
-  /** Why this member does not apply a leader's log, or empty. Never waits for the disk. */
+  @Override
   public String problem() {
     CompletableFuture<String> stop = haltReason.isDone() ? haltReason : failureReason;
     if (stop.isDone()) {
@@ -700,6 +694,7 @@ public final class AtomixLog implements ReplicatedLog {
     return "";
   }
 
+  @Override
   public Path directory() {
     return settings.directory();
   }
@@ -783,7 +778,7 @@ public final class AtomixLog implements ReplicatedLog {
     removedMembers.onSelfRemoved(listener);
   }
 
-  /** This member's current position in the log. */
+  @Override
   public LogStatus status() {
     return new LogStatus(
         raft.getTerm(),

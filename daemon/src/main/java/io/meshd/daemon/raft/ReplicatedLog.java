@@ -3,6 +3,8 @@ package io.meshd.daemon.raft;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -61,6 +63,26 @@ public interface ReplicatedLog extends AutoCloseable {
    * orderly stop. Completes when another member leads, or exceptionally when none can take over.
    */
   CompletableFuture<Void> stepDown();
+
+  /**
+   * Keeps this member out of elections during this time from now on; zero ends that. For a
+   * restarted member that does not know yet whether the others still count on it.
+   */
+  void abstain(Duration time);
+
+  /**
+   * Stops leading, and stays out of the next election. Unlike {@link #stepDown}, this works if no
+   * member can connect to this one. The only voter keeps leading.
+   */
+  void resign(String reason);
+
+  /** Why this member does not apply a leader's log, or empty. Never waits for the disk. */
+  String problem();
+
+  /** This member's current position in the log. */
+  LogStatus status();
+
+  Path directory();
 
   /** Adds a listener for changes of leadership, called on a separate thread. */
   void onRole(RoleListener listener);

@@ -57,6 +57,5 @@ final class LightLoop {
   void close() {
     closed = true;
     steering.share(0);
-    steering.close();
   }
 }

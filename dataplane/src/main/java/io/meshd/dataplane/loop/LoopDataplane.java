@@ -26,6 +26,7 @@ import io.meshd.dataplane.switching.ForwardingTables;
 import io.meshd.dataplane.switching.LoopCounters;
 import io.meshd.dataplane.switching.PolicyState;
 import io.meshd.dataplane.switching.TrafficCounter;
+import io.meshd.dataplane.sys.OpenParts;
 import io.meshd.dataplane.sys.thread.PeriodicCheck;
 import io.meshd.dataplane.tap.QueueSteering;
 import io.meshd.dataplane.tap.TapDevice;
@@ -64,7 +65,7 @@ import org.slf4j.LoggerFactory;
 public final class LoopDataplane implements Dataplane {
   private static final Logger LOG = LoggerFactory.getLogger(LoopDataplane.class);
 
-  private final MultiThreadIoEventLoopGroup group;
+  private final OpenParts opened;
   private final UdpUnderlay underlay;
   private final LoadBalancer balancer;
   private final ReplayWindowStore replayWindows;
@@ -72,11 +73,11 @@ public final class LoopDataplane implements Dataplane {
   private final PathProber prober;
   private final LoopTimer timer;
   private final PortExchange portExchange;
-  private final PeriodicCheck check;
+
   private final LoopCapture capture;
   private final FlowCache flowCache;
   private final PolicyState policies;
-  private final LoopCounters proberCounters;
+  private final LoopCounters proberCounters = new LoopCounters();
 
   // Guarded by this.
   private final PortTaps taps;
@@ -95,40 +96,78 @@ public final class LoopDataplane implements Dataplane {
   private boolean reportsFlows;
   private boolean orphansRemoved;
 
-  private LoopDataplane(
-      DataplaneConfig config,
-      MultiThreadIoEventLoopGroup group,
-      UdpUnderlay underlay,
-      DataLoop.Shared shared,
-      LoopCounters proberCounters,
-      FlowCache flowCache,
-      DataLoops all) {
-
-    this.flowCache = flowCache;
-    this.group = group;
-    this.underlay = underlay;
-    balancer = shared.balancer();
-    replayWindows = shared.windows();
-    prober = shared.prober();
-    this.proberCounters = proberCounters;
-    loops = all.all();
-    taps = new PortTaps(new KeptTaps(config.keeper()), all, flowCache, this, this::swapTables);
-    timer = loops.getFirst().timer(shared, loops);
+  private LoopDataplane(DataplaneConfig config, OpenParts opened) throws IOException {
+    this.opened = opened;
+    // First of all binds the port, so that only one daemon at a time uses the flow table.
+    underlay =
+        opened.add(
+            UdpUnderlay.open(
+                config.local(),
+                config.vxlanPort(),
+                config.keeper(),
+                config.flowCache().isZero(),
+                config.udpOffload()));
     Path flows = config.flowTable();
+    replayWindows = opened.add(replayWindows(flows));
+    balancer = opened.add(LoadBalancer.open(flows, config.flowCapacity(), System::nanoTime));
+    PathTable paths = PathTable.unknown(underlay.link());
+    flowCache = opened.add(FlowCache.open(config, paths));
     policies =
         new PolicyState(
             flows == null ? null : flows.resolveSibling(flows.getFileName() + ".policy"));
+    opened.add(policies::unshare);
+    QueueSteering steering = steering(config.loops());
+    OpenParts usedByLoops = opened.add(new OpenParts()); // closed after their threads have stopped
+    prober = underlay.prober(config.paths(), this::usePaths, flowCache::probe, proberCounters);
+    DataLoop.Shared shared =
+        new DataLoop.Shared(balancer, replayWindows, prober, paths, config.hold(), steering);
+    loops = openLoops(config.loops(), shared, usedByLoops);
+    DataLoops all = new DataLoops(loops, steering);
+
+    taps = new PortTaps(new KeptTaps(config.keeper()), all, flowCache, this, this::swapTables);
+    usedByLoops.add(taps);
+    timer = loops.getFirst().timer(shared, loops);
     capture = new LoopCapture(loops, this::names, policies);
     sealTables = new SealTable.Compiler(config.vtep());
     portExchange =
         new PortExchange(underlay, flowCache, loops.stream().map(DataLoop::receiving).toList());
+    opened.add(portExchange::unshare);
     prober.onOffloadResult(
         () -> Thread.ofVirtual().name("meshd-peer-check").start(this::checkPeers));
-    light = all.steering() == null ? null : new LightLoop(all.steering(), portExchange, this);
+    light = steering == null ? null : new LightLoop(steering, portExchange, this);
     if (light != null) {
       loops.getLast().onWindow(light::load);
+      opened.add(taps::closeLightQueues);
+      opened.add(light::close);
     }
-    check = PeriodicCheck.startLast(this::everySecond);
+    opened.add(PeriodicCheck.startLast(this::everySecond));
+  }
+
+  private List<DataLoop> openLoops(int mainLoops, DataLoop.Shared shared, OpenParts usedByLoops)
+      throws IOException {
+    int count = mainLoops + (shared.steering() == null ? 0 : 1);
+    MultiThreadIoEventLoopGroup group =
+        new MultiThreadIoEventLoopGroup(
+            count, new DefaultThreadFactory("meshd-data", true), EpollIoHandler.newFactory());
+    opened.add(() -> group.shutdownGracefully(0, 5, TimeUnit.SECONDS).syncUninterruptibly());
+    EventLoopGuard.exitOnDeath("forwarding", group);
+    List<DataLoop> all = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      boolean isLight = i == mainLoops;
+      IoEventLoop eventLoop = group.next();
+      IdleLoops.letSleep(eventLoop);
+      LoopCounters counters = new LoopCounters();
+      var sender = isLight ? underlay.lightSender(counters) : underlay.sender(mainLoops, counters);
+      var receiver = isLight ? underlay.lightReceiver() : underlay.receiver(i);
+      all.add(new DataLoop(eventLoop, sender, receiver, shared, isLight, counters));
+      usedByLoops.add(all.getLast()::close);
+    }
+    return List.copyOf(all);
+  }
+
+  private void usePaths(PathTable table) {
+    loops.forEach(loop -> loop.use(table));
+    flowCache.use(table);
   }
 
   /**
@@ -147,107 +186,22 @@ public final class LoopDataplane implements Dataplane {
     if (!Epoll.isAvailable()) {
       throw new IOException("epoll is not available", Epoll.unavailabilityCause());
     }
-    // First of all binds the port, so that only one daemon at a time uses the flow table.
-    UdpUnderlay underlay =
-        UdpUnderlay.open(
-            config.local(),
-            config.vxlanPort(),
-            config.keeper(),
-            config.flowCache().isZero(),
-            config.udpOffload());
-    ReplayWindowStore replayWindows;
+    OpenParts opened = new OpenParts();
     try {
-      replayWindows = replayWindows(config.flowTable());
-    } catch (IOException | RuntimeException e) {
-      underlay.close();
-      throw e;
-    }
-    LoadBalancer balancer;
-    try {
-      balancer = LoadBalancer.open(config.flowTable(), config.flowCapacity(), System::nanoTime);
-    } catch (IOException | RuntimeException e) {
-      replayWindows.close();
-      underlay.close();
-      throw e;
-    }
-    FlowCache flowCache;
-    try {
-      flowCache = FlowCache.open(config, PathTable.unknown(underlay.link()));
-    } catch (IOException e) {
-      balancer.close();
-      replayWindows.close();
-      underlay.close();
-      throw e;
-    }
-    QueueSteering steering = steering(config.loops());
-    int count = config.loops() + (steering == null ? 0 : 1);
-    MultiThreadIoEventLoopGroup group =
-        new MultiThreadIoEventLoopGroup(
-            count, new DefaultThreadFactory("meshd-data", true), EpollIoHandler.newFactory());
-    EventLoopGuard.exitOnDeath("forwarding", group);
-    try {
-      List<DataLoop> loops = new ArrayList<>();
-      LoopCounters proberCounters = new LoopCounters();
-      PathProber prober =
-          underlay.prober(
-              config.paths(),
-              table -> {
-                loops.forEach(loop -> loop.use(table));
-                flowCache.use(table);
-              },
-              flowCache::probe,
-              proberCounters);
-      DataLoop.Shared shared =
-          new DataLoop.Shared(
-              balancer,
-              replayWindows,
-              prober,
-              PathTable.unknown(underlay.link()),
-              config.hold(),
-              steering);
-      for (int i = 0; i < count; i++) {
-        boolean light = i == config.loops();
-        IoEventLoop eventLoop = group.next();
-        IdleLoops.letSleep(eventLoop);
-        LoopCounters counters = new LoopCounters();
-        loops.add(
-            new DataLoop(
-                eventLoop,
-                light ? underlay.lightSender(counters) : underlay.sender(config.loops(), counters),
-                light ? underlay.lightReceiver() : underlay.receiver(i),
-                shared,
-                light,
-                counters));
-      }
-      LoopDataplane dataplane =
-          new LoopDataplane(
-              config,
-              group,
-              underlay,
-              shared,
-              proberCounters,
-              flowCache,
-              new DataLoops(List.copyOf(loops), steering));
-      loops.getFirst().executor().execute(dataplane.timer);
+      LoopDataplane dataplane = new LoopDataplane(config, opened);
+      dataplane.loops.getFirst().executor().execute(dataplane.timer);
       dataplane.takeOverTaps();
-      flowCache.onIpsecChange(dataplane::checkPeers);
+      dataplane.flowCache.onIpsecChange(dataplane::checkPeers);
       return dataplane;
-    } catch (IOException e) {
-      stop(group);
-      if (steering != null) {
-        steering.close();
-      }
-      flowCache.close();
-      balancer.close();
-      replayWindows.close();
-      underlay.close();
+    } catch (IOException | RuntimeException e) {
+      opened.close();
       throw e;
     }
   }
 
-  private static @Nullable QueueSteering steering(int mainLoops) {
+  private @Nullable QueueSteering steering(int mainLoops) {
     try {
-      return QueueSteering.open(mainLoops);
+      return opened.add(QueueSteering.open(mainLoops));
     } catch (IOException e) {
       LOG.debug(
           "requests share the data loops with bulk flows (needs CAP_BPF): {}", e.getMessage());
@@ -569,27 +523,7 @@ public final class LoopDataplane implements Dataplane {
 
   @Override
   public synchronized void close() {
-    if (closed) {
-      return;
-    }
     closed = true;
-    check.close();
-    if (light != null) {
-      light.close();
-      taps.closeLightQueues();
-    }
-    portExchange.unshare();
-    stop(group);
-    loops.forEach(DataLoop::close);
-    taps.close();
-    policies.unshare();
-    flowCache.close();
-    balancer.close();
-    replayWindows.close();
-    underlay.close();
-  }
-
-  private static void stop(MultiThreadIoEventLoopGroup group) {
-    group.shutdownGracefully(0, 5, TimeUnit.SECONDS).syncUninterruptibly();
+    opened.close();
   }
 }

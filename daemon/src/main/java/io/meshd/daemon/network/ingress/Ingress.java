@@ -21,7 +21,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
@@ -88,9 +87,6 @@ public final class Ingress implements AutoCloseable {
 
   private Consumer<Set<ListeningPort>> firewall = _ -> {};
   private Set<ListeningPort> reported = Set.of();
-
-  /** Host thread only, after the constructor. */
-  private Future<?> next;
 
   /** Takes over {@code loops} and closes them in {@link #close}. */
   Ingress(ProxyLoops loops, ConnectionShares limiter, SocketKeeper keeper, InetAddress main) {

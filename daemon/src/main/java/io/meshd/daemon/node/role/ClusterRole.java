@@ -5,6 +5,7 @@ import io.meshd.daemon.cluster.control.AgentMessages;
 import io.meshd.daemon.cluster.control.ErrorText;
 import io.meshd.daemon.cluster.control.LeaderForwarder;
 import io.meshd.daemon.cluster.control.Managers;
+import io.meshd.daemon.cluster.control.SelfDescription;
 import io.meshd.daemon.cluster.history.HistoryConflict;
 import io.meshd.daemon.observe.metrics.MetricsSnapshot;
 import io.meshd.daemon.security.NodeCredentials;
@@ -13,6 +14,7 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.tasks.reconcile.TaskReports;
+import io.meshd.dataplane.sys.OpenParts;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -29,6 +31,9 @@ import org.slf4j.LoggerFactory;
 public abstract sealed class ClusterRole implements AutoCloseable
     permits ManagerRole, WorkerRole, LockedRole {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterRole.class);
+
+  /** All that the role starts and closes. */
+  final OpenParts parts = new OpenParts();
 
   private final NodeIdentity identity;
   private final NodeCredentials credentials;
@@ -65,7 +70,16 @@ public abstract sealed class ClusterRole implements AutoCloseable
   public abstract boolean worksAlone(Duration waited);
 
   /** Starts the work that belongs to the role. */
-  public abstract void start();
+  public void start() {
+    parts.start();
+  }
+
+  /** Keeps this node's description in the state up to date. */
+  final void describeBy(NodeContext context, SelfDescription.Sink to) {
+    parts.add(
+        new SelfDescription(identity.nodeId(), context.description(), credentials, this::state, to),
+        SelfDescription::start);
+  }
 
   /** Writes commands to the log; null unless this node leads. */
   public @Nullable Proposer proposer() {
@@ -137,7 +151,9 @@ public abstract sealed class ClusterRole implements AutoCloseable
   public abstract void announceLeave();
 
   @Override
-  public abstract void close();
+  public void close() {
+    parts.close();
+  }
 
   /** A message to the managers. */
   @FunctionalInterface

@@ -1,24 +1,17 @@
 package io.meshd.daemon.node.role;
 
-import io.meshd.daemon.cluster.control.AgentMessages;
 import io.meshd.daemon.cluster.control.NodeAuthorizer;
-import io.meshd.daemon.cluster.control.RemoteReports;
 import io.meshd.daemon.cluster.control.WhileActive;
 import io.meshd.daemon.http.ApiServer;
 import io.meshd.daemon.http.PeerAuthorizer;
 import io.meshd.daemon.node.config.StartupChecks;
 import io.meshd.daemon.node.config.StartupException;
-import io.meshd.daemon.raft.AtomixLog;
-import io.meshd.daemon.raft.RaftTransport;
-import io.meshd.daemon.raft.ReplicatedLog;
 import io.meshd.daemon.raft.transport.ManagerTransport;
 import io.meshd.daemon.security.CertifiedNode;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.TlsContexts;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.StateListener;
-import io.meshd.daemon.state.StateMachine;
 import io.netty.channel.Channel;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -167,109 +160,13 @@ public final class ControlListener {
   public ManagerRole openFirstManager(NodeContext context, Path folder)
       throws IOException, InterruptedException {
     return new ManagerRole(
-        context,
-        (machine, states, others) ->
-            open(context, folder, machine, states, Map.of(), new AtomixLog.Start.First()));
+        context, new ManagersLog.Source(folder, true, opened -> transport = opened));
   }
 
   /** Opens a manager with the log on its disk or, if there is none, by joining the others' log. */
   public ManagerRole openManager(NodeContext context, Path folder)
       throws IOException, InterruptedException {
     return new ManagerRole(
-        context, (machine, states, others) -> openLog(context, folder, machine, states, others));
-  }
-
-  private ManagersLog openLog(
-      NodeContext context,
-      Path folder,
-      StateMachine machine,
-      StateRelay states,
-      RemoteReports others)
-      throws IOException, InterruptedException {
-    if (AtomixLog.holds(folder)) {
-      return open(context, folder, machine, states, Map.of(), new AtomixLog.Start.Again());
-    }
-    AgentMessages.MembersAnswer known = others.members();
-    return open(
-        context,
-        folder,
-        machine,
-        states,
-        known.addresses(),
-        new AtomixLog.Start.Join(known.members()));
-  }
-
-  private ManagersLog open(
-      NodeContext context,
-      Path folder,
-      StateMachine machine,
-      StateRelay states,
-      Map<String, String> seeds,
-      AtomixLog.Start start)
-      throws IOException {
-    Directory directory = new Directory(states, seeds);
-    ManagerTransport newTransport =
-        new ManagerTransport(
-            context.identity().nodeId(),
-            context.credentials(),
-            directory::addressOf,
-            directory::admits);
-    transport = newTransport;
-    try {
-      AtomixLog log =
-          AtomixLog.open(
-              AtomixLog.Settings.of(folder, context.store().dataKeys()),
-              newTransport,
-              machine,
-              start);
-      directory.follow(log);
-      log.onMembers(_ -> newTransport.recheck());
-      return new ManagersLog(log, newTransport);
-    } catch (IOException | RuntimeException e) {
-      newTransport.close();
-      throw e;
-    }
-  }
-
-  /** Knows the managers' addresses, and which nodes may connect to the log. */
-  private static final class Directory {
-    private final StateRelay states;
-    private final Map<String, String> seeds;
-    private volatile @Nullable ReplicatedLog log;
-
-    /** {@code seeds}: node ID to host:port, used until there is a state. */
-    Directory(StateRelay states, Map<String, String> seeds) {
-      this.states = states;
-      this.seeds = seeds;
-    }
-
-    void follow(ReplicatedLog opened) {
-      log = opened;
-    }
-
-    @Nullable String addressOf(String nodeId) {
-      NodeRecord node = states.state().nodes().get(nodeId);
-      return node == null ? seeds.get(nodeId) : node.controlAddress();
-    }
-
-    /**
-     * Whether a node may connect to the log. A demoted manager may until it is out of the log: it
-     * can be the leader, which has to hand over first.
-     */
-    boolean admits(CertifiedNode peer) {
-      ReplicatedLog current = log;
-      if (current == null ? seeds.containsKey(peer.nodeId()) : isMember(current, peer.nodeId())) {
-        return true;
-      }
-      if (current == null || !states.live() || current.leader() == null) {
-        return StaleState.mayBeManager(states.state(), peer, Instant.now());
-      }
-      NodeRecord node = states.state().nodes().get(peer.nodeId());
-      return node != null && node.manager();
-    }
-
-    private static boolean isMember(ReplicatedLog log, String nodeId) {
-      return log.members().stream().anyMatch(member -> RaftTransport.nodeOf(member).equals(nodeId));
-    }
+        context, new ManagersLog.Source(folder, false, opened -> transport = opened));
   }
 }

@@ -52,11 +52,6 @@ public final class LockedRole extends ClusterRole {
   }
 
   @Override
-  public void start() {
-    // nothing works before the unlock
-  }
-
-  @Override
   public LeaderForwarder forwarder() {
     throw new ApiException(503, SwarmControl.LOCKED);
   }
@@ -100,10 +95,5 @@ public final class LockedRole extends ClusterRole {
   @Override
   public void announceLeave() {
     // without a certificate no manager would accept it
-  }
-
-  @Override
-  public void close() {
-    // nothing is open
   }
 }

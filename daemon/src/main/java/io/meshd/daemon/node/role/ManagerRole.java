@@ -2,43 +2,30 @@ package io.meshd.daemon.node.role;
 
 import io.meshd.api.Nodes;
 import io.meshd.daemon.cluster.backup.Backup;
-import io.meshd.daemon.cluster.certs.AuthorityFollower;
-import io.meshd.daemon.cluster.certs.AuthorityRotation;
-import io.meshd.daemon.cluster.certs.CertificateRenewal;
-import io.meshd.daemon.cluster.certs.KeyRotator;
 import io.meshd.daemon.cluster.certs.ManagerLock;
 import io.meshd.daemon.cluster.command.Ids;
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.command.RaftProposer;
 import io.meshd.daemon.cluster.control.AgentMessages;
 import io.meshd.daemon.cluster.control.AssignmentSigner;
-import io.meshd.daemon.cluster.control.Authorities;
 import io.meshd.daemon.cluster.control.ClusterClient;
 import io.meshd.daemon.cluster.control.Heartbeat;
 import io.meshd.daemon.cluster.control.LeaderForwarder;
 import io.meshd.daemon.cluster.control.ManagerAddresses;
 import io.meshd.daemon.cluster.control.Managers;
-import io.meshd.daemon.cluster.control.NodeLiveness;
 import io.meshd.daemon.cluster.control.OwnAddress;
 import io.meshd.daemon.cluster.control.RemoteReports;
-import io.meshd.daemon.cluster.control.SelfDescription;
 import io.meshd.daemon.cluster.control.TaskReportHandler;
 import io.meshd.daemon.cluster.history.HistoryConflict;
 import io.meshd.daemon.cluster.history.Rival;
-import io.meshd.daemon.cluster.history.RivalSearch;
-import io.meshd.daemon.cluster.history.TermKeeper;
 import io.meshd.daemon.cluster.history.VersionSkips;
-import io.meshd.daemon.cluster.orchestrate.Orchestrator;
 import io.meshd.daemon.cluster.watch.StateFeed;
 import io.meshd.daemon.host.disk.DiskProbe;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.observe.metrics.MetricsSnapshot;
-import io.meshd.daemon.raft.AtomixLog;
 import io.meshd.daemon.raft.RaftTransport;
-import io.meshd.daemon.security.NodeCredentials;
-import io.meshd.daemon.security.NodeIdentity;
+import io.meshd.daemon.raft.ReplicatedLog;
 import io.meshd.daemon.security.NodeRole;
-import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NodeRecord;
@@ -51,23 +38,20 @@ import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A manager: takes part in the log and applies it to the state. While it leads, it also runs the
- * orchestrator, watches which nodes are alive, and keeps the log's members equal to the managers.
- * While another manager leads, it reports and forwards calls there, as a worker does.
- *
- * <p>Longer than most: everything that leading starts is stopped here, in the opposite order.
+ * A manager: takes part in the log and applies it to the state. While it leads, it also has the
+ * {@link LeaderDuties}. While another manager leads, it reports and forwards calls there, as a
+ * worker does.
  */
 public final class ManagerRole extends ClusterRole {
   private static final Logger LOG = LoggerFactory.getLogger(ManagerRole.class);
@@ -82,12 +66,8 @@ public final class ManagerRole extends ClusterRole {
   private final AssignmentSigner signer = new AssignmentSigner(machine::state);
   private final StateRelay states;
   private final ManagersLog managersLog;
-  private final AtomixLog log;
+  private final ReplicatedLog log;
   private final RaftProposer proposer;
-  private final NodeLiveness liveness;
-  private final KeyRotator keys;
-  private final Orchestrator orchestrator;
-  private final RoleKeeper roles;
   private final ControlRoutes controlRoutes;
   private final ClusterClient client;
   private final ManagerAddresses managers;
@@ -95,27 +75,15 @@ public final class ManagerRole extends ClusterRole {
   private final TaskReportHandler reportHandler;
   private final Heartbeat heartbeat;
   private final LeaderForwarder forwarder;
-  private final CertificateRenewal renewal;
-  private final SelfDescription self;
-  private final AuthorityRotation rotation;
-  private final RoleProbe probe;
   private final ManagerExit exit;
   private final ManagerLock lock;
   private final DiskProbe disk;
   private final FallbackWatch fallback;
-  private final TermKeeper terms;
   private final VersionSkips skips;
-  private final RivalSearch rivals;
-  private final Abdication abdication;
+  private final LeaderDuties duties;
+  private final ManagerHistory history;
   private volatile String halted = "";
   private volatile boolean closed;
-
-  /** Opens the log that drives the state machine. */
-  @FunctionalInterface
-  interface LogOpener {
-    ManagersLog open(StateMachine machine, StateRelay states, RemoteReports others)
-        throws IOException, InterruptedException;
-  }
 
   /**
    * Opens the log. Returns when the log takes part or, after a restart without the other managers,
@@ -123,96 +91,85 @@ public final class ManagerRole extends ClusterRole {
    *
    * @throws IOException in one sentence when the log is damaged, or cannot be joined
    */
-  ManagerRole(NodeContext context, LogOpener opener) throws IOException, InterruptedException {
+  ManagerRole(NodeContext context, ManagersLog.Source source)
+      throws IOException, InterruptedException {
     super(context);
-    NodeIdentity identity = identity();
-    NodeCredentials credentials = credentials();
-    states = new StateRelay(context.cache());
-    client = ClusterClient.ofManagers(credentials);
-    managers = new ManagerAddresses(identity.managers(), context::keepManagers);
-    managers.learn(states.state());
-    remote = new RemoteReports(managers, client);
     try {
-      managersLog = opener.open(machine, states, remote);
+      states = parts.add(new StateRelay(context.cache()));
+      client = parts.add(ClusterClient.ofManagers(credentials()));
+      managers = new ManagerAddresses(identity().managers(), context::keepManagers);
+      managers.learn(states.state());
+      remote = new RemoteReports(managers, client);
+      managersLog = parts.add(ManagersLog.open(source, context, machine, states, remote));
+      log = managersLog.log();
+      log.abstain(RoleProbe.FIRST_LIMIT);
+      proposer = new RaftProposer(log, machine::state);
+      skips = new VersionSkips(proposer);
+      history = new ManagerHistory(this, log, proposer, managers, client, context.onRole());
+      duties = new LeaderDuties(this, log, machine, proposer);
+      new ManagerCertificate(context, log, machine, remote).follow(states, parts);
+      lock = new ManagerLock(context.store());
+
+      // This node as one of the cluster's.
+      disk = new DiskProbe(context.files().dataDir());
+      OwnAddress address = new OwnAddress(identity());
+      Supplier<String> problem = () -> address.problemOr(impairment());
+      heartbeat = new Heartbeat(remote, problem, log::isLeader, duties.liveness::takeRelayed);
+      parts.add(heartbeat, Heartbeat::start);
+      describeBy(context, this::describe);
+      fallback = new FallbackWatch(states, client, this::needsFallback);
+      parts.add(fallback, FallbackWatch::start);
+      exit = new ManagerExit(identity().nodeId(), log, proposer, remote);
+
+      // The calls of other nodes.
+      reportHandler = new TaskReportHandler(this::reportProposer);
+      forwarder = new LeaderForwarder(this::leaderFirst, this::leaderAddress, client);
+      controlRoutes = newRoutes();
+      follow(context);
     } catch (IOException | InterruptedException | RuntimeException e) {
-      client.close();
-      states.close();
+      parts.close();
       throw e;
     }
-    log = managersLog.log();
-    log.abstain(RoleProbe.FIRST_LIMIT);
-    proposer = new RaftProposer(log, machine::state);
-    terms = new TermKeeper(this::proposer);
-    skips = new VersionSkips(proposer);
-    rivals =
-        new RivalSearch(
-            identity.nodeId(),
-            states::state,
-            this::followsLeader,
-            this::mayLeadElsewhere,
-            managers,
-            client);
-    abdication = new Abdication(rivals, proposer, log::isLeader, context.onRole());
-    liveness = new NodeLiveness(identity.nodeId(), this::proposer, NODE_GRACE);
-    liveness.onUnfit(log::resign);
-    keys = new KeyRotator(this::proposer, InstantSource.system());
-    Ids ids = Ids.random();
-    orchestrator = new Orchestrator(proposer, machine::subscribe, InstantSource.system(), ids);
-    roles = new RoleKeeper(log, machine::state);
+  }
+
+  private ControlRoutes newRoutes() {
     StateFeed feed = new StateFeed();
     machine.subscribe(feed);
-    reportHandler = new TaskReportHandler(this::reportProposer);
-    disk = new DiskProbe(context.files().dataDir());
-    states.subscribe(_ -> disk.request());
-    OwnAddress address = new OwnAddress(identity);
-    heartbeat =
-        new Heartbeat(
-            remote, () -> address.problemOr(impairment()), log::isLeader, liveness::takeRelayed);
-    forwarder = new LeaderForwarder(this::leaderFirst, this::leaderAddress, client);
-    controlRoutes =
-        new ControlRoutes(
-            feed,
-            liveness,
-            reportHandler,
-            signer,
-            ids,
-            this::proposer,
-            forwarder,
-            log::members,
-            this::managersSeen,
-            () -> !closed && hasLeader() && states.live(),
-            skips,
-            rivals::askedBy);
-    AuthorityFollower authority = new AuthorityFollower(credentials, context.store()::saveRoots);
-    renewal = new CertificateRenewal(credentials, this::sign, context.store()::saveCertificate);
-    rotation = new AuthorityRotation(this::proposer);
-    self =
-        new SelfDescription(
-            identity.nodeId(), context.description(), credentials, this::state, this::describe);
-    lock = new ManagerLock(context.store());
-    states.subscribe(authority);
-    states.subscribe(renewal);
-    machine.subscribe(rotation);
+    return new ControlRoutes(
+        feed,
+        duties.liveness,
+        reportHandler,
+        signer,
+        Ids.random(),
+        this::proposer,
+        forwarder,
+        log::members,
+        this::managersSeen,
+        () -> !closed && hasLeader() && states.live(),
+        skips,
+        history.rivals::askedBy);
+  }
+
+  private void follow(NodeContext context) {
     machine.subscribe(managers::learn);
-    machine.subscribe(roles);
     machine.subscribe(states);
-    states.subscribe(state -> managersLog.transport().recheck());
+    states.subscribe(_ -> disk.request());
+    states.subscribe(_ -> managersLog.transport().recheck());
     states.subscribe(_ -> followLock());
-    probe = new RoleProbe(this, log, rivals, context.onRole());
-    fallback = new FallbackWatch(states, client, this::needsFallback);
-    log.onBroken(
-        words -> {
-          LOG.error("reopening the Raft log after a failure: {}", words);
-          new ControlLoop(
-                  "log-disk-wait", "open the Raft log", () -> ifWritable(context.reopenLog()))
-              .retryWith(Backoff.everySecond())
-              .untilSuccess()
-              .onPlatformThread()
-              .start();
-        });
+    log.onBroken(words -> reopenLater(words, context.reopenLog()));
     log.onHalted(words -> halted = words);
-    exit = new ManagerExit(identity.nodeId(), log, proposer, remote);
     log.onRemoved(() -> context.onRole().accept(NodeRole.WORKER));
+    ControlLoop relay = new ControlLoop("state-relay", "catch up with the leader", this::goLive);
+    parts.add(() -> closed = true, _ -> relay.untilSuccess().neverStuck().start());
+  }
+
+  private void reopenLater(String failure, Runnable reopen) {
+    LOG.error("reopening the Raft log after a failure: {}", failure);
+    new ControlLoop("log-disk-wait", "open the Raft log", () -> ifWritable(reopen))
+        .retryWith(Backoff.everySecond())
+        .untilSuccess()
+        .onPlatformThread()
+        .start();
   }
 
   /** While the log's disk fails, this member's heartbeats keep the node's tasks. */
@@ -230,7 +187,7 @@ public final class ManagerRole extends ClusterRole {
   /** False while a healthy manager replays its log, which a second state would only slow down. */
   private boolean needsFallback() {
     return !hasLeader()
-        && !probe.removed()
+        && !history.probe.removed()
         && (states.live() || log.leader() == null || !disk.problem().isEmpty());
   }
 
@@ -242,18 +199,6 @@ public final class ManagerRole extends ClusterRole {
     }
     String ofDisk = disk.problem();
     return ofDisk.isEmpty() ? ofLog : ofDisk;
-  }
-
-  /** Sets where the leader learns which nodes hold which keys, for their rotation. */
-  public void setKeyHolderSource(Function<String, KeyRotator.NodeRings> rings) {
-    keys.observe(rings);
-  }
-
-  /** Sets where the leader learns what gossip says of each node, and how it probes one. */
-  public void setLivenessSource(
-      Function<String, NodeLiveness.GossipStatus> status, NodeLiveness.Prober prober) {
-    liveness.useGossip(status);
-    liveness.useProber(prober);
   }
 
   /**
@@ -284,26 +229,6 @@ public final class ManagerRole extends ClusterRole {
     return Backup.of(identity(), machine.state(), Instant.now().toString());
   }
 
-  /** Renews this node's certificate. The leader signs its own. */
-  private X509Certificate sign(String request) throws IOException, InterruptedException {
-    ClusterRecord cluster = machine.state().cluster();
-    if (!log.isLeader() || cluster == null) {
-      X509Certificate renewed = remote.renew(request);
-      if (NodeCredentials.roleOf(renewed) != NodeRole.MANAGER) {
-        // Without a manager's certificate, this node could not leave the log in order.
-        throw new IOException("this node is no longer a manager");
-      }
-      return renewed;
-    }
-    return Authorities.signing(machine.state())
-        .sign(
-            request,
-            identity().nodeId(),
-            identity().role(),
-            cluster.id(),
-            cluster.certificateLife());
-  }
-
   @Override
   public AgentMessages.AssignmentsAnswer askAssignments(AgentMessages.AssignmentsCall call)
       throws IOException {
@@ -316,7 +241,7 @@ public final class ManagerRole extends ClusterRole {
 
   @Override
   public X509Certificate askCertificate(String request) throws IOException, InterruptedException {
-    List<String> successors = abdication.successors();
+    List<String> successors = history.abdication.successors();
     return successors == null
         ? remote.renew(request)
         : new RemoteReports(new ManagerAddresses(successors, _ -> {}), client).renew(request);
@@ -326,7 +251,7 @@ public final class ManagerRole extends ClusterRole {
   public void report(List<Command.Report> reports) throws IOException, InterruptedException {
     if (!log.isLeader()) {
       // If the reports of a removed node failed, it would restart tasks by itself.
-      if (!probe.removed()) {
+      if (!history.probe.removed()) {
         remote.send(reports);
       }
       return;
@@ -350,45 +275,14 @@ public final class ManagerRole extends ClusterRole {
     }
   }
 
-  /** Starts to lead whenever the log elects this node. */
-  @Override
-  public void start() {
-    liveness.start();
-    keys.start();
-    renewal.start();
-    self.start();
-    heartbeat.start();
-    roles.start();
-    probe.start();
-    fallback.start();
-    terms.start();
-    rivals.start(abdication::decide);
-    rotation.start();
-    new ControlLoop("state-relay", "catch up with the leader", this::goLive)
-        .untilSuccess()
-        .neverStuck()
-        .start();
-    log.onRole(
-        leads -> {
-          if (leads) {
-            lead();
-          } else {
-            orchestrator.stop();
-          }
-        });
+  public LeaderDuties duties() {
+    return duties;
   }
 
   private void goLive() {
     while (!closed && !states.live()) {
       catchUp();
     }
-  }
-
-  private void lead() {
-    terms.lead();
-    liveness.lead();
-    orchestrator.start();
-    rotation.lead();
   }
 
   @Override
@@ -414,12 +308,12 @@ public final class ManagerRole extends ClusterRole {
   /** A removed node does not start its old tasks again: others have replaced them. */
   @Override
   public boolean worksAlone(Duration waited) {
-    return !probe.removed() && waited.compareTo(ALONE_LIMIT) >= 0;
+    return !history.probe.removed() && waited.compareTo(ALONE_LIMIT) >= 0;
   }
 
   @Override
   public @Nullable Proposer proposer() {
-    return log.isLeader() && !abdication.refusesChanges() ? proposer : null;
+    return log.isLeader() && !history.abdication.refusesChanges() ? proposer : null;
   }
 
   /**
@@ -447,20 +341,6 @@ public final class ManagerRole extends ClusterRole {
     return node == null ? null : node.controlAddress();
   }
 
-  /**
-   * Whether another manager does not respond to this leader, or takes this follower's calls in the
-   * leader's place. It can stay ready meanwhile: a leader that gets no calls resigns before it
-   * declares any node down.
-   */
-  private boolean mayLeadElsewhere(NodeRecord other) {
-    Managers seen = managersSeen();
-    if (seen != null) {
-      return seen.isMember(other.id()) && !seen.answers(other.id());
-    }
-    String address = other.controlAddress();
-    return managers.list().indexOf(address) == 0 && !address.equals(leaderAddress());
-  }
-
   private List<String> leaderFirst() {
     List<String> all = new ArrayList<>(managers());
     String leader = leaderAddress();
@@ -480,19 +360,20 @@ public final class ManagerRole extends ClusterRole {
     voters.forEach(
         (member, answers) -> nodes.merge(RaftTransport.nodeOf(member), answers, (a, b) -> a || b));
     nodes.replaceAll(
-        (id, answers) -> answers && (id.equals(identity().nodeId()) || !liveness.cannotVote(id)));
+        (id, answers) ->
+            answers && (id.equals(identity().nodeId()) || !duties.liveness.cannotVote(id)));
     return new Managers(nodes);
   }
 
   @Override
   public List<String> managers() {
-    return Objects.requireNonNullElse(abdication.successors(), managers.list());
+    return Objects.requireNonNullElse(history.abdication.successors(), managers.list());
   }
 
   @Override
   public @Nullable HistoryConflict historyConflict() {
-    Rival refused = probe.refusedRival();
-    return refused == null ? rivals.conflict() : refused.conflict(state());
+    Rival refused = history.probe.refusedRival();
+    return refused == null ? history.rivals.conflict() : refused.conflict(state());
   }
 
   @Override
@@ -507,7 +388,7 @@ public final class ManagerRole extends ClusterRole {
     if (!invalid.isEmpty()) {
       return invalid;
     }
-    return probe.refusal().isEmpty() ? RaftProposer.NO_LEADER : probe.refusal();
+    return history.probe.refusal().isEmpty() ? RaftProposer.NO_LEADER : history.probe.refusal();
   }
 
   @Override
@@ -520,11 +401,6 @@ public final class ManagerRole extends ClusterRole {
     return new MetricsSnapshot.Log(log.status(), proposer.times().read());
   }
 
-  /** What the orchestrator could not do, by service ID; empty unless this node leads. */
-  public Map<String, String> schedulingProblems() {
-    return orchestrator.problems();
-  }
-
   /** Why this manager does not take part until it is restarted, or empty. */
   public String halted() {
     return halted;
@@ -532,7 +408,7 @@ public final class ManagerRole extends ClusterRole {
 
   /** Whether the other managers have removed this one from the log, or it gives the log up. */
   public boolean removed() {
-    return exit.removed() || abdication.successors() != null;
+    return exit.removed() || history.abdication.successors() != null;
   }
 
   /** Whether this node is surely no manager any more, by the log's members or the state. */
@@ -575,7 +451,7 @@ public final class ManagerRole extends ClusterRole {
   public void announcePause(boolean successorFollows) {
     heartbeat.close();
     fallback.close();
-    liveness.close();
+    duties.liveness.close();
     exit.pause(successorFollows);
   }
 
@@ -583,25 +459,5 @@ public final class ManagerRole extends ClusterRole {
   public void announceLeave() {
     heartbeat.close();
     exit.leave();
-  }
-
-  @Override
-  public void close() {
-    closed = true;
-    fallback.close();
-    rivals.close();
-    terms.close();
-    probe.close();
-    roles.close();
-    orchestrator.stop();
-    self.close();
-    renewal.close();
-    heartbeat.close();
-    keys.close();
-    rotation.close();
-    liveness.close();
-    managersLog.close();
-    client.close();
-    states.close();
   }
 }

@@ -8,7 +8,6 @@ import io.meshd.daemon.cluster.watch.StateCache;
 import io.meshd.daemon.cluster.watch.StateFiles;
 import io.meshd.daemon.host.disk.DurableFiles;
 import io.meshd.daemon.node.config.MeshdConfig;
-import io.meshd.daemon.raft.AtomixLog;
 import io.meshd.daemon.raft.DamagedLogs;
 import io.meshd.daemon.security.IdentityStore;
 import io.meshd.daemon.security.NodeCredentials;
@@ -41,7 +40,7 @@ public record RoleOpener(
     if (identity == null
         || !identity.manager()
         || identity.locked()
-        || AtomixLog.holds(logDirectory())) {
+        || ManagersLog.existsIn(logDirectory())) {
       return identity;
     }
     LOG.warn("promotion to manager is incomplete (no Raft log): starting as a worker");

@@ -4,7 +4,7 @@ import io.meshd.daemon.cluster.control.ErrorText;
 import io.meshd.daemon.cluster.control.RemovedNodeException;
 import io.meshd.daemon.cluster.history.Rival;
 import io.meshd.daemon.cluster.history.RivalSearch;
-import io.meshd.daemon.raft.AtomixLog;
+import io.meshd.daemon.raft.ReplicatedLog;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.NodeKeys;
 import io.meshd.daemon.security.NodeRole;
@@ -41,7 +41,7 @@ final class RoleProbe implements AutoCloseable {
   private static final Duration FORMER_LIMIT = Duration.ofMinutes(10);
 
   private final ManagerRole manager;
-  private final AtomixLog log;
+  private final ReplicatedLog log;
   private final RivalSearch rivals;
   private final Consumer<NodeRole> onRole;
   private final ControlLoop loop =
@@ -58,7 +58,7 @@ final class RoleProbe implements AutoCloseable {
   private volatile boolean removed;
   private volatile @Nullable Rival refusedRival;
 
-  RoleProbe(ManagerRole manager, AtomixLog log, RivalSearch rivals, Consumer<NodeRole> onRole) {
+  RoleProbe(ManagerRole manager, ReplicatedLog log, RivalSearch rivals, Consumer<NodeRole> onRole) {
     this.rivals = rivals;
     this.manager = manager;
     this.log = log;

@@ -9,7 +9,6 @@ import io.meshd.daemon.cluster.control.LeaderForwarder;
 import io.meshd.daemon.cluster.control.ManagerAddresses;
 import io.meshd.daemon.cluster.control.OwnAddress;
 import io.meshd.daemon.cluster.control.RemoteReports;
-import io.meshd.daemon.cluster.control.SelfDescription;
 import io.meshd.daemon.cluster.history.HistoryConflict;
 import io.meshd.daemon.cluster.history.RivalSearch;
 import io.meshd.daemon.cluster.watch.StateWatch;
@@ -32,8 +31,7 @@ public final class WorkerRole extends ClusterRole {
 
   private final AuthorityFollower authority;
   private final CertificateRenewal renewal;
-  private final SelfDescription self;
-  private final ClusterClient client;
+
   private final ManagerAddresses managers;
   private final StateWatch watch;
   private final RemoteReports remote;
@@ -44,29 +42,26 @@ public final class WorkerRole extends ClusterRole {
   public WorkerRole(NodeContext context) {
     super(context);
     NodeCredentials credentials = credentials();
-    client = ClusterClient.ofManagers(credentials);
+    ClusterClient client = parts.add(ClusterClient.ofManagers(credentials));
     LatestWrite addresses = new LatestWrite();
     managers =
         new ManagerAddresses(
             identity().managers(), known -> addresses.submit(() -> context.keepManagers(known)));
-    watch = new StateWatch(managers, client, context.cache());
+    watch = parts.add(new StateWatch(managers, client, context.cache()), _ -> startWatch());
     remote = new RemoteReports(managers, client);
     DiskProbe disk = new DiskProbe(context.files().dataDir());
     watch.subscribe(_ -> disk.request());
     OwnAddress address = new OwnAddress(identity());
     heartbeat = new Heartbeat(remote, () -> address.problemOr(impairment(disk)));
+    parts.add(heartbeat, Heartbeat::start);
     rivals =
         new RivalSearch(
             identity().nodeId(), watch::state, watch::connected, _ -> false, managers, client);
+    parts.add(rivals, _ -> rivals.start(() -> {}));
     authority = new AuthorityFollower(credentials, context.store()::saveRoots);
     renewal = new CertificateRenewal(credentials, remote::renew, context.store()::saveCertificate);
-    self =
-        new SelfDescription(
-            identity().nodeId(),
-            context.description(),
-            credentials,
-            watch::state,
-            remote::describe);
+    parts.add(renewal, CertificateRenewal::start);
+    describeBy(context, remote::describe);
     forwarder = new LeaderForwarder(managers::list, () -> null, client);
   }
 
@@ -82,8 +77,7 @@ public final class WorkerRole extends ClusterRole {
     return refused == null ? rivals.conflict() : refused;
   }
 
-  @Override
-  public void start() {
+  private void startWatch() {
     LatestWrite roots = new LatestWrite();
     watch.subscribe(
         state -> {
@@ -97,10 +91,6 @@ public final class WorkerRole extends ClusterRole {
         });
     watch.subscribe(renewal);
     watch.start();
-    heartbeat.start();
-    renewal.start();
-    self.start();
-    rivals.start(() -> {});
   }
 
   @Override
@@ -190,15 +180,5 @@ public final class WorkerRole extends ClusterRole {
   @Override
   public void announceLeave() {
     sendOrLog(remote::leave, "this node is leaving");
-  }
-
-  @Override
-  public void close() {
-    rivals.close();
-    self.close();
-    renewal.close();
-    heartbeat.close();
-    watch.close();
-    client.close();
   }
 }
