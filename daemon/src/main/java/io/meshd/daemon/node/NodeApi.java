@@ -19,7 +19,6 @@ import io.meshd.daemon.observe.metrics.MetricsRoutes;
 import io.meshd.daemon.observe.metrics.MetricsSnapshot;
 import io.meshd.daemon.observe.overview.HealthRoutes;
 import io.meshd.daemon.observe.overview.OverviewRoutes;
-import io.meshd.daemon.observe.trace.NodeQuestions;
 import io.meshd.daemon.observe.trace.TraceRoutes;
 import io.meshd.daemon.observe.traffic.TrafficRoutes;
 import io.meshd.daemon.rest.LocalNode;
@@ -60,7 +59,7 @@ final class NodeApi implements AutoCloseable {
   private final Engine engine;
   private final ApiServer server;
   private final Node node;
-  private final LocalSwarm swarm;
+  private final ClusterAccess cluster;
   private final WhileActive<NodeInspection> inspection;
   private final WhileActive<ControlRoutes> controlRoutes;
   private final MountedSockets mountedSockets;
@@ -82,7 +81,7 @@ final class NodeApi implements AutoCloseable {
     this.engine = engine;
     this.server = server;
     this.node = node;
-    this.swarm = swarm;
+    cluster = new ClusterAccess(swarm, swarm::forward, this::readFrom, clock);
     InetSocketAddress apiAddr = config.apiAddr();
     tcpApi = apiAddr == null ? null : new TcpApi(server, apiAddr, config.tlsFiles());
     inspection =
@@ -102,17 +101,13 @@ final class NodeApi implements AutoCloseable {
             mountedSockets, config.dockerSocket(), config.dataDir().resolve("container-socket"));
     overview =
         new OverviewRoutes(
-            swarm,
-            this::readFrom,
-            inspection.map(parts -> parts.reading(counters())),
-            events::recent,
-            clock);
+            cluster, inspection.map(parts -> parts.reading(counters())), events::recent, clock);
     metrics = new MetricsRoutes(this::metricsSnapshot);
   }
 
   /** Registers the routes of the unix socket and of :2377; each route says who may call it. */
   void addRoutes(Routes routes) {
-    ClusterAccess cluster = new ClusterAccess(swarm, swarm::forward, clock);
+
     WhileActive<NodeTasks> tasks = node.active().map(ActiveNode::tasks);
     LocalNode local =
         new LocalNode(
@@ -125,14 +120,10 @@ final class NodeApi implements AutoCloseable {
             this::counters,
             this::portHolder,
             containerSocket::mountSource);
-    new RestApi(cluster, local, this::readFrom, host, engine, events, clock).addTo(routes);
-    NodeQuestions questions =
-        new NodeQuestions(cluster, this::readFrom, inspection.map(parts -> parts.trace()::answer));
-    new TraceRoutes(cluster, questions).addTo(routes);
-    new DoctorRoutes(cluster, this::readFrom, this::examination, host::hostname, clock)
-        .addTo(routes);
-    new TrafficRoutes(cluster, this::readFrom, inspection.map(NodeInspection::traffic))
-        .addTo(routes);
+    new RestApi(cluster, local, host, engine, events, clock).addTo(routes);
+    new TraceRoutes(cluster, inspection.map(NodeInspection::trace)).addTo(routes);
+    new DoctorRoutes(cluster, this::examination, host::hostname, clock).addTo(routes);
+    new TrafficRoutes(cluster, inspection.map(NodeInspection::traffic)).addTo(routes);
     ControlRoutes.register(routes, controlRoutes);
     overview.addTo(routes);
   }
@@ -167,7 +158,7 @@ final class NodeApi implements AutoCloseable {
     }
     DashboardRoutes dashboard =
         new DashboardRoutes(address, config.dataDir().resolve("page-token"), overview::respond);
-    dashboard.addToSocket(server.routes(), () -> swarm.localStatus().nodeAddress());
+    dashboard.addToSocket(server.routes(), () -> cluster.control().localStatus().nodeAddress());
     plainServers.open(address, dashboard::addToPlain);
   }
 

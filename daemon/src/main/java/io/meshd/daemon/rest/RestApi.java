@@ -4,8 +4,6 @@ import io.meshd.api.Mesh;
 import io.meshd.api.Paths;
 import io.meshd.daemon.cluster.command.Ids;
 import io.meshd.daemon.cluster.control.ClusterAccess;
-import io.meshd.daemon.cluster.control.NodeReader;
-import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.cluster.control.SwarmControl;
 import io.meshd.daemon.http.ApiServer;
 import io.meshd.daemon.http.Exchange;
@@ -36,14 +34,12 @@ import java.util.Map;
 /**
  * Registers the routes of Docker's API and of meshd's additions for the cluster's objects.
  *
- * @param nodes reads from other nodes
  * @param engine gets the calls that are not served here
  * @param events receives every state of the cluster
  */
 public record RestApi(
     ClusterAccess cluster,
     LocalNode local,
-    NodeReader nodes,
     HostFacts host,
     Engine engine,
     ClusterEvents events,
@@ -79,15 +75,8 @@ public record RestApi(
     SpecVersions versions = new SpecVersions();
     new NodeRoutes(cluster, versions).addTo(routes);
 
-    PortSurvey survey = new PortSurvey(cluster, nodes, local.ports(), surveyLimit);
-    NetworkApi networks =
-        new NetworkApi(
-            cluster,
-            engine,
-            local.bridges(),
-            host.hostname(),
-            survey,
-            new NodeRequests(control, nodes));
+    PortSurvey survey = new PortSurvey(cluster, local.ports(), surveyLimit);
+    NetworkApi networks = new NetworkApi(cluster, engine, local.bridges(), host.hostname(), survey);
     networks.addTo(routes, ids, local.endpoints(), local.plugin(), clock);
     ServiceApi services = new ServiceApi(cluster, survey, versions, engine::answers);
     services.addTo(routes, ids);
@@ -104,7 +93,7 @@ public record RestApi(
                 Paths.SERVICES,
                 services::createService))
         .addTo(routes);
-    new LogRoutes(cluster, local.logs(), nodes).addTo(routes);
+    new LogRoutes(cluster, local.logs()).addTo(routes);
 
     LocalContainers containers = new LocalContainers(local.processes(), control, engine);
     new ContainerApi(control, engine, containers)

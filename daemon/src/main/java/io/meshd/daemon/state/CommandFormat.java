@@ -113,11 +113,17 @@ public final class CommandFormat {
   /** Nodes whose drains have a timeout of their own, in place of the grace period. */
   public static final int DRAIN_TIMEOUT = 13;
 
+  /** Nodes that name the interfaces of their endpoints. */
+  public static final int ENDPOINT_INTERFACES = 11;
+
+  /** Nodes that name the containers on a node-local network. */
+  public static final int CONTAINER_SURVEY = 13;
+
   /** The highest format that this meshd knows. */
   public static final int CURRENT = TERMS;
 
   /** The format of managers that announce none and of entries without a number. */
-  static final int FIRST = 1;
+  public static final int FIRST = 1;
 
   private static final String LABEL = "meshd.log-format";
   private static final Pattern NUMBER = Pattern.compile("[1-9]\\d{0,5}");

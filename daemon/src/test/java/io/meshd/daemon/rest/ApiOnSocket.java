@@ -72,9 +72,9 @@ public abstract class ApiOnSocket {
             new ClusterAccess(
                 swarm,
                 exchange -> exchange.respond(200, Map.of("forwarded", exchange.path())),
+                this::fromNode,
                 Clock.systemUTC()),
             localNode(),
-            this::fromNode,
             HostFacts.read("0.1.0", Sysctls.hostname()),
             new Engine(folder.resolve("engine"), socket),
             events,

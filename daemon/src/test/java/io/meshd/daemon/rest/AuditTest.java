@@ -54,7 +54,12 @@ class AuditTest {
     api =
         new RestApi(
             new ClusterAccess(
-                swarm, exchange -> exchange.respond(200, Map.of()), Clock.systemUTC()),
+                swarm,
+                exchange -> exchange.respond(200, Map.of()),
+                (node, path, limit) -> {
+                  throw new IOException("no node here");
+                },
+                Clock.systemUTC()),
             new LocalNode(
                 Optional::empty,
                 Optional::empty,
@@ -65,9 +70,6 @@ class AuditTest {
                 Map::of,
                 (protocol, address, port) -> Optional.empty(),
                 source -> source),
-            (node, path, limit) -> {
-              throw new IOException("no node here");
-            },
             HostFacts.read("0.1.0", Sysctls.hostname()),
             new Engine(folder.resolve("engine"), folder.resolve("s")),
             new ClusterEvents(Clock.systemUTC()),

@@ -22,8 +22,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Routes API calls that concern the whole cluster: handled here on the leader, forwarded to it from
  * other nodes, refused in Docker's words without a cluster or a leader.
+ *
+ * @param toLeader forwards a call to the leader, and responds with its response
+ * @param nodes for {@link NodeCall}s
  */
-public final class ClusterAccess {
+public record ClusterAccess(SwarmControl control, Handler toLeader, NodeReader nodes, Clock clock) {
 
   public static final String NO_SWARM =
       "This node is not a swarm manager. Use \"docker swarm init\" or \"docker swarm join\" to"
@@ -35,25 +38,10 @@ public final class ClusterAccess {
           + " state. Please run this command on a manager node or promote the current node to a"
           + " manager.";
 
-  private final SwarmControl control;
-  private final Handler toLeader;
-  private final Clock clock;
-
   /** A handler on the leader. */
   @FunctionalInterface
   public interface OnLeader {
     void handle(Exchange exchange, Proposer proposer) throws Exception;
-  }
-
-  /** {@code toLeader}: forwards a call to the leader and responds with its answer. */
-  public ClusterAccess(SwarmControl control, Handler toLeader, Clock clock) {
-    this.control = control;
-    this.toLeader = toLeader;
-    this.clock = clock;
-  }
-
-  public SwarmControl control() {
-    return control;
   }
 
   /** The current time as commands carry it (RFC 3339). */

@@ -22,12 +22,6 @@ public interface NodeReader {
   InputStream get(NodeRecord node, String pathAndQuery, Duration limit)
       throws IOException, InterruptedException;
 
-  /** The same within {@link #LIMIT}. */
-  default InputStream get(NodeRecord node, String pathAndQuery)
-      throws IOException, InterruptedException {
-    return get(node, pathAndQuery, LIMIT);
-  }
-
   /** Whether an error of {@link #get} is the node's response 404. */
   static boolean isNotFound(IOException error) {
     return error.getCause() instanceof ApiException response && response.status() == 404;

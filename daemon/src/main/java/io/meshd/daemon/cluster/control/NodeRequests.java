@@ -1,18 +1,9 @@
 package io.meshd.daemon.cluster.control;
 
-import com.fasterxml.jackson.core.JacksonException;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.type.TypeReference;
-import io.meshd.api.Json;
 import io.meshd.api.PlainText;
-import io.meshd.daemon.http.ApiException;
-import io.meshd.daemon.http.Exchange;
-import io.meshd.daemon.state.NodeRecord;
 import java.io.IOException;
-import java.io.InputStream;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
@@ -22,9 +13,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** Sends requests to the cluster's nodes over :2377, of which this node answers its own itself. */
-public record NodeRequests(SwarmControl control, NodeReader reader) {
-  private static final int MAX_RESPONSE_BYTES = 32 << 20;
+/** Runs blocking requests concurrently, within one time limit. */
+public final class NodeRequests {
+  private NodeRequests() {}
 
   /** A blocking request. */
   @FunctionalInterface
@@ -45,39 +36,6 @@ public record NodeRequests(SwarmControl control, NodeReader reader) {
     /** Whether the failure looks like that of a busy node. */
     public boolean late() {
       return error instanceof BusyNodeException;
-    }
-  }
-
-  /**
-   * Reads a JSON document from a node, or calls {@code own} when it is this one.
-   *
-   * @throws IOException when the node does not answer; the message says why
-   */
-  public <A> A get(
-      NodeRecord node, String target, TypeReference<A> type, Question<NodeRecord, A> own)
-      throws IOException, InterruptedException {
-    if (node.id().equals(control.localStatus().nodeId())) {
-      return own.ask(node);
-    }
-    // Reads to the end, so that the connection can be reused.
-    try (InputStream answer = reader.get(node, target);
-        JsonParser parser = NodeInput.response(answer.readNBytes(MAX_RESPONSE_BYTES))) {
-      return Json.MAPPER.readValue(parser, type);
-    }
-  }
-
-  /** The query that carries a question as JSON. */
-  public static String query(Object question) {
-    return "?ask=" + Base64.getUrlEncoder().withoutPadding().encodeToString(Json.bytes(question));
-  }
-
-  /** Reads the question of {@link #query}, or refuses the request with 400. */
-  public static <Q> Q question(Exchange exchange, Class<Q> type) throws IOException {
-    String text = exchange.query("ask");
-    try {
-      return Json.MAPPER.readValue(Base64.getUrlDecoder().decode(text == null ? "" : text), type);
-    } catch (IllegalArgumentException | JacksonException e) {
-      throw new ApiException(400, "invalid request: " + e.getMessage());
     }
   }
 

@@ -8,8 +8,8 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * An answer that another node gives the leader bit by bit, perhaps for days. It ends when the
- * leader sees the node down: a machine that loses its power closes no connection.
+ * A long-lived streaming response from a node to the leader. It ends when the leader sees the node
+ * down: a machine that loses its power closes no connection.
  */
 public final class StreamedResponse {
   private static final Duration POLL = Duration.ofMillis(500);
@@ -34,10 +34,10 @@ public final class StreamedResponse {
    * @return false if the node went down or was removed before the answer ended
    * @throws IOException when the answer fails while the node is up
    */
-  public boolean read(NodeRecord node, String pathAndQuery, Reader reader)
+  public <Q> boolean read(NodeRecord node, NodeCall<Q> call, Q request, Reader reader)
       throws IOException, InterruptedException {
     AtomicBoolean down = new AtomicBoolean();
-    try (InputStream answer = nodes.get(node, pathAndQuery)) {
+    try (InputStream answer = call.open(nodes, node, request, NodeReader.LIMIT)) {
       Thread watch =
           Thread.ofVirtual()
               .name("answer-of-" + node.hostname())

@@ -8,8 +8,8 @@ import io.meshd.api.Json;
 import io.meshd.api.Paths;
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.control.ClusterAccess;
+import io.meshd.daemon.cluster.control.NodeCall;
 import io.meshd.daemon.cluster.control.NodeReader;
-import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.cluster.control.SwarmControl;
 import io.meshd.daemon.cluster.control.WhileActive;
 import io.meshd.daemon.http.ApiException;
@@ -18,6 +18,7 @@ import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
 import java.io.IOException;
 import java.io.InputStream;
@@ -27,6 +28,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
@@ -39,7 +41,17 @@ import java.util.function.Supplier;
  * </ul>
  */
 public final class DoctorRoutes {
-  private static final String LOCAL_TIME = Paths.MESH + "/local/time";
+
+  private static final NodeCall<Integer> TIME =
+      NodeCall.of(Access.NODES, "time", CommandFormat.FIRST)
+          .with((path, padding) -> path + "?padding=" + padding, DoctorRoutes::padding);
+
+  /** With planned ports, a node examines only its firewall for these, also outside a cluster. */
+  private static final NodeCall<Optional<String>> CALL =
+      NodeCall.of(Access.MANAGERS, "doctor", CommandFormat.FIRST)
+          .with(
+              (path, ports) -> ports.map(list -> path + "?ingress-ports=" + list).orElse(path),
+              DoctorRoutes::plannedPorts);
 
   private static final int MOST_PADDING = 1 << 20;
 
@@ -51,19 +63,20 @@ public final class DoctorRoutes {
           + " node with \"meshctl doctor --local\".";
 
   private final ClusterAccess cluster;
-  private final NodeReader nodes;
+  private final NodeCall.Document<Optional<String>, Checkup> nodes;
   private final WhileActive<SelfExamination> here;
   private final Supplier<String> hostname;
   private final Clock clock;
 
   public DoctorRoutes(
       ClusterAccess cluster,
-      NodeReader nodes,
       WhileActive<SelfExamination> here,
       Supplier<String> hostname,
       Clock clock) {
     this.cluster = cluster;
-    this.nodes = nodes;
+    nodes =
+        new NodeCall.Document<>(
+            cluster, CALL, new TypeReference<>() {}, ports -> own(ports, false));
     this.here = here;
     this.hostname = hostname;
     this.clock = clock;
@@ -71,27 +84,22 @@ public final class DoctorRoutes {
 
   public void addTo(Routes routes) {
     cluster.add(routes, "GET", Paths.DOCTOR, this::all, TO_WORKERS);
-    routes.add(Access.LOCAL, "GET", Paths.LOCAL_DOCTOR, e -> local(e, true));
-    routes.add(Access.MANAGERS, "GET", Paths.LOCAL_DOCTOR, e -> local(e, false));
-    routes.add(Access.NODES, "GET", LOCAL_TIME, this::time);
+    routes.add(
+        Access.LOCAL, "GET", Paths.LOCAL_DOCTOR, e -> e.respond(200, own(plannedPorts(e), true)));
+    nodes.addTo(routes);
+    TIME.serve(routes, this::time);
   }
 
-  /** With {@code ingress-ports}, examines only the firewall for these, also outside a cluster. */
-  private void local(Exchange exchange, boolean alone) throws InterruptedException {
-    String ports = exchange.query("ingress-ports");
-    exchange.respond(
-        200, ports == null ? own(alone) : FirewallRulesCheck.ofPlannedPorts(hostname.get(), ports));
+  private static Optional<String> plannedPorts(Exchange exchange) {
+    return Optional.ofNullable(exchange.query("ingress-ports"));
   }
 
-  private void time(Exchange exchange) {
+  private void time(Exchange exchange, int padding) {
     String seen = exchange.peer() instanceof Caller.Remote remote ? remote.address() : "";
     exchange.respond(
         200,
         new Checkups.Time(
-            clock.millis(),
-            seen,
-            "x".repeat(padding(exchange)),
-            cluster.control().leaderAddress() == null));
+            clock.millis(), seen, "x".repeat(padding), cluster.control().leaderAddress() == null));
   }
 
   private static int padding(Exchange exchange) {
@@ -103,11 +111,10 @@ public final class DoctorRoutes {
     return length;
   }
 
-  private Checkup asOneOfMany() throws InterruptedException {
-    return own(false);
-  }
-
-  private Checkup own(boolean alone) throws InterruptedException {
+  private Checkup own(Optional<String> ports, boolean alone) throws InterruptedException {
+    if (ports.isPresent()) {
+      return FirewallRulesCheck.ofPlannedPorts(hostname.get(), ports.get());
+    }
     SelfExamination node = here.find().orElseThrow(this::inactive);
     List<Checkups.Finding> findings = node.examine(new SharedClocks(this::timeOf), alone);
     // The leader merges them later, after it has compared those of different nodes.
@@ -127,34 +134,34 @@ public final class DoctorRoutes {
 
   private Checkups.Time timeOf(NodeRecord node, int padding)
       throws IOException, InterruptedException {
-    try (InputStream answer = nodes.get(node, LOCAL_TIME + "?padding=" + padding)) {
+    try (InputStream answer = TIME.open(cluster.nodes(), node, padding, NodeReader.LIMIT)) {
       return Json.MAPPER.readValue(answer, Checkups.Time.class);
     }
   }
 
   private void all(Exchange exchange, Proposer proposer) throws InterruptedException {
     ClusterState state = proposer.state();
-    String ports = exchange.query("ingress-ports");
-    if (ports != null) {
+    Optional<String> ports = plannedPorts(exchange);
+    if (ports.isPresent()) {
       List<NodeRecord> members =
           state.nodes().values().stream()
               .sorted(Comparator.comparing(NodeRecord::hostname))
               .toList();
       exchange.respond(
-          200, FirewallRulesCheck.ofNodes(members, ports, node -> firewallOf(node, ports)));
+          200, FirewallRulesCheck.ofNodes(members, ports.get(), node -> nodes.ask(node, ports)));
       return;
     }
     String self = cluster.control().localStatus().nodeId();
-    Checkup nodes =
+    Checkup examined =
         new ClusterCheckup(
                 state,
                 self,
                 this::timeOf,
-                this::checkupOf,
+                node -> nodes.ask(node, Optional.empty(), EXAMINATION),
                 silent -> TcpProbe.accepting(silent, ControlCheck::portOf),
                 clock)
             .run();
-    List<Checkups.Finding> findings = new ArrayList<>(nodes.findings());
+    List<Checkups.Finding> findings = new ArrayList<>(examined.findings());
     findings.addAll(
         SchedulerFindings.of(
             hostname.get(), cluster.control().schedulingProblems(), proposer.state()));
@@ -163,21 +170,6 @@ public final class DoctorRoutes {
     findings.addAll(RuleFindings.of(hostname.get(), proposer.state()));
     findings.addAll(AccessFindings.of(hostname.get(), proposer.state()));
     findings.sort(Comparator.comparing(Checkups.Finding::node));
-    exchange.respond(200, new Checkup(nodes.nodes(), FindingGroups.merge(findings)));
-  }
-
-  private Checkup checkupOf(NodeRecord node) throws IOException, InterruptedException {
-    return new NodeRequests(cluster.control(), (to, path, _) -> nodes.get(to, path, EXAMINATION))
-        .get(node, Paths.LOCAL_DOCTOR, new TypeReference<>() {}, _ -> asOneOfMany());
-  }
-
-  private Checkup firewallOf(NodeRecord node, String ports)
-      throws IOException, InterruptedException {
-    return new NodeRequests(cluster.control(), nodes)
-        .get(
-            node,
-            Paths.LOCAL_DOCTOR + "?ingress-ports=" + ports,
-            new TypeReference<>() {},
-            _ -> FirewallRulesCheck.ofPlannedPorts(hostname.get(), ports));
+    exchange.respond(200, new Checkup(examined.nodes(), FindingGroups.merge(findings)));
   }
 }

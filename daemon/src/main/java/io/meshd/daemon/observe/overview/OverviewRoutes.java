@@ -7,8 +7,8 @@ import io.meshd.api.Nodes;
 import io.meshd.api.Overviews.Event;
 import io.meshd.api.Overviews.Reading;
 import io.meshd.api.Paths;
-import io.meshd.daemon.cluster.control.NodeReader;
-import io.meshd.daemon.cluster.control.NodeRequests;
+import io.meshd.daemon.cluster.control.ClusterAccess;
+import io.meshd.daemon.cluster.control.NodeCall;
 import io.meshd.daemon.cluster.control.SwarmControl;
 import io.meshd.daemon.cluster.control.WhileActive;
 import io.meshd.daemon.http.ApiException;
@@ -16,8 +16,8 @@ import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
-import java.io.IOException;
 import java.time.Clock;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +29,9 @@ import java.util.stream.Collectors;
  * answer, so that the nodes are asked once for any number of viewers.
  */
 public final class OverviewRoutes {
-  private static final String LOCAL_READING = Paths.MESH + "/local/reading";
+
+  private static final NodeCall<NodeCall.Nothing> CALL =
+      NodeCall.of(Access.MANAGERS, "reading", CommandFormat.FIRST);
 
   /** An answer is reused for a second, and longer with more than 50 nodes. */
   private static final long LEAST_NANOS = 1_000_000_000L;
@@ -37,11 +39,11 @@ public final class OverviewRoutes {
   private static final long NANOS_PER_NODE = 20_000_000L;
 
   private final SwarmControl control;
-  private final NodeRequests nodes;
+  private final NodeCall.Document<NodeCall.Nothing, Reading> nodes;
   private final WhileActive<Reading> here;
   private final Supplier<List<Event>> events;
   private final Clock clock;
-  private final NodePoller readings = new NodePoller(this::ask);
+  private final NodePoller readings;
   private final Protections protections = new Protections();
   private byte[] last = new byte[0];
   private long validUntilNanos;
@@ -51,13 +53,10 @@ public final class OverviewRoutes {
    * @param events of the cluster's records, oldest first
    */
   public OverviewRoutes(
-      SwarmControl control,
-      NodeReader reader,
-      WhileActive<Reading> here,
-      Supplier<List<Event>> events,
-      Clock clock) {
-    this.control = control;
-    this.nodes = new NodeRequests(control, reader);
+      ClusterAccess cluster, WhileActive<Reading> here, Supplier<List<Event>> events, Clock clock) {
+    control = cluster.control();
+    nodes = new NodeCall.Document<>(cluster, CALL, new TypeReference<>() {}, _ -> own());
+    readings = new NodePoller(node -> nodes.ask(node, NodeCall.Nothing.NOTHING));
     this.here = here;
     this.events = events;
     this.clock = clock;
@@ -65,7 +64,7 @@ public final class OverviewRoutes {
 
   public void addTo(Routes routes) {
     routes.add(Access.LOCAL, "GET", Paths.OVERVIEW, this::respond);
-    routes.add(Access.MANAGERS, "GET", LOCAL_READING, e -> e.respond(200, own()));
+    nodes.addTo(routes);
   }
 
   /** Answers with the overview; also used by the dashboard's listener. */
@@ -75,10 +74,6 @@ public final class OverviewRoutes {
 
   private Reading own() {
     return here.find().orElseThrow(() -> new ApiException(503, SwarmControl.NOT_IN_SWARM));
-  }
-
-  private Reading ask(NodeRecord node) throws IOException, InterruptedException {
-    return nodes.get(node, LOCAL_READING, new TypeReference<>() {}, _ -> own());
   }
 
   private synchronized byte[] overview() throws InterruptedException {

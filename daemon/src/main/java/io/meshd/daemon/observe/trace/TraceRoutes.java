@@ -1,21 +1,32 @@
 package io.meshd.daemon.observe.trace;
 
+import com.fasterxml.jackson.core.type.TypeReference;
 import io.meshd.api.Paths;
+import io.meshd.api.Traces;
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.control.ClusterAccess;
+import io.meshd.daemon.cluster.control.NodeCall;
+import io.meshd.daemon.cluster.control.WhileActive;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
+import io.meshd.daemon.http.Routes.Access;
+import io.meshd.daemon.state.CommandFormat;
 import java.util.Objects;
 
 /** {@code GET /mesh/v1/trace}, answered on the leader, which asks the nodes concerned. */
 public final class TraceRoutes {
-  private final ClusterAccess cluster;
-  private final NodeQuestions nodes;
+  static final NodeCall<Traces.Question> CALL =
+      NodeCall.of(Access.MANAGERS, "trace", CommandFormat.FIRST).withJson(Traces.Question.class);
 
-  public TraceRoutes(ClusterAccess cluster, NodeQuestions nodes) {
+  private final ClusterAccess cluster;
+  private final NodeCall.Document<Traces.Question, Traces.Found> nodes;
+
+  public TraceRoutes(ClusterAccess cluster, WhileActive<NodeTrace> here) {
     this.cluster = cluster;
-    this.nodes = nodes;
+    nodes =
+        new NodeCall.Document<>(
+            cluster, CALL, new TypeReference<>() {}, asked -> here.require().answer(asked));
   }
 
   public void addTo(Routes routes) {

@@ -5,6 +5,7 @@ import io.meshd.api.Traces.Candidate;
 import io.meshd.api.Traces.End;
 import io.meshd.api.Traces.Hop;
 import io.meshd.api.Traces.Outcome;
+import io.meshd.daemon.cluster.control.NodeCall;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
@@ -21,7 +22,7 @@ final class TraceRun {
 
   private final ClusterState state;
   private final TraceLookup lookup;
-  private final NodeQuestions nodes;
+  private final NodeCall.Document<Traces.Question, Traces.Found> nodes;
   private final List<Hop> hops = new ArrayList<>();
 
   /** Ends the trace: the packet ends here, or leaves the networks that meshd handles. */
@@ -38,7 +39,7 @@ final class TraceRun {
     }
   }
 
-  TraceRun(ClusterState state, NodeQuestions nodes) {
+  TraceRun(ClusterState state, NodeCall.Document<Traces.Question, Traces.Found> nodes) {
     this.state = state;
     this.lookup = new TraceLookup(state);
     this.nodes = nodes;
@@ -50,7 +51,7 @@ final class TraceRun {
 
   /** The ID of the manager that makes the trace. */
   String self() {
-    return nodes.self();
+    return nodes.cluster().control().localStatus().nodeId();
   }
 
   List<Hop> hops() {

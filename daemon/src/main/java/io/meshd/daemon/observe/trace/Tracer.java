@@ -7,6 +7,7 @@ import io.meshd.api.Traces.Candidate;
 import io.meshd.api.Traces.End;
 import io.meshd.api.Traces.Outcome;
 import io.meshd.api.Traces.Trace;
+import io.meshd.daemon.cluster.control.NodeCall;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.BridgeLabels;
@@ -56,7 +57,12 @@ final class Tracer {
    * @param port 0 for a ping
    * @param protocol tcp or udp
    */
-  Tracer(ClusterState state, NodeQuestions nodes, String to, int port, String protocol) {
+  Tracer(
+      ClusterState state,
+      NodeCall.Document<Traces.Question, Traces.Found> nodes,
+      String to,
+      int port,
+      String protocol) {
     this.state = state;
     this.run = new TraceRun(state, nodes);
     this.lookup = run.lookup();

@@ -7,13 +7,13 @@ import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.cluster.control.DocumentLines;
 import io.meshd.daemon.cluster.control.FanIn;
-import io.meshd.daemon.cluster.control.NodeReader;
-import io.meshd.daemon.cluster.control.NodeRequests;
+import io.meshd.daemon.cluster.control.NodeCall;
 import io.meshd.daemon.cluster.control.StreamedResponse;
 import io.meshd.daemon.cluster.control.WhileActive;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -22,23 +22,23 @@ import java.nio.charset.StandardCharsets;
 
 /**
  * Shows the flows, drops and packets of all nodes. The leader sends one {@link Traffic.Question} to
- * every node over {@link #LOCAL_TRAFFIC} and merges the lines into one answer as they come. A node
- * stops when its reader is gone, so that no packet watch stays active.
+ * every node and merges the lines into one answer as they come. A node stops when its reader is
+ * gone, so that no packet watch stays active.
  */
 public final class TrafficRoutes {
-  private static final String LOCAL_TRAFFIC = Paths.MESH + "/local/traffic";
+
+  private static final NodeCall<Traffic.Question> CALL =
+      NodeCall.of(Access.MANAGERS, "traffic", CommandFormat.FIRST).withJson(Traffic.Question.class);
 
   private static final String TO_WORKERS =
       "This node is not a swarm manager. Run this command on a manager, or use --local for"
           + " this node only.";
 
   private final ClusterAccess cluster;
-  private final NodeReader nodes;
   private final WhileActive<NodeTraffic> here;
 
-  public TrafficRoutes(ClusterAccess cluster, NodeReader nodes, WhileActive<NodeTraffic> here) {
+  public TrafficRoutes(ClusterAccess cluster, WhileActive<NodeTraffic> here) {
     this.cluster = cluster;
-    this.nodes = nodes;
     this.here = here;
   }
 
@@ -52,11 +52,7 @@ public final class TrafficRoutes {
     all(routes, Paths.PACKETS, (exchange, leader) -> WatchedPair.of(exchange, leader.state()));
     routes.add(Access.LOCAL, "GET", Paths.LOCAL_FLOWS, e -> answerLocally(e, flows(e)));
     routes.add(Access.LOCAL, "GET", Paths.LOCAL_DROPS, e -> answerLocally(e, drops(e)));
-    routes.add(
-        Access.MANAGERS,
-        "GET",
-        LOCAL_TRAFFIC,
-        e -> answerLocally(e, NodeRequests.question(e, Traffic.Question.class)));
+    CALL.serve(routes, this::answerLocally);
   }
 
   private static Traffic.Question flows(Exchange exchange) {
@@ -113,10 +109,11 @@ public final class TrafficRoutes {
       NodeRecord node, Traffic.Question question, DocumentLines lines, Proposer leader)
       throws IOException, InterruptedException {
     boolean ended =
-        new StreamedResponse(nodes, leader)
+        new StreamedResponse(cluster.nodes(), leader)
             .read(
                 node,
-                LOCAL_TRAFFIC + NodeRequests.query(question),
+                CALL,
+                question,
                 answer -> {
                   BufferedReader in =
                       new BufferedReader(new InputStreamReader(answer, StandardCharsets.UTF_8));

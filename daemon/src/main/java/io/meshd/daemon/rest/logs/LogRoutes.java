@@ -4,12 +4,10 @@ import io.meshd.api.Paths;
 import io.meshd.api.Services;
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.control.ClusterAccess;
-import io.meshd.daemon.cluster.control.NodeReader;
 import io.meshd.daemon.cluster.control.WhileActive;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
-import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.rest.request.Lookup;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.FixedText;
@@ -28,7 +26,7 @@ import java.util.stream.Stream;
 
 /**
  * Logs of services and tasks. The leader gathers them from its own tasks and, over {@link
- * RemoteLogs#PATH}, from other nodes, each source on its own virtual thread. Lines of different
+ * RemoteLogs#CALL}, from other nodes, each source on its own virtual thread. Lines of different
  * tasks are sent in the order of their arrival.
  */
 public final class LogRoutes {
@@ -42,16 +40,16 @@ public final class LogRoutes {
   private final WhileActive<TaskLogs> local;
   private final RemoteLogs remote;
 
-  public LogRoutes(ClusterAccess cluster, WhileActive<TaskLogs> local, NodeReader nodes) {
+  public LogRoutes(ClusterAccess cluster, WhileActive<TaskLogs> local) {
     this.cluster = cluster;
     this.local = local;
-    this.remote = new RemoteLogs(nodes);
+    this.remote = new RemoteLogs(cluster.nodes());
   }
 
   public void addTo(Routes routes) {
     cluster.add(routes, "GET", Paths.SERVICES + "/{id}/logs", this::service);
     cluster.add(routes, "GET", Paths.TASKS + "/{id}/logs", this::task);
-    routes.add(Access.MANAGERS, "GET", RemoteLogs.PATH, this::local);
+    RemoteLogs.CALL.serve(routes, this::local);
   }
 
   private void service(Exchange exchange, Proposer proposer) throws InterruptedException {
@@ -190,10 +188,10 @@ public final class LogRoutes {
   }
 
   /** Sends the log of a task on this node to the leader. */
-  private void local(Exchange exchange) throws IOException, InterruptedException {
+  private void local(Exchange exchange, RemoteLogs.Asked asked)
+      throws IOException, InterruptedException {
     TaskLogs tasks = local.find().orElse(null);
-    String id = exchange.param("id");
-    TaskLogs.Selection selection = LogRequest.selection(exchange, exchange.flag("times"));
+    String id = asked.taskId();
     if (tasks == null || !tasks.knows(id)) {
       throw new ApiException(404, FixedText.TASK_NOT_HERE.text(id));
     }
@@ -202,7 +200,7 @@ public final class LogRoutes {
     Thread reader = Thread.currentThread();
     exchange.onDisconnect(reader::interrupt);
     try (OutputStream out = exchange.stream(200, LogFrames.CONTENT_TYPE)) {
-      tasks.logs(id, selection, line -> LineFrames.write(out, line, parts));
+      tasks.logs(id, asked.lines(), line -> LineFrames.write(out, line, parts));
     }
   }
 }

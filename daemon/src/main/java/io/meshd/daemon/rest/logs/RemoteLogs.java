@@ -1,10 +1,13 @@
 package io.meshd.daemon.rest.logs;
 
-import io.meshd.api.Paths;
 import io.meshd.daemon.cluster.command.Proposer;
+import io.meshd.daemon.cluster.control.NodeCall;
 import io.meshd.daemon.cluster.control.NodeReader;
 import io.meshd.daemon.cluster.control.StreamedResponse;
+import io.meshd.daemon.http.Exchange;
+import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.tasks.runtime.TaskLogs;
@@ -14,8 +17,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the logs of other nodes' tasks on the leader. */
 final class RemoteLogs {
-  /** The route on which a node gives the log of one of its tasks. */
-  static final String PATH = Paths.MESH + "/local/tasks/{id}/logs";
+
+  static final NodeCall<Asked> CALL =
+      NodeCall.of(Access.MANAGERS, "tasks/{id}/logs", CommandFormat.FIRST)
+          .with((path, asked) -> asked.target(path), Asked::of);
 
   private static final Duration POLL = Duration.ofMillis(500);
 
@@ -23,6 +28,19 @@ final class RemoteLogs {
   private static final Duration DETECTION = Duration.ofSeconds(5);
 
   private final NodeReader nodes;
+
+  record Asked(String taskId, TaskLogs.Selection lines) {
+    static Asked of(Exchange call) {
+      return new Asked(call.param("id"), LogRequest.selection(call, call.flag("times")));
+    }
+
+    String target(String path) {
+      boolean times = lines.times() || lines.follow(); // see LogPosition
+      return path.replace("{id}", taskId)
+          + "?tail=%d&follow=%s&times=%s&details=%s%s"
+              .formatted(lines.tail(), lines.follow(), times, lines.details(), lines.timeQuery());
+    }
+  }
 
   RemoteLogs(NodeReader nodes) {
     this.nodes = nodes;
@@ -46,20 +64,13 @@ final class RemoteLogs {
       NodeRecord node, String taskId, LogRequest request, TaskLogs.LogSink sink, Proposer leader)
       throws IOException, InterruptedException {
     TaskLogs.Selection wanted = request.selection();
-    String path =
-        "%s?tail=%d&follow=%s&times=%s&details=%s%s"
-            .formatted(
-                PATH.replace("{id}", taskId),
-                wanted.tail(),
-                wanted.follow(),
-                wanted.times() || wanted.follow(), // see LogPosition
-                wanted.details(),
-                wanted.timeQuery());
+
     try {
       return new StreamedResponse(nodes, leader)
           .read(
               node,
-              path,
+              CALL,
+              new Asked(taskId, wanted),
               answer -> {
                 for (TaskLogs.Line line = LineFrames.read(answer, node.hostname(), wanted);
                     line != null;

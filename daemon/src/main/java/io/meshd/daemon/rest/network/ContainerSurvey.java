@@ -1,17 +1,17 @@
 package io.meshd.daemon.rest.network;
 
 import com.fasterxml.jackson.core.type.TypeReference;
-import io.meshd.api.Paths;
 import io.meshd.api.PlainText;
 import io.meshd.daemon.cluster.control.ClusterAccess;
+import io.meshd.daemon.cluster.control.NodeCall;
 import io.meshd.daemon.cluster.control.NodeReader;
 import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeLocalNetwork;
-import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Outcome;
 import java.io.IOException;
 import java.util.List;
@@ -25,27 +25,27 @@ import org.slf4j.LoggerFactory;
  */
 final class ContainerSurvey {
   private static final Logger LOG = LoggerFactory.getLogger(ContainerSurvey.class);
-  private static final String PATH = Paths.MESH + "/local/networks/{id}/containers";
+
+  private static final NodeCall<String> CALL =
+      NodeCall.of(Access.MANAGERS, "networks/{id}/containers", CommandFormat.CONTAINER_SURVEY)
+          .with((path, id) -> path.replace("{id}", id), exchange -> exchange.param("id"));
   private static final int MAX_NAME = 255;
 
-  private final NodeRequests nodes;
+  private final NodeCall.Document<String, List<String>> nodes;
   private final NodeLocalNetworks local;
 
-  ContainerSurvey(NodeRequests nodes, NodeLocalNetworks local) {
-    this.nodes = nodes;
+  ContainerSurvey(ClusterAccess cluster, NodeLocalNetworks local) {
+    nodes = new NodeCall.Document<>(cluster, CALL, new TypeReference<>() {}, this::containersOn);
     this.local = local;
   }
 
   void addTo(Routes routes) {
-    routes.add(
-        Access.MANAGERS,
-        "GET",
-        PATH,
-        exchange -> {
-          NodeLocalNetwork network =
-              nodes.control().state().nodeLocalNetworks().get(exchange.param("id"));
-          exchange.respond(200, network == null ? List.of() : local.usersContainers(network));
-        });
+    nodes.addTo(routes);
+  }
+
+  private List<String> containersOn(String id) throws IOException {
+    NodeLocalNetwork network = nodes.cluster().control().state().nodeLocalNetworks().get(id);
+    return network == null ? List.of() : local.usersContainers(network);
   }
 
   /** The error for the removal of a network that a user's container runs on; null if none does. */
@@ -58,7 +58,8 @@ final class ContainerSurvey {
               .formatted(network.name(), network.id()));
     }
     for (var answer :
-        NodeRequests.ask(PortSurvey.ready(state), NodeReader.LIMIT, node -> ask(node, network))) {
+        NodeRequests.ask(
+            PortSurvey.ready(state), NodeReader.LIMIT, node -> nodes.ask(node, network.id()))) {
       String node = answer.target().hostname();
       List<String> containers = answer.answer();
       if (containers == null) {
@@ -78,11 +79,5 @@ final class ContainerSurvey {
       }
     }
     return null;
-  }
-
-  private List<String> ask(NodeRecord node, NodeLocalNetwork network)
-      throws IOException, InterruptedException {
-    return nodes.get(
-        node, PATH.replace("{id}", network.id()), new TypeReference<>() {}, _ -> List.of());
   }
 }

@@ -2,6 +2,8 @@ package io.meshd.daemon.rest.network;
 
 import com.fasterxml.jackson.core.type.TypeReference;
 import io.meshd.api.Paths;
+import io.meshd.daemon.cluster.control.ClusterAccess;
+import io.meshd.daemon.cluster.control.NodeCall;
 import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.cluster.control.WhileActive;
 import io.meshd.daemon.http.ApiException;
@@ -9,6 +11,7 @@ import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.tasks.reconcile.NamespaceEndpoints;
@@ -24,21 +27,23 @@ import java.util.Objects;
  * interface exists, and its name: a device of the user may have the one that the cluster chose.
  */
 final class EndpointInterfaces {
-  private static final String LOCAL_PATH = Paths.MESH + "/local/endpoints";
+
+  private static final NodeCall<NodeCall.Nothing> CALL =
+      NodeCall.of(Access.MANAGERS, "endpoints", CommandFormat.ENDPOINT_INTERFACES);
   private static final Duration RESPONSE_LIMIT = Duration.ofSeconds(3);
   private static final Duration WAIT_LIMIT = Duration.ofSeconds(60);
-  private static final TypeReference<Map<String, String>> NAMES = new TypeReference<>() {};
+  ;
 
-  private final NodeRequests nodes;
+  private final NodeCall.Document<NodeCall.Nothing, Map<String, String>> nodes;
   private final WhileActive<NamespaceEndpoints> local;
 
-  EndpointInterfaces(NodeRequests nodes, WhileActive<NamespaceEndpoints> local) {
-    this.nodes = nodes;
+  EndpointInterfaces(ClusterAccess cluster, WhileActive<NamespaceEndpoints> local) {
+    nodes = new NodeCall.Document<>(cluster, CALL, new TypeReference<>() {}, _ -> ofThisNode());
     this.local = local;
   }
 
   void addTo(Routes routes) {
-    routes.add(Access.MANAGERS, "GET", LOCAL_PATH, exchange -> exchange.respond(200, ofThisNode()));
+    nodes.addTo(routes);
     routes.add(Access.LOCAL, "POST", Paths.ENDPOINTS + "/{id}/wait", this::await);
   }
 
@@ -76,7 +81,9 @@ final class EndpointInterfaces {
             .filter(node -> node.status() == NodeRecord.NodeState.READY)
             .toList();
     Map<String, String> names = new HashMap<>();
-    for (var response : NodeRequests.ask(asked, RESPONSE_LIMIT, this::ask)) {
+    for (var response :
+        NodeRequests.ask(
+            asked, RESPONSE_LIMIT, node -> nodes.ask(node, NodeCall.Nothing.NOTHING))) {
       Objects.requireNonNullElse(response.answer(), Map.<String, String>of())
           .forEach(
               (id, name) -> {
@@ -88,9 +95,5 @@ final class EndpointInterfaces {
               });
     }
     return names;
-  }
-
-  private Map<String, String> ask(NodeRecord node) throws IOException, InterruptedException {
-    return nodes.get(node, LOCAL_PATH, NAMES, _ -> ofThisNode());
   }
 }

@@ -2,7 +2,6 @@ package io.meshd.daemon.rest.network;
 
 import io.meshd.daemon.cluster.command.Ids;
 import io.meshd.daemon.cluster.control.ClusterAccess;
-import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.cluster.control.WhileActive;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.tasks.engine.Engine;
@@ -17,7 +16,6 @@ public final class NetworkApi {
   private final EngineNetworkMirror mirror;
   private final LocalNetworks localNetworks;
   private final PortSurvey survey;
-  private final NodeRequests nodes;
   private final ContainerSurvey containers;
 
   public NetworkApi(
@@ -25,13 +23,11 @@ public final class NetworkApi {
       Engine engine,
       WhileActive<HostNetworks> bridges,
       String hostname,
-      PortSurvey survey,
-      NodeRequests nodes) {
+      PortSurvey survey) {
     this.cluster = cluster;
     this.engine = engine;
     this.survey = survey;
-    this.nodes = nodes;
-    containers = new ContainerSurvey(nodes, new NodeLocalNetworks(engine));
+    containers = new ContainerSurvey(cluster, new NodeLocalNetworks(engine));
     mirror = new EngineNetworkMirror(engine);
     localNetworks = new LocalNetworks(bridges, hostname, engine, mirror);
   }
@@ -48,7 +44,7 @@ public final class NetworkApi {
     new NetworkPruneRoutes(
             new UnusedOverlays(cluster, mirror, containers, networks::remove), engine, clock)
         .addTo(routes);
-    new EndpointRoutes(cluster, ids, new EndpointInterfaces(nodes, endpoints)).addTo(routes);
+    new EndpointRoutes(cluster, ids, new EndpointInterfaces(cluster, endpoints)).addTo(routes);
     new ContainerEndpointRoutes(cluster, ids).addTo(routes);
     new AdoptedNetworkRoutes(cluster, ids).addTo(routes);
     new ManagedPluginRoutes(plugin).addTo(routes);

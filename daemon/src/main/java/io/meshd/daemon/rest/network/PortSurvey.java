@@ -1,23 +1,22 @@
 package io.meshd.daemon.rest.network;
 
 import com.fasterxml.jackson.core.type.TypeReference;
-import io.meshd.api.Paths;
 import io.meshd.api.Services.PortConfig;
 import io.meshd.api.Services.ServiceSpec;
 import io.meshd.daemon.cluster.control.ClusterAccess;
-import io.meshd.daemon.cluster.control.NodeReader;
+import io.meshd.daemon.cluster.control.NodeCall;
 import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.FloatingIps;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -38,7 +37,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class PortSurvey {
   private static final Logger LOG = LoggerFactory.getLogger(PortSurvey.class);
-  private static final String LOCAL_PORTS = Paths.MESH + "/local/ports";
+
+  private static final NodeCall<List<Port>> CALL =
+      NodeCall.of(Access.MANAGERS, "ports", CommandFormat.FIRST)
+          .with(PortSurvey::target, PortSurvey::requested);
   public static final Duration LIMIT = Duration.ofSeconds(1);
 
   /** Finds what serves a port on this node, apart from published ports and those of the cluster. */
@@ -53,19 +55,19 @@ public final class PortSurvey {
   /** An Engine serves this port while it is in a Docker Swarm, which cannot use another one. */
   private static final Port SWARM_GOSSIP = new Port("tcp", 7946, null);
 
-  private final NodeRequests nodes;
+  private final NodeCall.Document<List<Port>, Map<String, String>> nodes;
   private final Holders holders;
   private final Duration limit;
   private final boolean afterDockerSwarm;
 
   /** {@code limit}: time for the answers of all nodes. */
-  public PortSurvey(ClusterAccess cluster, NodeReader nodes, Holders holders, Duration limit) {
-    this(new NodeRequests(cluster.control(), nodes), holders, limit, false);
+  public PortSurvey(ClusterAccess cluster, Holders holders, Duration limit) {
+    this(cluster, holders, limit, false);
   }
 
   private PortSurvey(
-      NodeRequests nodes, Holders holders, Duration limit, boolean afterDockerSwarm) {
-    this.nodes = nodes;
+      ClusterAccess cluster, Holders holders, Duration limit, boolean afterDockerSwarm) {
+    nodes = new NodeCall.Document<>(cluster, CALL, new TypeReference<>() {}, this::holdersOf);
     this.holders = holders;
     this.limit = limit;
     this.afterDockerSwarm = afterDockerSwarm;
@@ -76,15 +78,11 @@ public final class PortSurvey {
    * that Docker Engines have: until the Docker Swarm ends, they serve the same services.
    */
   public PortSurvey afterDockerSwarm() {
-    return new PortSurvey(nodes, holders, limit, true);
+    return new PortSurvey(nodes.cluster(), holders, limit, true);
   }
 
   void addTo(Routes routes) {
-    routes.add(
-        Access.MANAGERS,
-        "GET",
-        LOCAL_PORTS,
-        exchange -> exchange.respond(200, holdersOf(requested(exchange))));
+    nodes.addTo(routes);
   }
 
   /** A port to check, in the query as {@code tcp/8080} or {@code tcp/8080/10.99.0.1}. */
@@ -115,6 +113,10 @@ public final class PortSurvey {
     public String toString() {
       return protocol + "/" + port + (address == null ? "" : "/" + address);
     }
+  }
+
+  private static String target(String path, List<Port> ports) {
+    return path + "?ports=" + String.join(",", ports.stream().map(Port::toString).toList());
   }
 
   private static List<Port> requested(Exchange exchange) {
@@ -154,7 +156,7 @@ public final class PortSurvey {
       return;
     }
     for (var answer :
-        NodeRequests.ask(ready(state), limit, node -> ask(node, on(node, requested)))) {
+        NodeRequests.ask(ready(state), limit, node -> nodes.ask(node, on(node, requested)))) {
       String node = answer.target().hostname();
       if (answer.answer() == null) {
         LOG.info("node {} cannot check whether ports are free: {}", node, answer.failure());
@@ -217,7 +219,7 @@ public final class PortSurvey {
   /** Whether the Docker Engine of any node that answers in time is in a Docker Swarm. */
   boolean findsDockerSwarm(ClusterState state) throws InterruptedException {
     List<Port> gossip = List.of(SWARM_GOSSIP);
-    for (var answer : NodeRequests.ask(ready(state), limit, node -> ask(node, gossip))) {
+    for (var answer : NodeRequests.ask(ready(state), limit, node -> nodes.ask(node, gossip))) {
       Map<String, String> found = answer.answer();
       if (found != null && found.values().stream().anyMatch(one -> one.startsWith(ENGINE))) {
         return true;
@@ -242,12 +244,5 @@ public final class PortSurvey {
         && number <= 0xffff
         && (protocol.equals("tcp") || protocol.equals("udp"))
         && (address == null || address.matches("\\d{1,3}(\\.\\d{1,3}){3}"));
-  }
-
-  private Map<String, String> ask(NodeRecord node, List<Port> requested)
-      throws IOException, InterruptedException {
-    String ports = String.join(",", requested.stream().map(Port::toString).toList());
-    return nodes.get(
-        node, LOCAL_PORTS + "?ports=" + ports, new TypeReference<>() {}, _ -> holdersOf(requested));
   }
 }

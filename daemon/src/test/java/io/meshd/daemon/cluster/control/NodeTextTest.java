@@ -13,6 +13,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
+import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.rest.HostileText;
 import io.meshd.daemon.rest.TestSwarm;
 import io.meshd.daemon.security.NodeIdentity;
@@ -25,6 +26,7 @@ import io.meshd.daemon.state.TestCluster;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.net.http.HttpResponse;
+import java.time.Clock;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
@@ -169,9 +171,17 @@ final class NodeTextTest extends ManagerAndNodes {
       Map<String, String> map = Map.of(text.substring(0, Math.min(text.length(), 9000)), text);
       byte[] sent =
           Json.bytes(new Response(text, List.of(text), map, Json.MAPPER.valueToTree(map)));
+      ClusterAccess access =
+          new ClusterAccess(
+              TestSwarm.leader(cluster),
+              _ -> {},
+              (_, _, _) -> new ByteArrayInputStream(sent),
+              Clock.systemUTC());
+      var call = NodeCall.of(Routes.Access.MANAGERS, "text", CommandFormat.FIRST);
       Response read =
-          new NodeRequests(TestSwarm.leader(cluster), (_, _, _) -> new ByteArrayInputStream(sent))
-              .get(other, "/", new TypeReference<Response>() {}, _ -> fail("not this node"));
+          new NodeCall.Document<>(
+                  access, call, new TypeReference<Response>() {}, _ -> fail("not this node"))
+              .ask(other, NodeCall.Nothing.NOTHING);
       assertEquals(1, read.tree().size());
       assertInert(Json.MAPPER.valueToTree(read), "a response");
     }

@@ -4,12 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
 import io.meshd.api.Networks;
 import io.meshd.api.Services;
 import io.meshd.api.Traces;
 import io.meshd.daemon.cluster.control.ClusterAccess;
+import io.meshd.daemon.cluster.control.NodeCall;
 import io.meshd.daemon.rest.TestSwarm;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NodeRecord;
@@ -22,7 +24,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -66,34 +67,37 @@ class TracerTest {
 
   /** Traces a packet to port 80. */
   private Traces.Trace trace(String from, String to) throws InterruptedException {
-    NodeQuestions nodes =
-        new NodeQuestions(
-            new ClusterAccess(TestSwarm.leader(cluster), exchange -> {}, Clock.systemUTC()),
-            (node, path, limit) -> {
-              throw new IOException("no node here");
-            },
-            () ->
-                Optional.of(
-                    question -> {
-                      asked.add(question);
-                      if (question instanceof Traces.Name) {
-                        return new Traces.Found(
-                            new Traces.Names("dns.forward.sent", List.of()), null, null, null);
-                      }
-                      if (question instanceof Traces.Send && sent != null) {
-                        return new Traces.Found(null, sent, null, null);
-                      }
-                      if (question instanceof Traces.Egress) {
-                        return new Traces.Found(null, null, null, null, null, egress);
-                      }
-                      if (question instanceof Traces.Listen) {
-                        return new Traces.Found(null, null, null, new Traces.Server(missing));
-                      }
-                      if (question instanceof Traces.Connect && connects) {
-                        return new Traces.Found(null, null, null, null);
-                      }
-                      throw new IOException("no switch here");
-                    }));
+    NodeCall.Document<Traces.Question, Traces.Found> nodes =
+        new NodeCall.Document<>(
+            new ClusterAccess(
+                TestSwarm.leader(cluster),
+                exchange -> {},
+                (node, path, limit) -> {
+                  throw new IOException("no node here");
+                },
+                Clock.systemUTC()),
+            TraceRoutes.CALL,
+            new TypeReference<>() {},
+            question -> {
+              asked.add(question);
+              if (question instanceof Traces.Name) {
+                return new Traces.Found(
+                    new Traces.Names("dns.forward.sent", List.of()), null, null, null);
+              }
+              if (question instanceof Traces.Send && sent != null) {
+                return new Traces.Found(null, sent, null, null);
+              }
+              if (question instanceof Traces.Egress) {
+                return new Traces.Found(null, null, null, null, null, egress);
+              }
+              if (question instanceof Traces.Listen) {
+                return new Traces.Found(null, null, null, new Traces.Server(missing));
+              }
+              if (question instanceof Traces.Connect && connects) {
+                return new Traces.Found(null, null, null, null);
+              }
+              throw new IOException("no switch here");
+            });
     return new Tracer(cluster.state(), nodes, to, 80, "tcp").trace(from);
   }
 

@@ -51,8 +51,11 @@ class TrafficRoutesTest {
         ApiServer server =
             new ApiServer(RestApi.serverSettings(HostFacts.read("0.1.0", Sysctls.hostname())))) {
       new TrafficRoutes(
-              new ClusterAccess(TestSwarm.leader(cluster), exchange -> {}, Clock.systemUTC()),
-              (record, path, limit) -> answerThatNeverEnds(client, node),
+              new ClusterAccess(
+                  TestSwarm.leader(cluster),
+                  exchange -> {},
+                  (record, path, limit) -> answerThatNeverEnds(client, node),
+                  Clock.systemUTC()),
               Optional::empty)
           .addTo(server.routes());
       server.openUnix(socket);
@@ -77,10 +80,13 @@ class TrafficRoutesTest {
     try (ApiServer server =
         new ApiServer(RestApi.serverSettings(HostFacts.read("0.1.0", Sysctls.hostname())))) {
       new TrafficRoutes(
-              new ClusterAccess(TestSwarm.leader(cluster), exchange -> {}, Clock.systemUTC()),
-              (record, path, limit) -> {
-                throw new IOException("no node is asked");
-              },
+              new ClusterAccess(
+                  TestSwarm.leader(cluster),
+                  exchange -> {},
+                  (record, path, limit) -> {
+                    throw new IOException("no node is asked");
+                  },
+                  Clock.systemUTC()),
               Optional::empty)
           .addTo(server.routes());
       server.openUnix(socket);

@@ -1,6 +1,7 @@
 package io.meshd.daemon.rest.swarm;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.fail;
 
 import io.meshd.api.Paths;
 import io.meshd.daemon.cluster.command.Ids;
@@ -48,7 +49,11 @@ final class KeyAccessTest extends ApiOnSocket {
     server.close();
     server = new ApiServer(RestApi.serverSettings(HostFacts.read("0.1.0", Sysctls.hostname())));
     ClusterAccess cluster =
-        new ClusterAccess(TestSwarm.leader(machine), _ -> {}, Clock.systemUTC());
+        new ClusterAccess(
+            TestSwarm.leader(machine),
+            _ -> {},
+            (_, _, _) -> fail("no node is asked"),
+            Clock.systemUTC());
     new SwarmRoutes(cluster, Ids.random()).addTo(server.routes());
     server.openUnix(socket, "audio"); // a group that every Debian has
     assertEquals("200", statusForGroupMember(Paths.BACKUP));
