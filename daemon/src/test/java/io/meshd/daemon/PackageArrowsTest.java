@@ -119,7 +119,7 @@ class PackageArrowsTest {
       observe.doctor:     cluster.certs cluster.command cluster.control host.firewall host.link
                           host.linux host.log host.socket http network.floating network.forwarding
                           network.ingress observe.access observe.service state tasks.engine
-                          cluster.history
+                          cluster.history network.dns
       observe.metrics:    cluster.command http network.ingress observe.service raft state
                           tasks.reconcile
       observe.overview:   cluster.control http network.floating network.ingress observe.access state

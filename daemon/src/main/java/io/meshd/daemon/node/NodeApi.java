@@ -180,7 +180,7 @@ final class NodeApi implements AutoCloseable {
     AddressWait wait = node.waiting();
     TcpApiStatus tcp = tcpApi == null ? null : tcpApi.status();
     return wait == null
-        ? inspection.find().map(parts -> (clocks, alone) -> parts.examine(clocks, alone, tcp))
+        ? inspection.find().map(parts -> new NodeChecks(parts, tcp))
         : Optional.of((_, _) -> List.of(wait.finding(host.hostname())));
   }
 

@@ -2,16 +2,17 @@ package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.FindingCode;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.Underlay;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 
 /** Checks that an interface still has this node's VXLAN address, with the same MTU. */
-final class AddressCheck implements Check {
+public record AddressCheck(ExaminedNode here, Dataplane dataplane) implements Check {
   @Override
-  public void run(CheckContext context, Notes notes) throws IOException {
-    NodeRecord self = context.self();
+  public void run(Notes notes) throws IOException {
+    NodeRecord self = here.self();
     if (self == null) {
       notes.warning(
           FindingCode.NODE_MISSING,
@@ -19,7 +20,7 @@ final class AddressCheck implements Check {
           "run `meshctl node ls` on a manager to check whether this node was removed");
       return;
     }
-    Underlay underlay = context.dataplane().underlay();
+    Underlay underlay = dataplane.underlay();
     String own = underlay.address().toString();
     NetworkInterface device = NetworkInterface.getByInetAddress(InetAddress.ofLiteral(own));
     if (device == null) {

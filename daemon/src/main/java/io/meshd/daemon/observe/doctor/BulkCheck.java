@@ -4,6 +4,7 @@ import io.meshd.api.Checkups;
 import io.meshd.api.FindingCode;
 import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.dataplane.Dataplane;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,24 +16,23 @@ import java.util.Objects;
  * network cards split and join. They stall where large packets vanish without ICMP, and where an
  * offload corrupts them.
  */
-final class BulkCheck implements Check {
+public record BulkCheck(ExaminedNode here, Dataplane dataplane, Clocks clocks) implements Check {
   private static final int BYTES = 1 << 18;
   private static final Duration SHORT_LIMIT = Duration.ofSeconds(3);
   private static final Duration LIMIT = Duration.ofSeconds(4);
 
   @Override
-  public void run(CheckContext context, Notes notes) throws IOException, InterruptedException {
+  public void run(Notes notes) throws IOException, InterruptedException {
     List<NodeRecord> answering = new ArrayList<>();
     for (var answer :
-        NodeRequests.ask(context.bulkPeers(), SHORT_LIMIT, node -> context.clocks().ask(node, 0))) {
+        NodeRequests.ask(here.bulkPeers(), SHORT_LIMIT, node -> clocks.ask(node, 0))) {
       if (answer.answer() != null) {
         answering.add(answer.target()); // ControlCheck reports the others
       }
     }
-    for (var answer :
-        NodeRequests.ask(answering, LIMIT, node -> context.clocks().ask(node, BYTES))) {
+    for (var answer : NodeRequests.ask(answering, LIMIT, node -> clocks.ask(node, BYTES))) {
       Checkups.Time time = answer.answer();
-      if (time == null && context.lostProbesTo(answer.target())) {
+      if (time == null && GossipCheck.lostProbesTo(answer.target(), dataplane)) {
         notes
             .about(answer.target())
             .warning(

@@ -2,6 +2,7 @@ package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.FindingCode;
 import io.meshd.daemon.cluster.certs.CertificateRenewal;
+import io.meshd.daemon.state.ClusterState;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
@@ -10,15 +11,14 @@ import java.time.Instant;
  * Checks that the node's certificate is renewed, which happens before half of its life is over. It
  * warns when a tenth of the time between then and the expiry has passed without a renewal.
  */
-final class CertificateCheck implements Check {
+public record CertificateCheck(ClusterState state, X509Certificate certificate) implements Check {
   private static final int TOLERATED_PART = 10;
 
   @Override
-  public void run(CheckContext context, Notes notes) {
-    X509Certificate certificate = context.certificate();
+  public void run(Notes notes) {
     judge(
         certificate.getNotBefore().toInstant(),
-        CertificateRenewal.dueAt(certificate, context.state()),
+        CertificateRenewal.dueAt(certificate, state),
         certificate.getNotAfter().toInstant(),
         Instant.now(),
         notes);

@@ -2,13 +2,16 @@ package io.meshd.daemon.observe.doctor;
 
 import java.io.IOException;
 
-/** One check of the doctor, or a few that need the same measurement. */
+/**
+ * One check of the doctor, or a few that need the same measurement. Each is a record of its inputs,
+ * made for one examination.
+ */
 @FunctionalInterface
-interface Check {
+public interface Check {
   /**
    * Adds the findings to {@code notes}; ends within seconds.
    *
    * @throws IOException when the check fails; the message says why
    */
-  void run(CheckContext context, Notes notes) throws IOException, InterruptedException;
+  void run(Notes notes) throws IOException, InterruptedException;
 }

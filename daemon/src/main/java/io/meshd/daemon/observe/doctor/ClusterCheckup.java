@@ -53,7 +53,7 @@ final class ClusterCheckup {
 
   private final ClusterState state;
   private final String self;
-  private final CheckContext.Clocks times;
+  private final Clocks times;
   private final Question<NodeRecord, Checkup> examined;
   private final PortProbe ports;
   private final Clock clock;
@@ -73,7 +73,7 @@ final class ClusterCheckup {
   ClusterCheckup(
       ClusterState state,
       String self,
-      CheckContext.Clocks times,
+      Clocks times,
       Question<NodeRecord, Checkup> examined,
       PortProbe ports,
       Clock clock) {

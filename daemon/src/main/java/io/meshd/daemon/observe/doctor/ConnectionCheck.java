@@ -4,9 +4,10 @@ import io.meshd.api.FindingCode;
 import io.meshd.daemon.network.ingress.Ingress;
 import io.meshd.daemon.network.ingress.IngressCounter;
 import java.util.Map;
+import java.util.function.Supplier;
 
 /** Checks whether the published ports of this node have capacity for more connections. */
-final class ConnectionCheck implements Check {
+public record ConnectionCheck(Supplier<Map<String, Long>> counters) implements Check {
   private static final long WATCH_MILLIS = 1000;
   private static final int CLOSE_PERCENT = 80;
 
@@ -15,10 +16,10 @@ final class ConnectionCheck implements Check {
           + " LimitNOFILE= and -Xmx (MESHD_OPTS) in meshd.service, which determine the limit";
 
   @Override
-  public void run(CheckContext context, Notes notes) throws InterruptedException {
-    Map<String, Long> before = context.counters().get();
+  public void run(Notes notes) throws InterruptedException {
+    Map<String, Long> before = counters.get();
     Thread.sleep(WATCH_MILLIS);
-    judge(before, context.counters().get(), notes);
+    judge(before, counters.get(), notes);
   }
 
   static void judge(Map<String, Long> before, Map<String, Long> after, Notes notes) {

@@ -17,15 +17,15 @@ import java.util.concurrent.ConcurrentHashMap;
  * Checks that :2377 of the other nodes answers, and which address they see this node at. A node
  * that is too busy to answer is distinguished from one behind a firewall.
  */
-final class ControlCheck implements Check {
+public record ControlCheck(ExaminedNode here, Clocks clocks) implements Check {
   private static final Duration LIMIT = Duration.ofSeconds(5);
 
   @Override
-  public void run(CheckContext context, Notes notes) throws InterruptedException {
-    NodeRecord self = context.self();
+  public void run(Notes notes) throws InterruptedException {
+    NodeRecord self = here.self();
     String own = self == null ? "" : self.address();
-    if (judge(context.locked(), context.peers(), context.clocks(), own, notes)) {
-      notes.ok("%s respond over mTLS (%d)".formatted(context.peersText(), context.peers().size()));
+    if (judge(here.locked(), here.peers(), clocks, own, notes)) {
+      notes.ok("%s respond over mTLS (%d)".formatted(here.peersText(), here.peers().size()));
     }
   }
 
@@ -37,7 +37,7 @@ final class ControlCheck implements Check {
    * @return whether all have answered
    */
   static boolean judge(
-      boolean locked, List<NodeRecord> peers, CheckContext.Clocks clocks, String own, Notes notes)
+      boolean locked, List<NodeRecord> peers, Clocks clocks, String own, Notes notes)
       throws InterruptedException {
     if (locked) {
       notes.error(
@@ -84,8 +84,7 @@ final class ControlCheck implements Check {
    * The nodes that accept connections on :2377 and do not answer in time, because meshd there is
    * too busy or hangs.
    */
-  static Set<NodeRecord> unresponsive(
-      List<NodeRecord> nodes, CheckContext.Clocks clocks, Duration limit)
+  static Set<NodeRecord> unresponsive(List<NodeRecord> nodes, Clocks clocks, Duration limit)
       throws InterruptedException {
     Set<NodeRecord> waiting = ConcurrentHashMap.newKeySet();
     var _ =

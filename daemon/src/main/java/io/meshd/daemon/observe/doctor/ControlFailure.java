@@ -51,7 +51,7 @@ enum ControlFailure {
    */
   String fix(NodeRecord node, String from) {
     return switch (this) {
-      case HUNG -> CheckContext.SLOW_FIX;
+      case HUNG -> ExaminedNode.SLOW_FIX;
       case REFUSED ->
           "check that meshd is running there%s, and that no firewall rejects the port"
               .formatted(node.manager() ? " and not locked (`meshctl swarm unlock`)" : "");

@@ -7,13 +7,10 @@ import io.meshd.api.Swarm;
  * Reports a data path port that tasks' UDP sockets can get as their source port. It is only a note,
  * because the port cannot be changed, and a warning would fail every run of doctor.
  */
-final class DataPortCheck implements Check {
-  @Override
-  public void run(CheckContext context, Notes notes) {
-    judge(context.dataPort(), notes);
-  }
+public record DataPortCheck(int port) implements Check {
 
-  static void judge(int port, Notes notes) {
+  @Override
+  public void run(Notes notes) {
     String warning = Swarm.dataPathPortWarning(port);
     if (warning != null) {
       notes.note(

@@ -8,14 +8,14 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 
 /** Checks how many descriptors the daemon has open and may have (proc_pid_limits(5)). */
-final class DescriptorCheck implements Check {
+public record DescriptorCheck() implements Check {
   private static final long MIN_DESCRIPTORS = 8192;
   private static final int CLOSE_PERCENT = 80;
   private static final String FIX =
       "set LimitNOFILE=1048576 in meshd.service, as the packaged unit does, and restart meshd";
 
   @Override
-  public void run(CheckContext context, Notes notes) throws IOException {
+  public void run(Notes notes) throws IOException {
     judge(DescriptorLimit.ofThisProcess(), open(), notes);
   }
 

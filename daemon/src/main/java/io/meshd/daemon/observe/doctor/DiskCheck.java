@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /** Checks the free space where the state is kept, and how long a small synced write takes. */
-final class DiskCheck implements Check {
+public record DiskCheck(ExaminedNode here, Path dataDir) implements Check {
   private static final int WRITES = 9;
   private static final int WRITE_BYTES = 4096;
   private static final long SLOW_MILLIS = 100;
@@ -35,19 +35,19 @@ final class DiskCheck implements Check {
   private static final long HUNG_SECONDS = 7;
 
   /** The last measurement of each directory, so that a hung disk blocks only one thread. */
-  private final Map<Path, FutureTask<List<Finding>>> measurements = new ConcurrentHashMap<>();
+  private static final Map<Path, FutureTask<List<Finding>>> MEASUREMENTS =
+      new ConcurrentHashMap<>();
 
   @Override
-  public void run(CheckContext context, Notes notes) throws IOException, InterruptedException {
+  public void run(Notes notes) throws IOException, InterruptedException {
     FutureTask<List<Finding>> measurement =
-        measurements.compute(
-            context.dataDir(), (_, last) -> last == null || last.isDone() ? start(context) : last);
+        MEASUREMENTS.compute(dataDir, (_, last) -> last == null || last.isDone() ? start() : last);
     try {
       notes.addAll(measurement.get(HUNG_SECONDS, TimeUnit.SECONDS));
     } catch (TimeoutException _) {
       notes.error(
           FindingCode.DISK_HUNG,
-          "a write to %s has not finished within %d s".formatted(context.dataDir(), HUNG_SECONDS),
+          "a write to %s has not finished within %d s".formatted(dataDir, HUNG_SECONDS),
           "check the disk and its file system (`dmesg`); this node starts no tasks meanwhile");
     } catch (ExecutionException e) {
       throw new IOException(e.getCause());
@@ -55,14 +55,14 @@ final class DiskCheck implements Check {
   }
 
   /** Uses a platform thread: on a hung disk, a virtual one would block its carrier. */
-  private static FutureTask<List<Finding>> start(CheckContext context) {
+  private FutureTask<List<Finding>> start() {
     FutureTask<List<Finding>> measurement =
         new FutureTask<>(
             () -> {
-              NodeRecord self = context.self();
-              Notes notes = new Notes(context.hostname(), "disk");
-              judge(context.dataDir(), self != null && self.manager(), notes);
-              CorruptFileFindings.report(context.dataDir(), notes);
+              NodeRecord self = here.self();
+              Notes notes = new Notes(here.hostname(), "disk");
+              judge(dataDir, self != null && self.manager(), notes);
+              CorruptFileFindings.report(dataDir, notes);
               return notes.findings();
             });
     Thread.ofPlatform().daemon().name("doctor-disk").start(measurement);

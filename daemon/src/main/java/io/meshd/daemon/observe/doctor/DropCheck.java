@@ -5,12 +5,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 
 /**
  * Reports frames that are dropped because of a fault of the nodes or the network between them, now
  * or earlier. Frames that are dropped because tasks send them wrongly are no finding.
  */
-final class DropCheck implements Check {
+public record DropCheck(Supplier<Map<String, Long>> counters) implements Check {
   private static final long WATCH_MILLIS = 1000;
 
   private static final String STRAY_PROBE = "dropped.stray_probe";
@@ -115,10 +116,10 @@ final class DropCheck implements Check {
   }
 
   @Override
-  public void run(CheckContext context, Notes notes) throws InterruptedException {
-    Map<String, Long> before = context.counters().get();
+  public void run(Notes notes) throws InterruptedException {
+    Map<String, Long> before = counters.get();
     Thread.sleep(WATCH_MILLIS);
-    judge(before, context.counters().get(), notes);
+    judge(before, counters.get(), notes);
   }
 
   static void judge(Map<String, Long> before, Map<String, Long> after, Notes notes) {

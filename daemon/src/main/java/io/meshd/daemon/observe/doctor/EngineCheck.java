@@ -15,13 +15,13 @@ import java.time.Duration;
 import java.util.List;
 
 /** Checks that the node's Docker Engine responds and has its NAT rules, if the node has one. */
-final class EngineCheck implements Check {
+public record EngineCheck(ExaminedNode here, Engine engine) implements Check {
   static final Path CONFIG = Path.of("/etc/docker/daemon.json");
   private static final Duration LIMIT = Duration.ofSeconds(7);
 
   @Override
-  public void run(CheckContext context, Notes notes) throws IOException, InterruptedException {
-    judge(context.engine(), NodeContainers.anyOn(context.nodeId(), context.state()), LIMIT, notes);
+  public void run(Notes notes) throws IOException, InterruptedException {
+    judge(engine, NodeContainers.anyOn(here.nodeId(), here.state()), LIMIT, notes);
     if (namesResolver()) {
       notes.note(
           FindingCode.ENGINE_DNS_SETTING,

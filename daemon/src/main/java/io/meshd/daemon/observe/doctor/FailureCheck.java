@@ -8,16 +8,14 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 
 /** Reports a node that starts no tasks, and the unexpected exceptions of the last day. */
-final class FailureCheck implements Check {
+public record FailureCheck(String hold) implements Check {
   private static final Duration SHOWN_FOR = Duration.ofDays(1);
 
   @Override
-  public void run(CheckContext context, Notes notes) {
-    if (!context.hold().isEmpty()) {
+  public void run(Notes notes) {
+    if (!hold.isEmpty()) {
       notes.error(
-          FindingCode.TASKS_HELD,
-          context.hold(),
-          "see `meshctl info` and the meshd log on this node");
+          FindingCode.TASKS_HELD, hold, "see `meshctl info` and the meshd log on this node");
     }
     judge(Failures.recent(), Instant.now(), notes);
   }

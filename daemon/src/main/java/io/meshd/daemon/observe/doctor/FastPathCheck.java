@@ -1,20 +1,21 @@
 package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.FindingCode;
+import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.FastPathStatus;
 import io.meshd.dataplane.IpAddress;
 import java.io.IOException;
 
 /** Checks that the kernel has the qdiscs, tc filters and devices of the eBPF fast path. */
-final class FastPathCheck implements Check {
+public record FastPathCheck(Dataplane dataplane) implements Check {
   private static final String FIX =
       "meshd restores it within seconds; if it does not, or the fault returns, stop the program"
           + " that changes the device's qdiscs (`tc monitor` shows changes; often a traffic shaper"
           + " or a network manager), or set `flow-cache: off`";
 
   @Override
-  public void run(CheckContext context, Notes notes) throws IOException {
-    judge(context.dataplane().fastPath(), notes);
+  public void run(Notes notes) throws IOException {
+    judge(dataplane.fastPath(), notes);
   }
 
   static void judge(FastPathStatus status, Notes notes) {

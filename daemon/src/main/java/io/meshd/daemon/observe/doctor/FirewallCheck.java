@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  * DNAT bypasses; those to a port in host mode pass FORWARD. UDP ports cannot be checked from
  * outside.
  */
-final class FirewallCheck implements Check {
+public record FirewallCheck(ExaminedNode here, List<PortStatus> ports) implements Check {
   private static final int PAUSE_MILLIS = 500;
   private static final int MOST_PORTS = 256;
   private static final String TCP = "/tcp";
@@ -34,13 +34,13 @@ final class FirewallCheck implements Check {
   private static final Duration LIMIT = Duration.ofSeconds(6);
 
   @Override
-  public void run(CheckContext context, Notes notes) throws InterruptedException {
-    List<NodeRecord> peers = context.peers();
+  public void run(Notes notes) throws InterruptedException {
+    List<NodeRecord> peers = here.peers();
     if (peers.isEmpty()) {
       return; // TaskPathCheck connects to this node's own ports
     }
     NodeRecord next = peers.getFirst();
-    List<String> published = published(context, next);
+    List<String> published = published(here.state(), ports, next);
     var answers = NodeRequests.ask(tcp(published), LIMIT, port -> connect(next, port));
     if (!answers.isEmpty()
         && answers.stream().allMatch(answer -> answer.answer() == null)
@@ -55,7 +55,7 @@ final class FirewallCheck implements Check {
               null);
       return;
     }
-    judge(next, context.hostname(), hostMode(context.state(), next), answers, notes);
+    judge(next, here.hostname(), hostMode(here.state(), next), answers, notes);
     long udp = published.stream().filter(port -> port.endsWith("/udp")).count();
     if (udp > 0) {
       notes
@@ -73,9 +73,9 @@ final class FirewallCheck implements Check {
    * The ports that should answer on all addresses of a node, such as 8080/tcp. Those with an
    * allow-list are left out: it need not include the nodes.
    */
-  static List<String> published(CheckContext context, NodeRecord node) {
+  static List<String> published(ClusterState state, List<PortStatus> ports, NodeRecord node) {
     Set<String> restricted = new HashSet<>();
-    context.state().services().values().stream()
+    state.services().values().stream()
         .flatMap(service -> service.ports().stream())
         .filter(port -> port.allow() != null)
         .forEach(
@@ -83,12 +83,12 @@ final class FirewallCheck implements Check {
                 restricted.add(
                     ServiceSpecs.publishedPort(port) + "/" + ServiceSpecs.protocol(port)));
     return Stream.concat(
-            context.ports().stream()
+            ports.stream()
                 .filter(port -> port.bound() && !port.backends().isEmpty())
                 .filter(port -> port.failure() == null) // PortHealthCheck has the cause
                 .map(PortStatus::port)
                 .filter(port -> port.indexOf(':') < 0),
-            hostMode(context.state(), node).keySet().stream())
+            hostMode(state, node).keySet().stream())
         .filter(port -> !restricted.contains(port))
         .toList();
   }

@@ -16,14 +16,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Reports where the host's firewall rules leave it more open than it was with Docker. */
-final class FirewallRulesCheck {
+public final class FirewallRulesCheck {
   private static final int LAST_PORT = 65_535;
   private static final Duration NODES_LIMIT = Duration.ofSeconds(20);
 
   private FirewallRulesCheck() {}
 
   /** Adds nothing if all is well: {@link FirewallCheck} reports under the same name. */
-  static void report(List<FirewallFinding> findings, Notes notes) {
+  public static void report(List<FirewallFinding> findings, Notes notes) {
     for (FirewallFinding finding : findings) {
       if (finding.error()) {
         notes.error(finding.code(), finding.text(), finding.fix());

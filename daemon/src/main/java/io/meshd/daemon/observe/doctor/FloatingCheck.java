@@ -2,12 +2,13 @@ package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.FindingCode;
 import io.meshd.daemon.network.floating.FloatingStatus;
+import java.util.List;
 
 /** Names the holder of each floating address, or why it has none. */
-final class FloatingCheck implements Check {
+public record FloatingCheck(List<FloatingStatus> floating) implements Check {
   @Override
-  public void run(CheckContext context, Notes notes) {
-    for (FloatingStatus status : context.floating()) {
+  public void run(Notes notes) {
+    for (FloatingStatus status : floating) {
       String fix = status.fix();
       if (fix == null) {
         notes.about("address", status.address()).ok(status.text());

@@ -1,16 +1,21 @@
 package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.FindingCode;
+import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
+import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.Ipv4Address;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Supplier;
 
 /**
  * Checks the capacity for flows to virtual IPs, and which client uses it up. A client that has as
  * many flows as are left for all others gets no new connection.
  */
-final class FlowCheck implements Check {
+public record FlowCheck(
+    ClusterState state, Dataplane dataplane, Supplier<Map<String, Long>> counters)
+    implements Check {
   private static final int CLOSE_PERCENT = 80;
 
   /** A client with less than a hundredth of the table is not what fills it. */
@@ -24,24 +29,22 @@ final class FlowCheck implements Check {
   record Client(int vni, Ipv4Address ip) {}
 
   @Override
-  public void run(CheckContext context, Notes notes) {
-    Map<String, Long> counters = context.counters().get();
-    long active = counters.getOrDefault("flows.active", 0L);
-    long room = counters.getOrDefault("flows.room", 0L);
+  public void run(Notes notes) {
+    Map<String, Long> counted = counters.get();
+    long active = counted.getOrDefault("flows.active", 0L);
+    long room = counted.getOrDefault("flows.room", 0L);
     Map<Client, Long> clients = new HashMap<>();
     if (2 * active >= room) { // else no client can have as many flows as are left
-      context
-          .dataplane()
-          .flows(flow -> clients.merge(new Client(flow.vni(), flow.sender()), 1L, Long::sum));
+      dataplane.flows(flow -> clients.merge(new Client(flow.vni(), flow.sender()), 1L, Long::sum));
     }
     Map<String, Long> named = new HashMap<>();
-    clients.forEach((client, flows) -> named.put(clientName(context, client), flows));
-    judge(active, room, counters.getOrDefault("dropped.client_share", 0L), named, notes);
+    clients.forEach((client, flows) -> named.put(clientName(client), flows));
+    judge(active, room, counted.getOrDefault("dropped.client_share", 0L), named, notes);
   }
 
-  private static String clientName(CheckContext context, Client client) {
+  private String clientName(Client client) {
     return client.ip()
-        + context.state().networks().values().stream()
+        + state.networks().values().stream()
             .filter(network -> network.vni() == client.vni())
             .map(NetworkRecord::name)
             .findFirst()

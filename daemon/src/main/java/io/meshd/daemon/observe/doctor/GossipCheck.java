@@ -2,13 +2,15 @@ package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.FindingCode;
 import io.meshd.daemon.cluster.control.NodeRequests;
-import io.meshd.daemon.observe.doctor.CheckContext.Reached;
+import io.meshd.daemon.observe.doctor.GossipCheck.Reached;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.dataplane.Dataplane;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -19,7 +21,8 @@ import java.util.concurrent.ExecutionException;
  * Checks gossip's port: other nodes must answer a packet over UDP and a stream over TCP. Where a
  * packet was lost, a series of pings tells a lossy link from a blocked port.
  */
-final class GossipCheck implements Check {
+public record GossipCheck(ExaminedNode here, Dataplane dataplane, int gossipPort, Members members)
+    implements Check {
   private static final Duration ANSWER = Duration.ofSeconds(2);
   private static final Duration LIMIT = Duration.ofMillis(5500);
   private static final int SERIES = 20;
@@ -30,16 +33,15 @@ final class GossipCheck implements Check {
       "look for errors and congestion on the link between the two nodes (`ip -s link`, `mtr`)";
 
   @Override
-  public void run(CheckContext context, Notes notes) throws InterruptedException {
-    int port = context.gossipPort();
+  public void run(Notes notes) throws InterruptedException {
+    int port = gossipPort;
     int answering = 0;
     Map<NodeRecord, Reached> failed = new LinkedHashMap<>();
     // Results count even if their series does not end in time.
     Map<NodeRecord, List<Reached>> results = new ConcurrentHashMap<>();
     NodeRequests.Question<NodeRecord, List<Reached>> series =
-        node ->
-            reach(context, node, results.computeIfAbsent(node, _ -> new CopyOnWriteArrayList<>()));
-    for (var answer : NodeRequests.ask(context.peers(), LIMIT, series)) {
+        node -> reach(node, results.computeIfAbsent(node, _ -> new CopyOnWriteArrayList<>()));
+    for (var answer : NodeRequests.ask(here.peers(), LIMIT, series)) {
       List<Reached> pings = List.copyOf(results.getOrDefault(answer.target(), List.of()));
       Reached reach =
           new Reached(pings.stream().anyMatch(Reached::udp), pings.stream().anyMatch(Reached::tcp));
@@ -52,7 +54,7 @@ final class GossipCheck implements Check {
     }
     judgeFailures(failed, port, notes);
     if (notes.isEmpty()) {
-      notes.ok("UDP and TCP %d of %s respond (%d)".formatted(port, context.peersText(), answering));
+      notes.ok("UDP and TCP %d of %s respond (%d)".formatted(port, here.peersText(), answering));
     }
   }
 
@@ -67,14 +69,14 @@ final class GossipCheck implements Check {
     Set<NodeRecord> slow = TcpProbe.accepting(withoutStream, _ -> port);
     failed.forEach(
         (node, reach) -> {
-          String label = CheckContext.label(node);
+          String label = ExaminedNode.label(node);
           if (slow.contains(node)) {
             notes
                 .about(node)
                 .warning(
                     FindingCode.PEER_UNRESPONSIVE,
                     "TCP %d of %s is open, but its meshd does not respond".formatted(port, label),
-                    CheckContext.SLOW_FIX);
+                    ExaminedNode.SLOW_FIX);
           } else if (reach.udp() || reach.tcp()) {
             notes
                 .about(node)
@@ -107,36 +109,50 @@ final class GossipCheck implements Check {
           .warning(
               FindingCode.PACKET_LOSS,
               "%d of %d UDP pings to %s were lost"
-                  .formatted(lost, pings.size(), CheckContext.label(node)),
+                  .formatted(lost, pings.size(), ExaminedNode.label(node)),
               LOSS_FIX);
     }
   }
 
   /** Adds each result to {@code pings} as it arrives, and returns that list. */
-  private static List<Reached> reach(CheckContext context, NodeRecord node, List<Reached> pings)
+  private List<Reached> reach(NodeRecord node, List<Reached> pings)
       throws IOException, InterruptedException {
-    ping(context, node, 1, pings);
+    ping(node, 1, pings);
     Reached first = pings.getFirst();
-    if ((first.tcp() && !first.udp()) || context.lostProbesTo(node)) {
-      ping(context, node, SERIES, pings);
+    if ((first.tcp() && !first.udp()) || lostProbesTo(node, dataplane)) {
+      ping(node, SERIES, pings);
     } else if (!first.tcp()) {
-      ping(context, node, RETRIES, pings); // the streams of a series would overload a busy node
+      ping(node, RETRIES, pings); // the streams of a series would overload a busy node
     }
     return pings;
   }
 
-  private static void ping(CheckContext context, NodeRecord node, int count, List<Reached> results)
+  private void ping(NodeRecord node, int count, List<Reached> results)
       throws IOException, InterruptedException {
     CompletableFuture<?>[] sent = new CompletableFuture<?>[count];
     long began = System.nanoTime();
     for (int i = 0; i < count; i++) {
       Thread.sleep(SPACING.multipliedBy(i).minusNanos(System.nanoTime() - began));
-      sent[i] = context.members().reach(node.id(), ANSWER).thenAccept(results::add);
+      sent[i] = members.reach(node.id(), ANSWER).thenAccept(results::add);
     }
     try {
       CompletableFuture.allOf(sent).get();
     } catch (ExecutionException e) {
       throw new IOException(e.getCause());
     }
+  }
+
+  @FunctionalInterface
+  public interface Members {
+    CompletableFuture<Reached> reach(String nodeId, Duration timeout);
+  }
+
+  public record Reached(boolean udp, boolean tcp) {}
+
+  /** Whether some of the data plane's last probes to the node were lost. */
+  static boolean lostProbesTo(NodeRecord node, Dataplane dataplane) {
+    return dataplane.paths().stream()
+        .filter(path -> path.vtep().toString().equals(node.vtep()))
+        .anyMatch(path -> Objects.requireNonNullElse(path.quality().loss(), 0.0) > 0);
   }
 }

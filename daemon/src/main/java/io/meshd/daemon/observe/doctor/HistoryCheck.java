@@ -2,12 +2,12 @@ package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.FindingCode;
 import io.meshd.daemon.cluster.history.HistoryConflict;
+import org.jspecify.annotations.Nullable;
 
 /** Reports a second history of the cluster: a split, or managers that this node does not follow. */
-final class HistoryCheck implements Check {
+public record HistoryCheck(@Nullable HistoryConflict conflict) implements Check {
   @Override
-  public void run(CheckContext context, Notes notes) {
-    HistoryConflict conflict = context.historyConflict();
+  public void run(Notes notes) {
     if (conflict != null) {
       notes.error(FindingCode.HISTORY_CONFLICT, conflict.text(), conflict.fix());
     }

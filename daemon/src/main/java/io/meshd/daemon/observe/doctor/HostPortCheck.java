@@ -14,13 +14,10 @@ import io.meshd.daemon.state.TaskRecord;
  * Reports the host-mode ports of this node's containers that are only on internal networks. The
  * Engine starts these without the ports and without an error.
  */
-final class HostPortCheck implements Check {
-  @Override
-  public void run(CheckContext context, Notes notes) {
-    judge(context.state(), context.nodeId(), notes);
-  }
+public record HostPortCheck(ClusterState state, String nodeId) implements Check {
 
-  static void judge(ClusterState state, String nodeId, Notes notes) {
+  @Override
+  public void run(Notes notes) {
     for (TaskRecord task : state.tasks().values()) {
       ServiceRecord service = state.services().get(task.serviceId());
       if (service != null

@@ -5,18 +5,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Warns of Linux 7.0 to 7.1.4, which corrupts UDP GSO batches: tailscale#19777. */
-final class KernelCheck implements Check {
+public record KernelCheck(String release) implements Check {
   private static final Pattern VERSION = Pattern.compile("^(\\d+)\\.(\\d+)(?:\\.(\\d+))?");
   private static final int MAJOR = 7;
   private static final int LAST_MINOR = 1;
   private static final int LAST_PATCH = 4;
 
   @Override
-  public void run(CheckContext context, Notes notes) {
-    judge(System.getProperty("os.version"), notes);
-  }
-
-  static void judge(String release, Notes notes) {
+  public void run(Notes notes) {
     if (corruptsGso(release)) {
       notes.warning(
           FindingCode.KERNEL_BUG,

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * Checks the kernel's limits that a node can reach. The kernel shows some only in the host's
  * network namespace; a node in a container skips those.
  */
-final class KernelLimitsCheck implements Check {
+public record KernelLimitsCheck(Path dataDir) implements Check {
   private static final long WATCH_MILLIS = 1000;
   private static final int CLOSE_PERCENT = 80;
 
@@ -48,14 +48,14 @@ final class KernelLimitsCheck implements Check {
       String raised) {}
 
   @Override
-  public void run(CheckContext context, Notes notes) throws IOException, InterruptedException {
+  public void run(Notes notes) throws IOException, InterruptedException {
     Path proc = Path.of("/proc");
     List<Limit> before = read(proc, NeighbourTable.read());
     Thread.sleep(WATCH_MILLIS);
     List<NeighbourTable> neighbours = NeighbourTable.read();
     judge(before, read(proc, neighbours), notes);
     judgeSettings(proc, neighbours, notes);
-    tryInotify(context.dataDir(), notes);
+    tryInotify(dataDir, notes);
   }
 
   /** {@code proc}: /proc. */

@@ -5,12 +5,12 @@ import io.meshd.daemon.host.log.Logging;
 import java.time.Duration;
 
 /** Reports a blocked log, which cannot report itself. */
-final class LogCheck implements Check {
+public record LogCheck() implements Check {
   /** A reader that is only slow catches up in this time. */
   private static final Duration PATIENCE = Duration.ofSeconds(2);
 
   @Override
-  public void run(CheckContext context, Notes notes) throws InterruptedException {
+  public void run(Notes notes) throws InterruptedException {
     if (staysBlocked()) {
       notes.warning(
           FindingCode.LOG_BLOCKED,

@@ -1,20 +1,16 @@
 package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.FindingCode;
-import io.meshd.dataplane.sys.thread.ControlLoop;
 import io.meshd.dataplane.sys.thread.LoopStatus;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 
 /** Reports the background loops that keep failing or are stuck. */
-final class LoopCheck implements Check {
-  @Override
-  public void run(CheckContext context, Notes notes) {
-    judge(ControlLoop.all(), notes);
-  }
+public record LoopCheck(List<LoopStatus> loops) implements Check {
 
-  static void judge(List<LoopStatus> loops, Notes notes) {
+  @Override
+  public void run(Notes notes) {
     for (LoopStatus loop : loops) {
       switch (loop.state()) {
         case OK -> {}

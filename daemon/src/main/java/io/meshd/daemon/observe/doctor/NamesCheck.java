@@ -1,20 +1,17 @@
 package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.FindingCode;
+import io.meshd.daemon.network.dns.LimitedClient;
 import java.time.Duration;
 import java.util.List;
 
 /** Reports tasks that send so many concurrent external DNS queries that some are refused. */
-final class NamesCheck implements Check {
+public record NamesCheck(List<LimitedClient> heldBack) implements Check {
   private static final Duration NOW = Duration.ofMinutes(1);
 
   @Override
-  public void run(CheckContext context, Notes notes) {
-    judge(context.limitedClients(), notes);
-  }
-
-  static void judge(List<CheckContext.LimitedClient> heldBack, Notes notes) {
-    for (CheckContext.LimitedClient held : heldBack) {
+  public void run(Notes notes) {
+    for (LimitedClient held : heldBack) {
       String text =
           "%s has too many concurrent external DNS queries: %d were refused, most recently %s ago"
               .formatted(held.client(), held.refusedQueries(), words(held.sinceLast()));

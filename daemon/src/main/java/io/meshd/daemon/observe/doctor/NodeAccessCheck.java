@@ -3,6 +3,7 @@ package io.meshd.daemon.observe.doctor;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.settings.LabelKeys;
 import io.meshd.daemon.cluster.control.NodeRequests;
+import io.meshd.daemon.host.firewall.HostFirewall;
 import io.meshd.daemon.host.link.DockerBridges;
 import io.meshd.daemon.host.link.HostAddress;
 import io.meshd.daemon.host.link.NodeBridges;
@@ -10,6 +11,7 @@ import io.meshd.daemon.observe.access.NodeAccess;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.tasks.engine.BridgeDevices;
+import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.dataplane.sys.netlink.Link;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -22,17 +24,18 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Adds to {@link AccessFindings} what needs this node's addresses or its Docker Engine. */
-final class NodeAccessCheck implements Check {
+public record NodeAccessCheck(ExaminedNode here, Engine engine, HostFirewall firewall)
+    implements Check {
   private static final Duration LIMIT = Duration.ofSeconds(7);
   private static final Set<String> LOCAL_DRIVERS = Set.of("bridge", "macvlan", "ipvlan");
 
   @Override
-  public void run(CheckContext context, Notes notes) throws IOException, InterruptedException {
+  public void run(Notes notes) throws IOException, InterruptedException {
     // EngineCheck reports an Engine that fails or hangs.
     Map<String, Set<NodeAccess.Network>> networks =
-        NodeRequests.ask(List.of(context), LIMIT, NodeAccessCheck::networks).getFirst().answer();
-    new NodeAccess(context.hostname(), addresses(context), networks == null ? Map.of() : networks)
-        .flags(context.state())
+        NodeRequests.ask(List.of(this), LIMIT, NodeAccessCheck::networks).getFirst().answer();
+    new NodeAccess(here.hostname(), addresses(), networks == null ? Map.of() : networks)
+        .flags(here.state())
         .forEach((service, flags) -> AccessFindings.report(service, flags, notes));
   }
 
@@ -40,9 +43,9 @@ final class NodeAccessCheck implements Check {
    * Masquerading can give a task any address of the node but those of containers' bridges. The
    * address of a renamed docker_gwbridge stands for its subnet, which no label reports.
    */
-  private static List<String> addresses(CheckContext context) throws IOException {
-    Set<String> bridges = new HashSet<>(context.firewall().dockerBridges());
-    bridges.remove(context.firewall().egressBridge());
+  private List<String> addresses() throws IOException {
+    Set<String> bridges = new HashSet<>(firewall.dockerBridges());
+    bridges.remove(firewall.egressBridge());
     bridges.addAll(List.of(NodeBridges.LOCAL, NodeBridges.GATEWAY, NodeBridges.DOCKER_GATEWAY));
     Set<Integer> skipped =
         Link.list(null).stream()
@@ -60,14 +63,13 @@ final class NodeAccessCheck implements Check {
     return !address.isLoopbackAddress() && !address.isLinkLocalAddress();
   }
 
-  private static Map<String, Set<NodeAccess.Network>> networks(CheckContext context)
-      throws IOException {
-    if (!context.engine().answers()) {
+  private Map<String, Set<NodeAccess.Network>> networks() throws IOException {
+    if (!engine.answers()) {
       return Map.of();
     }
     Set<String> uplinks = DockerBridges.possibleUplinks(null);
     Map<String, NodeAccess.Network> local = new HashMap<>();
-    for (JsonNode network : context.engine().document("/networks")) {
+    for (JsonNode network : engine.document("/networks")) {
       String name = network.path("Name").asText();
       if (LOCAL_DRIVERS.contains(network.path("Driver").asText())
           && !name.equals(NodeBridges.DOCKER_GATEWAY)) {
@@ -75,9 +77,9 @@ final class NodeAccessCheck implements Check {
       }
     }
     Map<String, Set<NodeAccess.Network>> byService = new HashMap<>();
-    for (JsonNode container : context.engine().document("/containers/json")) {
+    for (JsonNode container : engine.document("/containers/json")) {
       TaskRecord task =
-          context.state().tasks().get(container.path("Labels").path(LabelKeys.TASK).asText());
+          here.state().tasks().get(container.path("Labels").path(LabelKeys.TASK).asText());
       for (var entry : container.at("/NetworkSettings/Networks").properties()) {
         NodeAccess.Network network = local.get(entry.getKey());
         if (task != null && network != null && !isDefaultOf(task, network)) {

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * another. The methods that return {@code Notes} return a view that adds to the same findings. Not
  * thread-safe.
  */
-final class Notes {
+public final class Notes {
   private final String hostname;
   private final String check;
   private final String subject;

@@ -7,6 +7,7 @@ import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.host.link.NodeNamespace;
 import io.meshd.daemon.state.TaskNetworks;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.tasks.engine.Engine;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -17,17 +18,17 @@ import java.util.TreeSet;
  * Reports services with containers from 0.4 or earlier, for which the Engine's {@code dns} setting
  * has no effect. The Engine cannot change the DNS servers of a container that exists.
  */
-final class OldTaskDnsCheck implements Check {
+public record OldTaskDnsCheck(ExaminedNode here, Engine engine) implements Check {
   private static final Duration LIMIT = Duration.ofSeconds(7);
 
   @Override
-  public void run(CheckContext context, Notes notes) throws InterruptedException {
-    if (!context.engine().answers()) {
+  public void run(Notes notes) throws InterruptedException {
+    if (!engine.answers()) {
       return;
     }
     // EngineCheck reports an Engine that fails or hangs.
     Set<String> services =
-        NodeRequests.ask(List.of(context), LIMIT, OldTaskDnsCheck::services).getFirst().answer();
+        NodeRequests.ask(List.of(this), LIMIT, OldTaskDnsCheck::services).getFirst().answer();
     for (String service : services == null ? Set.<String>of() : services) {
       notes
           .about("service", service)
@@ -40,18 +41,17 @@ final class OldTaskDnsCheck implements Check {
     }
   }
 
-  private static Set<String> services(CheckContext context) throws IOException {
+  private Set<String> services() throws IOException {
     Set<String> services = new TreeSet<>();
-    for (TaskRecord task : context.state().tasks().values()) {
-      if (task.nodeId().equals(context.nodeId())
+    for (TaskRecord task : here.state().tasks().values()) {
+      if (task.nodeId().equals(here.nodeId())
           && task.running()
           && !Services.TaskSpec.PROCESS.equals(task.spec().runtime())
           && task.status().containerId() != null
           && task.resolvers().isEmpty()
-          && !TaskNetworks.isInternalOnly(context.state(), task)
+          && !TaskNetworks.isInternalOnly(here.state(), task)
           && !services.contains(task.serviceName())) {
-        JsonNode container =
-            context.engine().find("/containers/" + task.status().containerId() + "/json");
+        JsonNode container = engine.find("/containers/" + task.status().containerId() + "/json");
         if (container != null
             && container.at("/HostConfig/Dns/0").asText().equals(NodeNamespace.RESOLVER)) {
           services.add(task.serviceName());

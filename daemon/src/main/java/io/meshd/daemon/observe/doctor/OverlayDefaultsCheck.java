@@ -3,6 +3,7 @@ package io.meshd.daemon.observe.doctor;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.FindingCode;
 import io.meshd.api.Json;
+import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,16 +13,16 @@ import java.util.Map;
  * Reports overlays without an option that the Engine's {@code default-network-opts} would give them
  * in Docker Swarm. meshd does not apply these: all nodes must agree on a network's options.
  */
-final class OverlayDefaultsCheck implements Check {
+public record OverlayDefaultsCheck(ClusterState state) implements Check {
   @Override
-  public void run(CheckContext context, Notes notes) {
+  public void run(Notes notes) {
     JsonNode config;
     try {
       config = Json.MAPPER.readTree(Files.readString(EngineCheck.CONFIG));
     } catch (IOException _) {
       return; // the file is optional, and the Engine reports an invalid one
     }
-    for (NetworkRecord network : context.state().networks().values()) {
+    for (NetworkRecord network : state.networks().values()) {
       if (network.swarm() == null) {
         judge(config, network.name(), network.options(), notes);
       }

@@ -2,8 +2,10 @@ package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.FindingCode;
 import io.meshd.daemon.network.forwarding.OverlayNetwork;
+import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.PathMtu;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * answers only nodes with which it shares a network. That is every node, since all have an address
  * on the ingress network.
  */
-final class PathCheck implements Check {
+public record PathCheck(ExaminedNode here, Dataplane dataplane, int dataPort, Clocks clocks)
+    implements Check {
   /** A search after silence has its first result after 5 s: a size that passes, not the largest. */
   private static final Duration TIMEOUT = Duration.ofSeconds(7);
 
@@ -32,20 +35,20 @@ final class PathCheck implements Check {
   private static final long POLL_MILLIS = 50;
 
   @Override
-  public void run(CheckContext context, Notes notes) throws InterruptedException {
-    Need need = Need.of(context);
+  public void run(Notes notes) throws InterruptedException {
+    Need need = Need.of(here.state(), dataplane);
     long asked = System.nanoTime();
-    context.dataplane().confirmPaths();
-    Map<String, PathMtu> early = confirmed(context, need, asked, SILENCE);
+    dataplane.confirmPaths();
+    Map<String, PathMtu> early = confirmed(need, asked, SILENCE);
     List<NodeRecord> silent =
-        context.others().stream()
+        here.others().stream()
             .filter(node -> isSilent(early.get(node.vtep()), since(asked)))
             .toList();
-    Set<NodeRecord> unresponsive = ControlCheck.unresponsive(silent, context.clocks(), ANSWER);
-    Map<String, PathMtu> paths = confirmed(context, need, asked, TIMEOUT);
+    Set<NodeRecord> unresponsive = ControlCheck.unresponsive(silent, clocks, ANSWER);
+    Map<String, PathMtu> paths = confirmed(need, asked, TIMEOUT);
     List<String> unasked = new ArrayList<>();
     Map<Integer, List<String>> carried = new TreeMap<>();
-    for (NodeRecord node : context.others()) {
+    for (NodeRecord node : here.others()) {
       PathMtu path = paths.get(node.vtep());
       if (path == null) {
         unasked.add(node.hostname());
@@ -56,17 +59,17 @@ final class PathCheck implements Check {
                 FindingCode.PEER_UNRESPONSIVE,
                 ("%s does not respond on UDP %d at %s, and its meshd does not respond to other"
                         + " requests either")
-                    .formatted(node.hostname(), context.dataPort(), node.vtep()),
-                CheckContext.SLOW_FIX);
+                    .formatted(node.hostname(), dataPort, node.vtep()),
+                ExaminedNode.SLOW_FIX);
       } else if (path.mtu() == 0 || stale(path)) {
         notes
             .about(node)
             .error(
                 FindingCode.VXLAN_UNREACHABLE,
                 "%s does not respond on UDP %d at %s: packets are lost in one or both directions"
-                    .formatted(node.hostname(), context.dataPort(), node.vtep()),
+                    .formatted(node.hostname(), dataPort, node.vtep()),
                 "allow UDP %d in both directions between the nodes (host firewalls, security groups)"
-                    .formatted(context.dataPort()));
+                    .formatted(dataPort));
       } else if (path.mtu() < need.bytes) {
         notes
             .about(node)
@@ -88,8 +91,8 @@ final class PathCheck implements Check {
       notes.note(
           FindingCode.VXLAN_UNCHECKED,
           "this node shares no network with %s, so UDP %d was not checked there"
-              .formatted(String.join(", ", unasked), context.dataPort()),
-          context.state().networks().values().stream().anyMatch(NetworkRecord::ingress)
+              .formatted(String.join(", ", unasked), dataPort),
+          here.state().networks().values().stream().anyMatch(NetworkRecord::ingress)
               ? "if a node has just joined, run `meshctl doctor` again; otherwise the"
                   + " ingress network has no free address: recreate it with a larger --subnet"
               : "create an ingress network, which all nodes share: `meshctl network"
@@ -102,10 +105,10 @@ final class PathCheck implements Check {
 
   /** The largest underlay packet that a network of the cluster uses. */
   private record Need(int bytes, String network) {
-    static Need of(CheckContext context) {
+    static Need of(ClusterState state, Dataplane dataplane) {
       Need most = new Need(0, "");
-      for (NetworkRecord network : context.state().networks().values()) {
-        int bytes = OverlayNetwork.underlayMtu(network, context.dataplane().underlay());
+      for (NetworkRecord network : state.networks().values()) {
+        int bytes = OverlayNetwork.underlayMtu(network, dataplane.underlay());
         if (bytes > most.bytes) {
           most = new Need(bytes, network.name());
         }
@@ -123,12 +126,12 @@ final class PathCheck implements Check {
    *
    * @param asked when the paths were asked, {@link System#nanoTime}
    */
-  private static Map<String, PathMtu> confirmed(
-      CheckContext context, Need need, long asked, Duration limit) throws InterruptedException {
-    List<String> vteps = context.others().stream().map(NodeRecord::vtep).toList();
+  private Map<String, PathMtu> confirmed(Need need, long asked, Duration limit)
+      throws InterruptedException {
+    List<String> vteps = here.others().stream().map(NodeRecord::vtep).toList();
     for (; ; ) {
       Map<String, PathMtu> paths = new HashMap<>();
-      context.dataplane().paths().forEach(path -> paths.put(path.vtep().toString(), path));
+      dataplane.paths().forEach(path -> paths.put(path.vtep().toString(), path));
       Duration waited = since(asked);
       boolean all =
           vteps.stream()

@@ -3,14 +3,23 @@ package io.meshd.daemon.observe.doctor;
 import io.meshd.api.FindingCode;
 import io.meshd.daemon.host.socket.PortHolder;
 import io.meshd.daemon.network.ingress.BindError;
+import io.meshd.daemon.network.ingress.PortStatus;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.dataplane.DataplaneConfig;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** Reports published ports that this node cannot bind, and which process holds them. */
-final class PortCheck implements Check {
+public record PortCheck(
+    ExaminedNode here,
+    List<PortStatus> ports,
+    List<BindError> bindErrors,
+    int dataPort,
+    int gossipPort,
+    @Nullable TcpApiStatus tcpApi)
+    implements Check {
   private static final int DNS_PORT = 53;
   private static final String RESOLVER_FIX =
       "nothing, unless the service must answer there too: then stop the resolver's listener (for"
@@ -18,24 +27,20 @@ final class PortCheck implements Check {
           + " /run/systemd/resolve/resolv.conf)";
 
   @Override
-  public void run(CheckContext context, Notes notes) {
+  public void run(Notes notes) {
     Set<String> own =
-        new HashSet<>(
-            List.of(
-                context.dataPort() + "/udp",
-                context.gossipPort() + "/udp",
-                context.gossipPort() + "/tcp"));
-    NodeRecord self = context.self();
+        new HashSet<>(List.of(dataPort + "/udp", gossipPort + "/udp", gossipPort + "/tcp"));
+    NodeRecord self = here.self();
     if (self != null) {
       own.add(ControlCheck.portOf(self) + "/tcp");
     }
-    TcpApiStatus api = context.tcpApi();
+    TcpApiStatus api = tcpApi;
     if (api != null) {
       own.add(api.port() + "/tcp");
     }
-    judge(context.bindErrors(), own, notes);
+    judge(bindErrors, own, notes);
     if (notes.isEmpty()) {
-      notes.ok("all published ports are bound (%d)".formatted(context.ports().size()));
+      notes.ok("all published ports are bound (%d)".formatted(ports.size()));
     }
   }
 

@@ -18,18 +18,15 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Reports the bound ports of this node that reach no task, as {@code /healthz} does. */
-final class PortHealthCheck implements Check {
+public record PortHealthCheck(List<PortStatus> ports, ClusterState state, Instant now)
+    implements Check {
   /** By then every node has heard of a task that runs. */
   private static final Duration SETTLED = Duration.ofSeconds(10);
 
   private static final int MOST_NODES = 5;
 
   @Override
-  public void run(CheckContext context, Notes notes) {
-    judge(context.ports(), context.state(), Instant.now(), notes);
-  }
-
-  static void judge(List<PortStatus> ports, ClusterState state, Instant now, Notes notes) {
+  public void run(Notes notes) {
     Set<String> working =
         ports.stream()
             .filter(port -> port.problem() == null)

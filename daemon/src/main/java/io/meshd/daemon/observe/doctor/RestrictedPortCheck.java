@@ -4,7 +4,9 @@ import io.meshd.api.Checkups.Finding;
 import io.meshd.api.Checkups.Result;
 import io.meshd.api.FindingCode;
 import io.meshd.api.Services.PortConfig;
+import io.meshd.daemon.host.firewall.HostFirewall;
 import io.meshd.daemon.host.socket.ListeningPort;
+import io.meshd.daemon.network.ingress.PortStatus;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
@@ -28,35 +30,37 @@ import java.util.stream.Collectors;
  * {@link FirewallCheck}. Such a rule is the administrator's decision, so the leader shows the note
  * instead of that node's error. A rule that admits nobody gets a warning.
  */
-final class RestrictedPortCheck implements Check {
+public record RestrictedPortCheck(
+    ExaminedNode here, List<PortStatus> ports, TaskHost host, HostFirewall firewall)
+    implements Check {
   private static final String FIX =
       "nothing, if the port is meant only for certain clients; otherwise change that rule";
   private static final Pattern TEXT_OF_0_4 =
       Pattern.compile("published port (\\d+/tcp) is not reachable from \\S+ \\(");
 
   @Override
-  public void run(CheckContext context, Notes notes) throws IOException {
-    NodeRecord self = context.self();
-    List<NodeRecord> others = context.others();
+  public void run(Notes notes) throws IOException {
+    NodeRecord self = here.self();
+    List<NodeRecord> others = here.others();
     if (self == null || others.isEmpty()) {
       return;
     }
-    NodeRecord prober = CheckContext.next(others, self, others.size()).getLast();
-    Map<String, String> hostMode = FirewallCheck.hostMode(context.state(), self);
+    NodeRecord prober = ExaminedNode.next(others, self, others.size()).getLast();
+    Map<String, String> hostMode = FirewallCheck.hostMode(here.state(), self);
     List<ListeningPort> ingress = new ArrayList<>();
     Map<ListeningPort, InetSocketAddress> targets = new LinkedHashMap<>();
-    for (int number : FirewallCheck.tcp(FirewallCheck.published(context, self))) {
+    for (int number : FirewallCheck.tcp(FirewallCheck.published(here.state(), ports, self))) {
       ListeningPort port = new ListeningPort("tcp", null, number);
       String taskId = hostMode.get(port.toString());
       if (taskId == null) {
         ingress.add(port);
       } else {
-        target(context, taskId, number, prober).ifPresent(target -> targets.put(port, target));
+        target(taskId, number, prober).ifPresent(target -> targets.put(port, target));
       }
     }
     InetAddress client = InetAddress.ofLiteral(prober.address());
-    var denials = new LinkedHashMap<>(context.firewall().denials(client, ingress));
-    denials.putAll(context.firewall().hostModeDenials(client, targets));
+    var denials = new LinkedHashMap<>(firewall.denials(client, ingress));
+    denials.putAll(firewall.hostModeDenials(client, targets));
     denials.forEach(
         (port, denial) -> {
           String text =
@@ -70,7 +74,7 @@ final class RestrictedPortCheck implements Check {
                     "that rule denies every address on the interface: admit the port's clients before it");
           } else if (denial.certain()) {
             notes.port(port.port(), "tcp").note(FindingCode.PORT_RESTRICTED, text, FIX);
-          } else if (context.alone()) {
+          } else if (here.alone()) {
             notes
                 .port(port.port(), "tcp")
                 .note(
@@ -86,10 +90,9 @@ final class RestrictedPortCheck implements Check {
    * Where NAT leads a host-mode port: to the address from which its task reaches the prober. Empty
    * for a task on the network {@code host}, and for one that has just stopped.
    */
-  private static Optional<InetSocketAddress> target(
-      CheckContext context, String taskId, int published, NodeRecord prober) {
-    Path netns = context.tasks().netns().apply(taskId);
-    TaskRecord task = context.state().tasks().get(taskId);
+  private Optional<InetSocketAddress> target(String taskId, int published, NodeRecord prober) {
+    Path netns = host.netns().apply(taskId);
+    TaskRecord task = here.state().tasks().get(taskId);
     List<PortConfig> ports = task == null ? null : task.status().hostPorts();
     if (netns == null || ports == null) {
       return Optional.empty();

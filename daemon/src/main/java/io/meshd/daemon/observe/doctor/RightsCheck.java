@@ -6,9 +6,9 @@ import java.io.IOException;
 import java.util.List;
 
 /** Reports privileges that the kernel denies this daemon, and what does not work without them. */
-final class RightsCheck implements Check {
+public record RightsCheck() implements Check {
   @Override
-  public void run(CheckContext context, Notes notes) throws IOException, InterruptedException {
+  public void run(Notes notes) throws IOException, InterruptedException {
     List<MissingPrivilege> missing = MissingPrivilege.all();
     missing.forEach(
         privilege ->

@@ -10,6 +10,5 @@ public interface SelfExamination {
    *
    * @param alone whether no other node is examined now; then this one asks all others
    */
-  List<Checkups.Finding> examine(CheckContext.Clocks clocks, boolean alone)
-      throws InterruptedException;
+  List<Checkups.Finding> examine(Clocks clocks, boolean alone) throws InterruptedException;
 }

@@ -16,17 +16,12 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /** Checks that the tasks of this node listen on their published ports. */
-final class ServerCheck implements Check {
-  @Override
-  public void run(CheckContext context, Notes notes) {
-    judge(context.state(), context.nodeId(), context.servers(), notes);
-  }
+public record ServerCheck(
+    ClusterState state, String nodeId, Function<String, Optional<ListeningSockets>> servers)
+    implements Check {
 
-  static void judge(
-      ClusterState state,
-      String nodeId,
-      Function<String, Optional<ListeningSockets>> servers,
-      Notes notes) {
+  @Override
+  public void run(Notes notes) {
     int ports = 0;
     for (TaskRecord task : state.tasks().values()) {
       ServiceRecord service = state.services().get(task.serviceId());

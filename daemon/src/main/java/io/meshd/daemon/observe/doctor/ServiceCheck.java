@@ -13,16 +13,17 @@ import java.util.List;
  * Reports the {@link ServiceCondition}s. The leader does that once for the cluster, and any node
  * that is examined alone does it from its own copy of the state.
  */
-final class ServiceCheck implements Check {
+public record ServiceCheck(ExaminedNode here, ClusterState live, QuorumCheck quorum)
+    implements Check {
   @Override
-  public void run(CheckContext context, Notes notes) throws InterruptedException {
-    if (!context.alone()) {
+  public void run(Notes notes) throws InterruptedException {
+    if (!here.alone()) {
       return;
     }
-    if (context.locked() || QuorumCheck.isLeaderless(context)) {
-      judgeWithoutLeader(context.live(), notes);
+    if (here.locked() || quorum.isLeaderless()) {
+      judgeWithoutLeader(live, notes);
     } else {
-      judge(context.state(), Instant.now(), notes);
+      judge(here.state(), Instant.now(), notes);
     }
   }
 

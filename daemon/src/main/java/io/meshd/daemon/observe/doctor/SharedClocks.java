@@ -13,11 +13,11 @@ import java.util.concurrent.FutureTask;
  * Asks each node for the time once, for all checks of one examination. So they share a connection
  * too, and its TLS handshake.
  */
-final class SharedClocks implements CheckContext.Clocks {
-  private final CheckContext.Clocks clocks;
+final class SharedClocks implements Clocks {
+  private final Clocks clocks;
   private final Map<String, FutureTask<Checkups.Time>> answers = new ConcurrentHashMap<>();
 
-  SharedClocks(CheckContext.Clocks clocks) {
+  SharedClocks(Clocks clocks) {
     this.clocks = clocks;
   }
 

@@ -8,16 +8,16 @@ import io.meshd.daemon.state.StateLimit;
 import io.meshd.daemon.state.StateSize;
 
 /** Compares the size of the cluster's state with its limit. */
-final class StateSizeCheck implements Check {
+public record StateSizeCheck(ExaminedNode here) implements Check {
   private static final int CLOSE_PERCENT = 80;
 
   @Override
-  public void run(CheckContext context, Notes notes) {
-    NodeRecord self = context.self();
-    if (self == null || !self.manager() || context.locked()) {
+  public void run(Notes notes) {
+    NodeRecord self = here.self();
+    if (self == null || !self.manager() || here.locked()) {
       notes.ok("not checked: only unlocked managers have the full cluster state");
     } else {
-      judge(context.state(), notes);
+      judge(here.state(), notes);
     }
   }
 

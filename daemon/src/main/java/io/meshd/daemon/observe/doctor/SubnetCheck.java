@@ -4,6 +4,7 @@ import io.meshd.api.FindingCode;
 import io.meshd.daemon.host.link.DockerBridges;
 import io.meshd.daemon.host.link.HostSubnets;
 import io.meshd.daemon.host.link.NodeBridges;
+import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
 import java.io.IOException;
 import java.util.Collection;
@@ -12,10 +13,10 @@ import java.util.List;
 import java.util.Set;
 
 /** Reports overlay subnets that overlap a route of this node: tasks reach only one of both. */
-final class SubnetCheck implements Check {
+public record SubnetCheck(ClusterState state) implements Check {
   @Override
-  public void run(CheckContext context, Notes notes) throws IOException {
-    judge(context.state().networks().values(), HostSubnets.hostRoutes(null), notes);
+  public void run(Notes notes) throws IOException {
+    judge(state.networks().values(), HostSubnets.hostRoutes(null), notes);
   }
 
   static void judge(

@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.doctor;
 
+import io.meshd.daemon.network.ingress.PortStatus;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeRecord;
@@ -12,40 +13,41 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Takes the targets of {@link TaskPaths} from the cluster's state. */
-final class TaskPathCheck implements Check {
+public record TaskPathCheck(ExaminedNode here, List<PortStatus> ports, TaskHost host)
+    implements Check {
   /** Leaves time for two lost SYNs, and afterwards for finding the cause. */
   private static final Duration LIMIT = Duration.ofSeconds(4);
 
   @Override
-  public void run(CheckContext context, Notes notes) throws IOException, InterruptedException {
+  public void run(Notes notes) throws IOException, InterruptedException {
     TaskPaths.Peer peer =
-        context.peers().stream()
+        here.peers().stream()
             .filter(node -> isIpv4(node.address()))
             .findFirst()
             .map(
                 node ->
                     new TaskPaths.Peer(node.hostname(), node.address(), ControlCheck.portOf(node)))
             .orElse(null);
-    NodeRecord self = context.self();
+    NodeRecord self = here.self();
     // Otherwise another node connects to them, through the real interface: see FirewallCheck.
-    boolean ownPorts = context.alone() || context.others().isEmpty();
-    TaskPaths.Ports ports =
+    boolean ownPorts = here.alone() || here.others().isEmpty();
+    TaskPaths.Ports own =
         self == null || !ownPorts
             ? null
             : new TaskPaths.Ports(
                 isIpv4(self.address()) && isLocal(self.address()) ? self.address() : null,
-                FirewallCheck.tcp(FirewallCheck.published(context, self)),
-                FirewallCheck.hostMode(context.state(), self));
-    new TaskPaths(context.tasks(), tasks(context), peer, ports, LIMIT).examine(notes);
+                FirewallCheck.tcp(FirewallCheck.published(here.state(), ports, self)),
+                FirewallCheck.hostMode(here.state(), self));
+    new TaskPaths(host, tasks(), peer, own, LIMIT).examine(notes);
   }
 
-  private static List<TaskPaths.Task> tasks(CheckContext context) {
+  private List<TaskPaths.Task> tasks() {
     List<TaskPaths.Task> tasks = new ArrayList<>();
-    for (TaskRecord task : context.state().tasks().values()) {
-      if (task.nodeId().equals(context.nodeId()) && task.running() && !managesItsNetwork(task)) {
+    for (TaskRecord task : here.state().tasks().values()) {
+      if (task.nodeId().equals(here.nodeId()) && task.running() && !managesItsNetwork(task)) {
         List<TaskPaths.Overlay> overlays = new ArrayList<>();
-        for (Attachment attachment : task.ownAttachments(context.state())) {
-          NetworkRecord network = context.state().networks().get(attachment.networkId());
+        for (Attachment attachment : task.ownAttachments(here.state())) {
+          NetworkRecord network = here.state().networks().get(attachment.networkId());
           if (network != null) {
             overlays.add(
                 new TaskPaths.Overlay(network.name(), attachment.address(), network.gateway()));

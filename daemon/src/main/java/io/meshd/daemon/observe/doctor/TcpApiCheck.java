@@ -3,17 +3,18 @@ package io.meshd.daemon.observe.doctor;
 import io.meshd.api.FindingCode;
 import java.time.Duration;
 import java.time.Instant;
+import org.jspecify.annotations.Nullable;
 
 /** Checks that the API over TCP works, and warns before one of the user's certificates expires. */
-final class TcpApiCheck implements Check {
+public record TcpApiCheck(@Nullable TcpApiStatus tcpApi) implements Check {
   private static final Duration NOTICE = Duration.ofDays(30);
 
   /** Short-lived certificates are usually renewed when a third of their life is left. */
   private static final int LAST_PART = 4;
 
   @Override
-  public void run(CheckContext context, Notes notes) {
-    TcpApiStatus status = context.tcpApi();
+  public void run(Notes notes) {
+    TcpApiStatus status = tcpApi;
     if (status != null) {
       judge(status, Instant.now(), notes);
     }

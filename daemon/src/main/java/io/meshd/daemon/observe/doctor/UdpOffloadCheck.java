@@ -2,14 +2,15 @@ package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.FindingCode;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.PathMtu;
 import java.util.List;
 
 /** Reports the paths that lose batches of VXLAN datagrams, by the data plane's last probes. */
-final class UdpOffloadCheck implements Check {
+public record UdpOffloadCheck(ExaminedNode here, Dataplane dataplane) implements Check {
   @Override
-  public void run(CheckContext context, Notes notes) {
-    judge(context.others(), context.dataplane().paths(), notes);
+  public void run(Notes notes) {
+    judge(here.others(), dataplane.paths(), notes);
   }
 
   static void judge(List<NodeRecord> others, List<PathMtu> paths, Notes notes) {

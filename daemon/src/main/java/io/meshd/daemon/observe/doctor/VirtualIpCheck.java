@@ -4,6 +4,7 @@ import io.meshd.api.FindingCode;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.dataplane.BackendFlows;
+import io.meshd.dataplane.Dataplane;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -12,10 +13,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** Reports the ports of virtual IPs on which all tasks keep failing this node's clients. */
-final class VirtualIpCheck implements Check {
+public record VirtualIpCheck(ClusterState live, Dataplane dataplane) implements Check {
   @Override
-  public void run(CheckContext context, Notes notes) {
-    judge(context.dataplane().backends(), context.live(), notes);
+  public void run(Notes notes) {
+    judge(dataplane.backends(), live, notes);
   }
 
   static void judge(List<BackendFlows> backends, ClusterState state, Notes notes) {

@@ -82,7 +82,7 @@ class ClusterCheckupTest {
     Finding only = only(faults(Map.of(), "n3"), "nodes");
     assertEquals("host3", only.node());
     assertEquals(Result.WARNING, only.result());
-    assertEquals(CheckContext.SLOW_FIX, only.mend());
+    assertEquals(ExaminedNode.SLOW_FIX, only.mend());
     accepting = Set.of();
     assertEquals(Result.ERROR, only(faults(Map.of(), "n3"), "nodes").result());
   }

@@ -52,7 +52,7 @@ class ControlCheckTest {
 
   private static Finding findingAboutSilent(NodeRecord node) throws InterruptedException {
     Notes notes = new Notes("n1", "control");
-    CheckContext.Clocks silent =
+    Clocks silent =
         (_, _) -> {
           throw new BusyNodeException("no answer");
         };
@@ -83,7 +83,7 @@ class ControlCheckTest {
   @Test
   void lockedManagerIsToBeUnlocked() throws Exception {
     Notes notes = new Notes("n1", "control");
-    CheckContext.Clocks silent =
+    Clocks silent =
         (_, _) -> {
           throw new IOException("no answer");
         };
@@ -95,7 +95,7 @@ class ControlCheckTest {
 
   @Test
   void nodeThatAcceptsButDoesNotAnswerIsUnresponsive() throws Exception {
-    CheckContext.Clocks hangs =
+    Clocks hangs =
         (_, _) -> {
           Thread.sleep(Duration.ofMinutes(5)); // a node that hangs
           throw new IOException("no answer");
@@ -108,7 +108,7 @@ class ControlCheckTest {
           .until(
               () -> ControlCheck.unresponsive(List.of(node), hangs, Duration.ofSeconds(5)),
               Set.of(node)::equals);
-      CheckContext.Clocks answers = (_, _) -> new Checkups.Time(0, "", "", false);
+      Clocks answers = (_, _) -> new Checkups.Time(0, "", "", false);
       assertEquals(
           Set.of(), ControlCheck.unresponsive(List.of(node), answers, Duration.ofMinutes(1)));
     }
@@ -142,18 +142,18 @@ class ControlCheckTest {
     Map<NodeRecord, Integer> examined = new HashMap<>();
     for (NodeRecord node : all) {
       List<NodeRecord> others = all.stream().filter(other -> !other.equals(node)).toList();
-      List<NodeRecord> peers = CheckContext.next(others, node, CheckContext.peersOf(16));
+      List<NodeRecord> peers = ExaminedNode.next(others, node, ExaminedNode.peersOf(16));
       assertFalse(peers.contains(node));
       peers.forEach(peer -> examined.merge(peer, 1, Integer::sum));
       for (NodeRecord other : others) {
         List<NodeRecord> rest = all.stream().filter(one -> !one.equals(other)).toList();
         assertTrue(
             peers.contains(other)
-                || CheckContext.next(rest, other, CheckContext.peersOf(16)).contains(node),
+                || ExaminedNode.next(rest, other, ExaminedNode.peersOf(16)).contains(node),
             () -> "nobody looks between " + node.hostname() + " and " + other.hostname());
       }
     }
     all.forEach(node -> assertEquals(8, examined.get(node), node.hostname()));
-    assertEquals(3, CheckContext.peersOf(17));
+    assertEquals(3, ExaminedNode.peersOf(17));
   }
 }

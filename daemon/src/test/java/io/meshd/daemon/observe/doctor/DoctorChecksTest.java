@@ -17,6 +17,7 @@ import io.meshd.daemon.host.link.HostSubnets;
 import io.meshd.daemon.host.linux.DescriptorLimit;
 import io.meshd.daemon.host.socket.ListeningSockets;
 import io.meshd.daemon.host.socket.PortHolder;
+import io.meshd.daemon.network.dns.LimitedClient;
 import io.meshd.daemon.network.ingress.BindError;
 import io.meshd.daemon.network.ingress.PortProblem;
 import io.meshd.daemon.network.ingress.PortStatus;
@@ -112,7 +113,7 @@ class DoctorChecksTest {
     "strange, OK",
   })
   void warnsOfKernelsThatCorruptDatagramBatches(String release, Result result) {
-    KernelCheck.judge(release, notes);
+    new KernelCheck(release).run(notes);
     assertEquals(result, only().result());
   }
 
@@ -190,7 +191,7 @@ class DoctorChecksTest {
   })
   void namesClientWithTooManyQueries(int seconds, Result result, String words) {
     Duration ago = Duration.ofSeconds(seconds);
-    NamesCheck.judge(List.of(new CheckContext.LimitedClient("mail.1.x", 70, ago)), notes);
+    new NamesCheck(List.of(new LimitedClient("mail.1.x", 70, ago))).run(notes);
     assertEquals(result, only().result());
     assertTrue(
         only().text().startsWith("mail.1.x has too many concurrent external"), only().text());
@@ -259,8 +260,8 @@ class DoctorChecksTest {
 
   @Test
   void notesDataPathPortThatClientsCanGet() {
-    DataPortCheck.judge(32_767, notes);
-    DataPortCheck.judge(32_768, notes);
+    new DataPortCheck(32_767).run(notes);
+    new DataPortCheck(32_768).run(notes);
     assertEquals(Result.NOTE, only().result());
     assertTrue(only().text().startsWith("the data path port 32768"), only().text());
   }
@@ -313,7 +314,7 @@ class DoctorChecksTest {
     cluster.tasks("db", "n1", "t1");
     cluster.report(TaskState.RUNNING, "t1");
 
-    HostPortCheck.judge(cluster.state(), "n1", notes);
+    new HostPortCheck(cluster.state(), "n1").run(notes);
 
     assertTrue(only().is(FindingCode.HOST_PORT_INTERNAL));
     assertEquals(List.of("53/udp"), only().ports());
@@ -354,11 +355,11 @@ class DoctorChecksTest {
             TestCluster.with(TestCluster.spec("web", 1), "vip", TestCluster.port(8080, 80))));
     cluster.tasks("web", "n1", "t1");
     cluster.report(TaskState.RUNNING, "t1");
-    ServerCheck.judge(cluster.state(), "n2", _ -> fail("not asked"), notes);
+    new ServerCheck(cluster.state(), "n2", _ -> fail("not asked")).run(notes);
     assertEquals("this node's tasks listen on all their published ports (0)", only().text());
     Notes here = new Notes("n1", "servers");
-    ServerCheck.judge(
-        cluster.state(), "n1", _ -> Optional.of(new ListeningSockets(List.of())), here);
+    new ServerCheck(cluster.state(), "n1", _ -> Optional.of(new ListeningSockets(List.of())))
+        .run(here);
     Finding finding = here.findings().getFirst();
     assertEquals(Result.WARNING, finding.result());
     assertEquals(
@@ -375,7 +376,7 @@ class DoctorChecksTest {
             port("20/tcp", "ftp", refusing),
             port("21/tcp", "ftp", null));
 
-    PortHealthCheck.judge(ports, ClusterState.empty(), Instant.now(), notes);
+    new PortHealthCheck(ports, ClusterState.empty(), Instant.now()).run(notes);
 
     assertEquals(
         List.of("ERROR service web: no server", "WARNING service ftp: no server"),
@@ -428,7 +429,7 @@ class DoctorChecksTest {
             List.of(
                 new ListeningSockets.Server("tcp", InetAddress.ofLiteral("0.0.0.0"), 21),
                 new ListeningSockets.Server("tcp", InetAddress.ofLiteral("127.0.0.1"), 80)));
-    ServerCheck.judge(cluster.state(), "n1", _ -> Optional.of(sockets), notes);
+    new ServerCheck(cluster.state(), "n1", _ -> Optional.of(sockets)).run(notes);
     assertEquals(
         List.of(Result.WARNING, Result.NOTE),
         notes.findings().stream().map(Finding::result).toList());

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.api.Checkups.Finding;
 import io.meshd.api.Checkups.Result;
-import io.meshd.daemon.observe.doctor.CheckContext.Reached;
+import io.meshd.daemon.observe.doctor.GossipCheck.Reached;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.Map;
@@ -20,7 +20,7 @@ class GossipCheckTest {
     int port;
     try (ServerSocket busy = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
       port = busy.getLocalPort();
-      await().until(() -> finding(ONLY_UDP, port).mend(), CheckContext.SLOW_FIX::equals);
+      await().until(() -> finding(ONLY_UDP, port).mend(), ExaminedNode.SLOW_FIX::equals);
       assertEquals(Result.ERROR, finding(ONLY_TCP, port).result());
     }
     assertEquals(Result.ERROR, finding(ONLY_UDP, port).result());

@@ -1,0 +1,168 @@
+package io.meshd.daemon.node;
+
+import io.meshd.api.Checkups.Finding;
+import io.meshd.daemon.host.firewall.HostFirewall;
+import io.meshd.daemon.network.dns.LimitedClient;
+import io.meshd.daemon.network.ingress.PortStatus;
+import io.meshd.daemon.node.role.ClusterRole;
+import io.meshd.daemon.observe.doctor.AddressCheck;
+import io.meshd.daemon.observe.doctor.BulkCheck;
+import io.meshd.daemon.observe.doctor.CertificateCheck;
+import io.meshd.daemon.observe.doctor.Clocks;
+import io.meshd.daemon.observe.doctor.ConnectionCheck;
+import io.meshd.daemon.observe.doctor.ControlCheck;
+import io.meshd.daemon.observe.doctor.DataPortCheck;
+import io.meshd.daemon.observe.doctor.DescriptorCheck;
+import io.meshd.daemon.observe.doctor.DiskCheck;
+import io.meshd.daemon.observe.doctor.DropCheck;
+import io.meshd.daemon.observe.doctor.EngineCheck;
+import io.meshd.daemon.observe.doctor.ExaminedNode;
+import io.meshd.daemon.observe.doctor.FailureCheck;
+import io.meshd.daemon.observe.doctor.FastPathCheck;
+import io.meshd.daemon.observe.doctor.FirewallCheck;
+import io.meshd.daemon.observe.doctor.FirewallRulesCheck;
+import io.meshd.daemon.observe.doctor.FloatingCheck;
+import io.meshd.daemon.observe.doctor.FlowCheck;
+import io.meshd.daemon.observe.doctor.GossipCheck;
+import io.meshd.daemon.observe.doctor.HistoryCheck;
+import io.meshd.daemon.observe.doctor.HostPortCheck;
+import io.meshd.daemon.observe.doctor.KernelCheck;
+import io.meshd.daemon.observe.doctor.KernelLimitsCheck;
+import io.meshd.daemon.observe.doctor.LogCheck;
+import io.meshd.daemon.observe.doctor.LoopCheck;
+import io.meshd.daemon.observe.doctor.NamesCheck;
+import io.meshd.daemon.observe.doctor.NodeAccessCheck;
+import io.meshd.daemon.observe.doctor.NodeDoctor;
+import io.meshd.daemon.observe.doctor.OldTaskDnsCheck;
+import io.meshd.daemon.observe.doctor.OverlayDefaultsCheck;
+import io.meshd.daemon.observe.doctor.PathCheck;
+import io.meshd.daemon.observe.doctor.PortCheck;
+import io.meshd.daemon.observe.doctor.PortHealthCheck;
+import io.meshd.daemon.observe.doctor.QuorumCheck;
+import io.meshd.daemon.observe.doctor.RestrictedPortCheck;
+import io.meshd.daemon.observe.doctor.RightsCheck;
+import io.meshd.daemon.observe.doctor.SelfExamination;
+import io.meshd.daemon.observe.doctor.ServerCheck;
+import io.meshd.daemon.observe.doctor.ServiceCheck;
+import io.meshd.daemon.observe.doctor.StateSizeCheck;
+import io.meshd.daemon.observe.doctor.SubnetCheck;
+import io.meshd.daemon.observe.doctor.TaskHost;
+import io.meshd.daemon.observe.doctor.TaskPathCheck;
+import io.meshd.daemon.observe.doctor.TcpApiCheck;
+import io.meshd.daemon.observe.doctor.TcpApiStatus;
+import io.meshd.daemon.observe.doctor.UdpOffloadCheck;
+import io.meshd.daemon.observe.doctor.VirtualIpCheck;
+import io.meshd.daemon.observe.metrics.MetricsSnapshot;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.tasks.engine.Engine;
+import io.meshd.daemon.tasks.process.LocalTasks;
+import io.meshd.dataplane.Dataplane;
+import io.meshd.dataplane.sys.thread.ControlLoop;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Gives each of doctor's checks its inputs. {@code tcpApi}: null without {@code api-addr}. */
+record NodeChecks(NodeInspection node, @Nullable TcpApiStatus tcpApi) implements SelfExamination {
+
+  @Override
+  public List<Finding> examine(Clocks clocks, boolean alone) throws InterruptedException {
+    ClusterRole role = node.role();
+    NodeForwarding forwarding = node.forwarding();
+    ClusterState state = role.state();
+    ClusterState live = Objects.requireNonNullElse(forwarding.loop().served().get(), state);
+    var here = new ExaminedNode(role.identity().nodeId(), state, alone, role.identity().locked());
+    Dataplane dataplane = forwarding.dataplane();
+    List<PortStatus> ports = forwarding.ingress().ports();
+    HostFirewall firewall = forwarding.plumbing().bridges().firewall();
+    Engine engine = node.tasks().engine();
+    TaskHost host = taskHost();
+    Path dataDir = node.config().dataDir();
+    int dataPort = role.identity().dataPathPort();
+    int gossipPort = node.config().gossipPort();
+    QuorumCheck quorum = new QuorumCheck(here, clocks, this::isLeaderless);
+
+    NodeDoctor doctor = new NodeDoctor(here.hostname());
+    doctor.add("vxlan", new PathCheck(here, dataplane, dataPort, clocks));
+    doctor.add("vxlan", new UdpOffloadCheck(here, dataplane));
+    doctor.add("vxlan", new DataPortCheck(dataPort));
+    doctor.add("gossip", new GossipCheck(here, dataplane, gossipPort, this::reach));
+    doctor.add("control", new ControlCheck(here, clocks));
+    doctor.add("quorum", quorum);
+    doctor.add("history", new HistoryCheck(role.historyConflict()));
+    doctor.add("bulk", new BulkCheck(here, dataplane, clocks));
+    doctor.add("address", new AddressCheck(here, dataplane));
+    doctor.add("certificate", new CertificateCheck(state, role.credentials().certificate()));
+    doctor.add("api", new TcpApiCheck(tcpApi));
+    doctor.add("subnets", new SubnetCheck(state));
+    doctor.add(
+        "ports",
+        new PortCheck(
+            here, ports, forwarding.ingress().bindErrors(), dataPort, gossipPort, tcpApi));
+    doctor.add("traffic", new PortHealthCheck(ports, state, Instant.now()));
+    doctor.add("traffic", new VirtualIpCheck(live, dataplane));
+    doctor.add("ports", new HostPortCheck(state, here.nodeId()));
+    doctor.add("services", new ServiceCheck(here, live, quorum));
+    doctor.add("access", new NodeAccessCheck(here, engine, firewall));
+    doctor.add("floating", new FloatingCheck(forwarding.floating().statuses()));
+    doctor.add("servers", new ServerCheck(state, here.nodeId(), node::sockets));
+    doctor.add("engine", new EngineCheck(here, engine));
+    doctor.add("engine", new OverlayDefaultsCheck(state));
+    doctor.add("connections", new ConnectionCheck(node::counters));
+    doctor.add("firewall", new FirewallCheck(here, ports));
+    doctor.add("firewall", new RestrictedPortCheck(here, ports, host, firewall));
+    doctor.add("firewall", notes -> FirewallRulesCheck.report(firewall.review(), notes));
+    doctor.add("egress", new TaskPathCheck(here, ports, host));
+    doctor.add("fastpath", new FastPathCheck(dataplane));
+    doctor.add("drops", new DropCheck(node::counters));
+    doctor.add("names", new NamesCheck(limitedClients()));
+    doctor.add("names", new OldTaskDnsCheck(here, engine));
+    doctor.add("flows", new FlowCheck(state, dataplane, node::counters));
+    doctor.add("disk", new DiskCheck(here, dataDir));
+    doctor.add("log", new LogCheck());
+    doctor.add("state", new StateSizeCheck(here));
+    doctor.add("limits", new DescriptorCheck());
+    doctor.add("limits", new KernelLimitsCheck(dataDir));
+    doctor.add("loops", new LoopCheck(ControlLoop.all()));
+    doctor.add("internal", new FailureCheck(node.tasks().reconciler().hold()));
+    doctor.add("rights", new RightsCheck());
+    doctor.add("kernel", new KernelCheck(System.getProperty("os.version", "")));
+    return doctor.examine();
+  }
+
+  private CompletableFuture<GossipCheck.Reached> reach(String nodeId, Duration timeout) {
+    var reach = node.forwarding().peers().reach(nodeId, timeout);
+    return reach.thenApply(found -> new GossipCheck.Reached(found.packets(), found.streams()));
+  }
+
+  private TaskHost taskHost() {
+    var addresses =
+        node.tasks().processes().list().stream().flatMap(task -> task.addresses().stream());
+    var subnets = node.forwarding().plumbing().subnets();
+    return new TaskHost(null, Path.of("/run"), subnets, addresses.toList(), node::runningNetns);
+  }
+
+  private List<LimitedClient> limitedClients() {
+    return node.forwarding().names().limitedClients().stream()
+        .map(one -> new LimitedClient(named(one.client()), one.refusedQueries(), one.sinceLast()))
+        .toList();
+  }
+
+  /** Names a DNS client: an address on a node's bridge becomes its task's name. */
+  private String named(String client) {
+    return node.tasks().processes().list().stream()
+        .filter(task -> task.addresses().stream().anyMatch(a -> a.startsWith(client + "/")))
+        .findFirst()
+        .map(LocalTasks.LocalTask::name)
+        .orElse(client);
+  }
+
+  private boolean isLeaderless() {
+    MetricsSnapshot.Log log = node.role().log();
+    return log != null && !log.status().leaderKnown();
+  }
+}
