@@ -110,16 +110,28 @@ class PackageArrowsTest {
       network.ingress:    host.epoll host.linux host.socket
       network.peers:      security state state.view
       node.config:        host.link host.linux host.socket http network.peers
-      node.role:          cluster.backup cluster.certs cluster.command cluster.control cluster.join
-                          cluster.orchestrate cluster.watch host.disk http node.config
-                          observe.metrics raft raft.transport security state tasks.reconcile
-                          cluster.history host.linux
+      node.role:          cluster.backup cluster.certs cluster.command cluster.control
+                          cluster.history cluster.join cluster.orchestrate cluster.watch host.disk
+                          host.linux http node.config observe.metrics raft raft.transport security
+                          state tasks.reconcile
       observe.access:     network.forwarding network.ingress state
       observe.dashboard:  host.disk http
-      observe.doctor:     cluster.certs cluster.command cluster.control host.firewall host.link
-                          host.linux host.log host.socket http network.floating network.forwarding
-                          network.ingress observe.access observe.service state tasks.engine
-                          cluster.history network.dns
+      observe.doctor:     cluster.command cluster.control http network.forwarding
+                          observe.doctor.access observe.doctor.check observe.doctor.cluster
+                          observe.doctor.firewall observe.doctor.peers state
+      observe.doctor.access: cluster.control host.firewall host.link network.forwarding
+                          observe.access observe.doctor.check state tasks.engine
+      observe.doctor.check: cluster.control state
+      observe.doctor.cluster: cluster.certs cluster.control cluster.history observe.doctor.check
+                          observe.service state
+      observe.doctor.engine: cluster.control host.firewall host.link observe.doctor.check state
+                          tasks.engine
+      observe.doctor.firewall: cluster.control host.firewall host.link host.socket http
+                          network.ingress observe.doctor.check observe.doctor.peers state
+      observe.doctor.host: host.link host.linux host.log observe.doctor.check state
+      observe.doctor.peers: cluster.control network.forwarding observe.doctor.check state
+      observe.doctor.traffic: host.link host.socket network.dns network.floating network.ingress
+                          observe.doctor.check observe.doctor.host observe.doctor.peers state
       observe.metrics:    cluster.command http network.ingress observe.service raft state
                           tasks.reconcile
       observe.overview:   cluster.control http network.floating network.ingress observe.access state
@@ -136,8 +148,8 @@ class PackageArrowsTest {
       rest.container:     cluster.command cluster.control http rest.logs rest.network rest.request
                           rest.service state tasks.engine tasks.process tasks.runtime
       rest.logs:          cluster.command cluster.control http rest.request state tasks.runtime
-      rest.network:       cluster.command cluster.control http rest.request state tasks.engine
-                          tasks.plugin tasks.reconcile observe.access host.link
+      rest.network:       cluster.command cluster.control host.link http observe.access rest.request
+                          state tasks.engine tasks.plugin tasks.reconcile
       rest.request:       cluster.command cluster.control http state
       rest.service:       cluster.command cluster.control http observe.access rest.network
                           rest.request state

@@ -14,7 +14,7 @@ import io.meshd.daemon.node.role.ControlRoutes;
 import io.meshd.daemon.observe.dashboard.DashboardRoutes;
 import io.meshd.daemon.observe.doctor.DoctorRoutes;
 import io.meshd.daemon.observe.doctor.SelfExamination;
-import io.meshd.daemon.observe.doctor.TcpApiStatus;
+import io.meshd.daemon.observe.doctor.host.TcpApiStatus;
 import io.meshd.daemon.observe.metrics.MetricsRoutes;
 import io.meshd.daemon.observe.metrics.MetricsSnapshot;
 import io.meshd.daemon.observe.overview.HealthRoutes;

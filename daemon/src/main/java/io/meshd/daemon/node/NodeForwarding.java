@@ -30,7 +30,7 @@ import io.meshd.daemon.network.peers.PeerView;
 import io.meshd.daemon.network.peers.Peers;
 import io.meshd.daemon.node.config.MeshdConfig;
 import io.meshd.daemon.node.role.ManagerRole;
-import io.meshd.daemon.observe.doctor.DropLogger;
+import io.meshd.daemon.observe.doctor.traffic.DropLogger;
 import io.meshd.daemon.observe.overview.HealthRoutes;
 import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.daemon.state.ClusterState;

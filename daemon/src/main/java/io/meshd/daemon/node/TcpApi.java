@@ -8,7 +8,7 @@ import io.meshd.api.tls.TlsFiles;
 import io.meshd.daemon.host.socket.PortConflict;
 import io.meshd.daemon.host.socket.PortHolder;
 import io.meshd.daemon.http.ApiServer;
-import io.meshd.daemon.observe.doctor.TcpApiStatus;
+import io.meshd.daemon.observe.doctor.host.TcpApiStatus;
 import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -3,6 +3,8 @@ package io.meshd.daemon.observe.doctor;
 import io.meshd.api.Checkups.Finding;
 import io.meshd.api.FindingCode;
 import io.meshd.daemon.cluster.control.NodeRequests;
+import io.meshd.daemon.observe.doctor.check.Check;
+import io.meshd.daemon.observe.doctor.check.Notes;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

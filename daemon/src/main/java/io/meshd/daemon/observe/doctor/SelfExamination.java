@@ -1,6 +1,7 @@
 package io.meshd.daemon.observe.doctor;
 
 import io.meshd.api.Checkups;
+import io.meshd.daemon.observe.doctor.check.Clocks;
 import java.util.List;
 
 @FunctionalInterface

@@ -10,6 +10,7 @@ import io.meshd.api.Checkups.Result;
 import io.meshd.api.Services;
 import io.meshd.daemon.cluster.control.BusyNodeException;
 import io.meshd.daemon.observe.doctor.ClockSkew.Reading;
+import io.meshd.daemon.observe.doctor.check.ExaminedNode;
 import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;

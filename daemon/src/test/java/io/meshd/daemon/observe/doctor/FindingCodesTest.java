@@ -9,9 +9,12 @@ import com.tngtech.archunit.core.domain.JavaConstructorCall;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import io.meshd.api.Checkups.Finding;
+import io.meshd.api.Checkups.Result;
 import io.meshd.api.FindingCode;
 import io.meshd.api.FindingGroups;
 import io.meshd.api.Json;
+import io.meshd.daemon.observe.doctor.check.Notes;
+import io.meshd.daemon.observe.doctor.firewall.RestrictedPortCheck;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TestCluster;
 import java.io.IOException;
@@ -127,5 +130,24 @@ class FindingCodesTest {
         """
             .formatted(result, text),
         Finding.class);
+  }
+
+  /** Programs of the released version read Mend, and so do its nodes. */
+  @Test
+  void findingHasFixUnderBothNames() throws IOException {
+    Finding finding =
+        Finding.of(
+            "n1",
+            "disk",
+            Result.ERROR,
+            FindingCode.DISK_FULL,
+            "node/n1",
+            List.of(),
+            "full",
+            "free some space");
+    String json = Json.MAPPER.writeValueAsString(finding);
+    assertEquals("free some space", Json.MAPPER.readTree(json).path("Mend").asText());
+    assertEquals("free some space", Json.MAPPER.readTree(json).path("Fix").asText());
+    assertEquals(finding, Json.MAPPER.readValue(json, Finding.class));
   }
 }

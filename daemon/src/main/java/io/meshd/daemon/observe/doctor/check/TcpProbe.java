@@ -1,0 +1,51 @@
+package io.meshd.daemon.observe.doctor.check;
+
+import io.meshd.daemon.cluster.control.NodeRequests;
+import io.meshd.daemon.state.NodeRecord;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.ToIntFunction;
+
+/**
+ * Connects to TCP ports of other nodes and sends nothing. A node's kernel accepts the connection,
+ * however busy meshd is there. So this tells a slow node from a port that a firewall closes.
+ */
+public final class TcpProbe {
+  static final int LIMIT_MILLIS = 2000;
+
+  private TcpProbe() {}
+
+  /**
+   * @return true
+   * @throws IOException when the port is closed or silent; the message says which
+   */
+  public static boolean connect(String ip, int port) throws IOException {
+    try (Socket socket = new Socket()) {
+      socket.connect(new InetSocketAddress(InetAddress.ofLiteral(ip), port), LIMIT_MILLIS);
+      return true;
+    } catch (SocketTimeoutException e) {
+      throw new IOException("no response within 2 s", e);
+    }
+  }
+
+  /** The nodes whose port accepts a connection; probes all concurrently. */
+  public static Set<NodeRecord> accepting(List<NodeRecord> nodes, ToIntFunction<NodeRecord> port)
+      throws InterruptedException {
+    Set<NodeRecord> accepting = new HashSet<>();
+    Duration limit = Duration.ofMillis(LIMIT_MILLIS + LIMIT_MILLIS / 4);
+    for (var answer :
+        NodeRequests.ask(nodes, limit, node -> connect(node.address(), port.applyAsInt(node)))) {
+      if (answer.answer() != null) {
+        accepting.add(answer.target());
+      }
+    }
+    return accepting;
+  }
+}

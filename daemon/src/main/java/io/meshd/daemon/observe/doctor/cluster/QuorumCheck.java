@@ -1,0 +1,64 @@
+package io.meshd.daemon.observe.doctor.cluster;
+
+import io.meshd.api.FindingCode;
+import io.meshd.daemon.cluster.control.NodeRequests;
+import io.meshd.daemon.observe.doctor.check.Check;
+import io.meshd.daemon.observe.doctor.check.Clocks;
+import io.meshd.daemon.observe.doctor.check.ExaminedNode;
+import io.meshd.daemon.observe.doctor.check.Notes;
+import io.meshd.daemon.state.NodeRecord;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+
+/** Reports a lost quorum. It is skipped if the leader asked for the examination. */
+public record QuorumCheck(ExaminedNode here, Clocks clocks, BooleanSupplier leaderless)
+    implements Check {
+  /** An ordinary election ends in this time. */
+  private static final Duration PATIENCE = Duration.ofSeconds(3);
+
+  /** For the managers' second responses; with the patience, it is within a check's limit. */
+  private static final Duration LIMIT = Duration.ofSeconds(5);
+
+  @Override
+  public void run(Notes notes) throws InterruptedException {
+    if (!here.alone() || !isLeaderless()) {
+      return;
+    }
+    notes.error(
+        FindingCode.NO_LEADER,
+        isWorker()
+            ? "no manager responds that knows a leader: the swarm has lost its quorum, or this node cannot reach it"
+            : "this manager knows no leader: the swarm has lost its quorum, or this manager cannot take part in it",
+        "more than half of the managers must be running, unlocked, able to write to their disks,"
+            + " and connected; run `meshctl doctor --local` on each");
+  }
+
+  /** Blocks for some seconds if it is true. */
+  boolean isLeaderless() throws InterruptedException {
+    long began = System.nanoTime();
+    if (knowsLeader(0, PATIENCE)) {
+      return false;
+    }
+    Thread.sleep(PATIENCE.minusNanos(System.nanoTime() - began));
+    return !knowsLeader(1, LIMIT); // with padding, the first responses are not reused
+  }
+
+  /** A worker asks the managers. One with 0.4 does not say, and is assumed to know a leader. */
+  private boolean knowsLeader(int padding, Duration limit) throws InterruptedException {
+    if (!isWorker()) {
+      return !leaderless.getAsBoolean();
+    }
+    List<NodeRecord> managers =
+        here.state().nodes().values().stream().filter(NodeRecord::manager).toList();
+    return NodeRequests.ask(managers, limit, node -> clocks.ask(node, padding)).stream()
+        .flatMap(answer -> Stream.ofNullable(answer.answer()))
+        .anyMatch(time -> !time.leaderless());
+  }
+
+  private boolean isWorker() {
+    NodeRecord self = here.self();
+    return self != null && !self.manager();
+  }
+}

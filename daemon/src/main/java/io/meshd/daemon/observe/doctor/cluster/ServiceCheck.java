@@ -1,0 +1,110 @@
+package io.meshd.daemon.observe.doctor.cluster;
+
+import io.meshd.api.Checkups.Finding;
+import io.meshd.api.FindingCode;
+import io.meshd.api.Services;
+import io.meshd.daemon.observe.doctor.check.Check;
+import io.meshd.daemon.observe.doctor.check.ExaminedNode;
+import io.meshd.daemon.observe.doctor.check.Notes;
+import io.meshd.daemon.observe.service.ServiceCondition;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.ServiceSpecs;
+import java.time.Instant;
+import java.util.List;
+
+/**
+ * Reports the {@link ServiceCondition}s. The leader does that once for the cluster, and any node
+ * that is examined alone does it from its own copy of the state.
+ */
+public record ServiceCheck(ExaminedNode here, ClusterState live, QuorumCheck quorum)
+    implements Check {
+  @Override
+  public void run(Notes notes) throws InterruptedException {
+    if (!here.alone()) {
+      return;
+    }
+    if (here.locked() || quorum.isLeaderless()) {
+      judgeWithoutLeader(live, notes);
+    } else {
+      judge(here.state(), Instant.now(), notes);
+    }
+  }
+
+  /** {@code leader}: its hostname. */
+  public static List<Finding> of(String leader, ClusterState state, Instant now) {
+    Notes notes = new Notes(leader, "services");
+    judge(state, now, notes);
+    return notes.findings();
+  }
+
+  private static void judge(ClusterState state, Instant now, Notes notes) {
+    List<ServiceCondition> all = ServiceCondition.all(state, now);
+    all.forEach(condition -> report(condition, notes.about(condition.service())));
+    if (notes.isEmpty()) {
+      notes.ok("no service is missing tasks (%d)".formatted(all.size()));
+    }
+  }
+
+  /**
+   * The state stands still, so only gossip tells which tasks are left, and no gap will close by
+   * itself. Only services without any ready task are reported.
+   *
+   * @param live as {@link CheckContext#live}
+   */
+  static void judgeWithoutLeader(ClusterState live, Notes notes) {
+    for (ServiceCondition condition : ServiceCondition.all(live, Instant.now())) {
+      if (lacksAllTasks(condition)) {
+        notes
+            .about(condition.service())
+            .error(
+                FindingCode.SERVICE_DOWN,
+                shortage(condition),
+                "start the nodes of its tasks, or restore the quorum so that they are replaced");
+      }
+    }
+  }
+
+  private static void report(ServiceCondition condition, Notes notes) {
+    String name = condition.service().name();
+    String tasks = "`meshctl service ps --no-trunc %s`".formatted(name);
+    String fix = "remove the cause; on a manager, " + tasks + " shows each task's error";
+    if (condition.down()) {
+      notes.error(FindingCode.SERVICE_DOWN, shortage(condition), fix);
+    } else if (condition.missing() > 0) {
+      notes.warning(FindingCode.REPLICAS_MISSING, shortage(condition), fix);
+    } else if (lacksAllTasks(condition)) {
+      notes.note(FindingCode.SERVICE_STARTING, shortage(condition), null);
+    }
+    if (condition.crashLooping() > 0) {
+      notes.warning(
+          FindingCode.CRASH_LOOP,
+          "service %s: tasks keep failing soon after their start, in %d of %d replicas: %s"
+              .formatted(
+                  name, condition.crashLooping(), condition.desired(), condition.lastCrash()),
+          "see `meshctl service logs %s` and %s".formatted(name, tasks));
+    }
+    Services.UpdateStatus update = condition.service().updateStatus();
+    if (condition.paused() && update != null) {
+      boolean rollback = "rollback_paused".equals(update.state());
+      notes.warning(
+          FindingCode.UPDATE_PAUSED,
+          "service %s: its %s is paused (%s)"
+              .formatted(name, rollback ? "rollback" : "update", update.message()),
+          "see %s; then correct the service with `meshctl service update`%s"
+              .formatted(
+                  tasks, rollback ? "" : ", or run `meshctl service rollback " + name + "`"));
+    }
+  }
+
+  private static boolean lacksAllTasks(ServiceCondition condition) {
+    return condition.ready() == 0
+        && condition.desired() > 0
+        && !ServiceSpecs.job(condition.service().spec());
+  }
+
+  private static String shortage(ServiceCondition condition) {
+    return "service %s has %d of %d tasks ready: %s"
+        .formatted(
+            condition.service().name(), condition.ready(), condition.desired(), condition.reason());
+  }
+}

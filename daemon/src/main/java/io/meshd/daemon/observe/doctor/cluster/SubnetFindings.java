@@ -1,0 +1,61 @@
+package io.meshd.daemon.observe.doctor.cluster;
+
+import io.meshd.api.Checkups.Finding;
+import io.meshd.api.FindingCode;
+import io.meshd.daemon.observe.doctor.check.Notes;
+import io.meshd.daemon.state.AddressUsage;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NetworkRecord;
+import io.meshd.daemon.state.NodeAddress;
+import io.meshd.daemon.state.NodeRecord;
+import java.util.List;
+
+/** Reports overlays that have few or no free addresses. */
+public final class SubnetFindings {
+  private SubnetFindings() {}
+
+  /** {@code leader}: its hostname. */
+  public static List<Finding> of(String leader, ClusterState state) {
+    Notes notes = new Notes(leader, "subnets");
+    for (AddressUsage.Capacity capacity : AddressUsage.capacities(state)) {
+      if (capacity.nearlyFull()) {
+        report(capacity, state, notes.about(capacity.network()));
+      }
+    }
+    return notes.findings();
+  }
+
+  private static void report(AddressUsage.Capacity capacity, ClusterState state, Notes notes) {
+    NetworkRecord network = capacity.network();
+    String text =
+        "network %s has %d of %d addresses free"
+            .formatted(network.name(), capacity.free(), capacity.size());
+    String fix =
+        network.ingress()
+            ? "attach published services to overlays of their own, or recreate the ingress network"
+                + " with a larger --subnet"
+            : "remove tasks from it, or move its services to a network with a larger --subnet";
+    if (capacity.free() > 0) {
+      notes.warning(FindingCode.SUBNET_NEARLY_FULL, text, fix);
+      return;
+    }
+    List<String> without =
+        state.nodes().values().stream()
+            .filter(
+                node ->
+                    !state.nodeAddresses().containsKey(NodeAddress.key(network.id(), node.id())))
+            .map(NodeRecord::hostname)
+            .sorted()
+            .toList();
+    // Nodes have addresses only on the networks that published ports lead to.
+    if (without.isEmpty() || without.size() == state.nodes().size()) {
+      notes.warning(FindingCode.SUBNET_FULL, text + ": further tasks stay pending", fix);
+    } else {
+      notes.error(
+          FindingCode.SUBNET_FULL,
+          "%s, and none for %s, whose published ports cannot reach its tasks"
+              .formatted(text, String.join(", ", without)),
+          fix);
+    }
+  }
+}

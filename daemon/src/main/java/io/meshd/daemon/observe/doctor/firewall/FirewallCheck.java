@@ -1,0 +1,223 @@
+package io.meshd.daemon.observe.doctor.firewall;
+
+import io.meshd.api.FindingCode;
+import io.meshd.api.Services.PortConfig;
+import io.meshd.daemon.cluster.control.NodeRequests;
+import io.meshd.daemon.network.ingress.PortStatus;
+import io.meshd.daemon.observe.doctor.check.Check;
+import io.meshd.daemon.observe.doctor.check.ExaminedNode;
+import io.meshd.daemon.observe.doctor.check.Notes;
+import io.meshd.daemon.observe.doctor.check.TcpProbe;
+import io.meshd.daemon.observe.doctor.peers.ControlCheck;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.TaskRecord;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Connects to the published TCP ports of the next node by name, so that all nodes together check
+ * the ports of all. Packets to a port in ingress mode pass the host's INPUT chain, which Docker's
+ * DNAT bypasses; those to a port in host mode pass FORWARD. UDP ports cannot be checked from
+ * outside.
+ */
+public record FirewallCheck(ExaminedNode here, List<PortStatus> ports) implements Check {
+  private static final int PAUSE_MILLIS = 500;
+  private static final int MOST_PORTS = 256;
+  private static final String TCP = "/tcp";
+  private static final String REFUSED = NamespaceClient.REFUSED;
+  static final String HOST_MODE_FIX =
+      "check that the task listens on the port, and allow the port in the host's DOCKER-USER and FORWARD chains";
+  private static final Duration LIMIT = Duration.ofSeconds(6);
+
+  @Override
+  public void run(Notes notes) throws InterruptedException {
+    List<NodeRecord> peers = here.peers();
+    if (peers.isEmpty()) {
+      return; // TaskPathCheck connects to this node's own ports
+    }
+    NodeRecord next = peers.getFirst();
+    List<String> published = published(here.state(), ports, next);
+    var answers = NodeRequests.ask(tcp(published), LIMIT, port -> connect(next, port));
+    if (!answers.isEmpty()
+        && answers.stream().allMatch(answer -> answer.answer() == null)
+        && TcpProbe.accepting(List.of(next), ControlCheck::portOf).isEmpty()) {
+      // ControlCheck reports the link.
+      notes
+          .about(next)
+          .note(
+              FindingCode.PORTS_UNCHECKED,
+              "neither the published ports of %s nor its control port respond"
+                  .formatted(next.hostname()),
+              null);
+      return;
+    }
+    judge(next, here.hostname(), hostMode(here.state(), next), answers, notes);
+    long udp = published.stream().filter(port -> port.endsWith("/udp")).count();
+    if (udp > 0) {
+      notes
+          .about(next)
+          .note(
+              FindingCode.PORTS_UNCHECKED,
+              ("published UDP ports of %s were not checked (%d): a blocked UDP port cannot be"
+                      + " told from a silent server")
+                  .formatted(next.hostname(), udp),
+              "if clients get no response, allow these UDP ports in the host firewall");
+    }
+  }
+
+  /**
+   * The ports that should answer on all addresses of a node, such as 8080/tcp. Those with an
+   * allow-list are left out: it need not include the nodes.
+   */
+  static List<String> published(ClusterState state, List<PortStatus> ports, NodeRecord node) {
+    Set<String> restricted = new HashSet<>();
+    state.services().values().stream()
+        .flatMap(service -> service.ports().stream())
+        .filter(port -> port.allow() != null)
+        .forEach(
+            port ->
+                restricted.add(
+                    ServiceSpecs.publishedPort(port) + "/" + ServiceSpecs.protocol(port)));
+    return Stream.concat(
+            ports.stream()
+                .filter(port -> port.bound() && !port.backends().isEmpty())
+                .filter(port -> port.failure() == null) // PortHealthCheck has the cause
+                .map(PortStatus::port)
+                .filter(port -> port.indexOf(':') < 0),
+            hostMode(state, node).keySet().stream())
+        .filter(port -> !restricted.contains(port))
+        .toList();
+  }
+
+  /** The numbers of the TCP ports to check. */
+  static List<Integer> tcp(List<String> published) {
+    return published.stream()
+        .filter(port -> port.endsWith(TCP))
+        .map(port -> Integer.parseInt(port.substring(0, port.indexOf('/'))))
+        .sorted()
+        .limit(MOST_PORTS)
+        .toList();
+  }
+
+  /**
+   * Reports ports that do not answer.
+   *
+   * @param asker hostname of this node
+   * @param hostMode as {@link #hostMode} returns it
+   * @param answers true for a port that accepts connections, false for one that refuses them
+   */
+  static void judge(
+      NodeRecord node,
+      String asker,
+      Map<String, String> hostMode,
+      List<NodeRequests.Answer<Integer, Boolean>> answers,
+      Notes notes) {
+    unreachable(hostMode, answers)
+        .forEach(
+            (port, problem) ->
+                notes
+                    .on(node)
+                    .port(port, "tcp")
+                    .error(
+                        FindingCode.PORT_UNREACHABLE,
+                        unreachableText(port, asker, problem),
+                        hostMode.containsKey(port + TCP)
+                            ? HOST_MODE_FIX
+                            : ingressFix(port, problem)));
+    if (notes.isEmpty()) {
+      long open = answers.stream().filter(answer -> Boolean.TRUE.equals(answer.answer())).count();
+      long closed = answers.size() - open;
+      notes.ok(
+          "all published TCP ports of %s are reachable (%d)".formatted(node.hostname(), open)
+              + (closed == 0
+                  ? ""
+                  : ", except %d on which the task is not listening".formatted(closed)));
+    }
+  }
+
+  /** A leader with 0.4 compares these texts up to the parenthesis. */
+  static String unreachableText(int port, String asker, String cause) {
+    return "published port %d/tcp is not reachable from %s (%s)".formatted(port, asker, cause);
+  }
+
+  private static String ingressFix(int port, String problem) {
+    return REFUSED.equals(problem)
+        ? "run `meshctl doctor --local` on that node: its meshd is not running or knows no ready task, or its DOCKER-USER or INPUT chain rejects the port"
+        : ("run `meshctl doctor --local` on that node to look for the rule; unless DOCKER-USER"
+                + " restricts the port, add `tcp dport %d accept` to its INPUT chain")
+            .formatted(port);
+  }
+
+  /**
+   * The ports that do not answer, and why. Some servers open ports only when they need them, such
+   * as FTP's passive range. So a port in host mode may refuse if its task answers on another.
+   */
+  static Map<Integer, String> unreachable(
+      Map<String, String> hostMode, List<NodeRequests.Answer<Integer, Boolean>> answers) {
+    Set<String> answering = new HashSet<>();
+    for (var answer : answers) {
+      if (Boolean.TRUE.equals(answer.answer())) {
+        answering.add(hostMode.getOrDefault(answer.target() + TCP, ""));
+      }
+    }
+    Map<Integer, String> unreachable = new LinkedHashMap<>();
+    for (var answer : answers) {
+      String task = hostMode.get(answer.target() + TCP);
+      String problem = Boolean.FALSE.equals(answer.answer()) ? REFUSED : answer.failure();
+      if (problem != null
+          && !(REFUSED.equals(problem) && task != null && answering.contains(task))) {
+        unreachable.put(answer.target(), problem);
+      }
+    }
+    return unreachable;
+  }
+
+  /**
+   * Ports that tasks publish in host mode on all addresses of their node, such as 8080/tcp, with
+   * the tasks' IDs. Empty for a node with an IPv6 address: the kernel forwards these ports over
+   * IPv4 only.
+   */
+  static Map<String, String> hostMode(ClusterState state, NodeRecord node) {
+    Map<String, String> ports = new LinkedHashMap<>();
+    if (node.address().indexOf(':') >= 0) {
+      return ports;
+    }
+    for (TaskRecord task : state.tasks().values()) {
+      List<PortConfig> held = task.status().hostPorts();
+      if (held != null && task.serving() && task.nodeId().equals(node.id())) {
+        held.stream()
+            .filter(port -> port.hostIp() == null)
+            .map(port -> ServiceSpecs.publishedPort(port) + "/" + ServiceSpecs.protocol(port))
+            .forEach(port -> ports.put(port, task.id()));
+      }
+    }
+    return ports;
+  }
+
+  /**
+   * Whether the port accepts the connection, or refuses it. Tries twice, because the port may just
+   * pass from one task to another.
+   */
+  private static boolean connect(NodeRecord node, int port)
+      throws IOException, InterruptedException {
+    try {
+      return TcpProbe.connect(node.address(), port);
+    } catch (IOException e) {
+      Thread.sleep(PAUSE_MILLIS);
+    }
+    try {
+      return TcpProbe.connect(node.address(), port);
+    } catch (ConnectException e) {
+      return false;
+    }
+  }
+}
