@@ -91,7 +91,7 @@ final class AddressPools {
             service ->
                 service.virtualIps().stream()
                     .filter(vip -> vip.networkId().equals(id))
-                    .forEach(vip -> reserve(pool, block, ServiceAddresses.address(vip))));
+                    .forEach(vip -> reserve(pool, block, ServiceRecord.address(vip))));
     for (ServiceRecord service : groups.servicesReserving(draft, id)) {
       ChosenAddresses.on(network, service.spec())
           .slots()

@@ -97,7 +97,7 @@ public final class AddressUsage {
         .filter(one -> networks.test(one.networkId()))
         .forEach(one -> all.put(one.networkId(), Ipv4.parse(one.address())));
     for (ServiceRecord service : state.services().values()) {
-      service.virtualIps().forEach(vip -> all.put(vip.networkId(), ServiceAddresses.address(vip)));
+      service.virtualIps().forEach(vip -> all.put(vip.networkId(), ServiceRecord.address(vip)));
       for (ChosenAddresses chosen : ChosenAddresses.of(service.spec(), state.networks())) {
         chosen.slots().forEach(slot -> all.put(chosen.network().id(), Ipv4.parse(slot)));
       }

@@ -151,16 +151,16 @@ public record ClusterRecord(
     @Nullable KeyRotation keyRotation = ClusterRecord.this.keyRotation;
     @Nullable SwarmSettings settings = ClusterRecord.this.settings;
 
-    /** Builds the record with the draft's version and time. */
-    ClusterRecord build(Draft draft) {
-      version = draft.version();
-      updatedAt = draft.at();
+    /** Builds the record with the revision's version and time. */
+    ClusterRecord build(Revision revision) {
+      version = revision.version();
+      updatedAt = revision.at();
       return build();
     }
 
     /** Builds the record after a change of keys only, which leaves {@code version} as it is. */
-    ClusterRecord buildKeys(Draft draft) {
-      keysVersion = draft.version();
+    ClusterRecord buildKeys(Revision revision) {
+      keysVersion = revision.version();
       return build();
     }
 

@@ -215,7 +215,10 @@ public sealed interface Command {
   record CreateNetwork(String at, String id, Networks.CreateRequest request) implements Command {
     @Override
     public int format() {
-      if (NetworkRequestCheck.hasSeveralSubnets(request)) {
+      Networks.Ipam ipam = request.ipam();
+      if (ipam != null
+          && ipam.config() != null
+          && ipam.config().stream().filter(one -> !Ipv6Subnet.isAskedBy(one)).count() > 1) {
         return CommandFormat.SUBNETS;
       }
       if (!AuxiliaryAddresses.of(request).isEmpty()) {

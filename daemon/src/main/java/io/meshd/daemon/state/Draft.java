@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.PMap;
 
@@ -18,10 +17,10 @@ import org.pcollections.PMap;
  * draft is dropped. The iteration order of a persistent map depends on its history, which a
  * snapshot does not keep. So code whose result depends on the order iterates over {@link #sorted}.
  */
-final class Draft {
+final class Draft implements Revision {
   private final ClusterState base;
   private final String at;
-  private final int format;
+  final int format;
   private long version;
   private final AddressPools pools;
 
@@ -61,8 +60,8 @@ final class Draft {
     nextPort = new HashMap<>(base.allocation().nextPort());
   }
 
-  /** The new state's version; every record that the command changes gets it too. */
-  long version() {
+  @Override
+  public long version() {
     return version;
   }
 
@@ -79,8 +78,8 @@ final class Draft {
     version = Math.max(version, past) + History.GAP;
   }
 
-  /** The time of the command, by the proposer's clock. */
-  String at() {
+  @Override
+  public String at() {
     return at;
   }
 
@@ -149,19 +148,19 @@ final class Draft {
   }
 
   NetworkRecord network(String reference) {
-    return resolve("network", networks, NetworkRecord::name, reference);
+    return References.resolve("network", networks, NetworkRecord::name, reference);
   }
 
   ServiceRecord service(String reference) {
-    return resolve("service", services, ServiceRecord::name, reference);
+    return References.resolve("service", services, ServiceRecord::name, reference);
   }
 
   NodeRecord node(String reference) {
-    return resolve("node", nodes, NodeRecord::hostname, reference);
+    return References.resolve("node", nodes, NodeRecord::hostname, reference);
   }
 
   EndpointRecord endpoint(String reference) {
-    return resolve("endpoint", endpoints, EndpointRecord::name, reference);
+    return References.resolve("endpoint", endpoints, EndpointRecord::name, reference);
   }
 
   NetworkRecord ingress() {
@@ -172,43 +171,6 @@ final class Draft {
             () ->
                 Refusal.precondition(
                     "service needs ingress network, but no ingress network is present"));
-  }
-
-  /** The record that a command's reference names; null if the command will be refused for it. */
-  static <V> @Nullable V find(PMap<String, V> map, Function<V, String> name, String reference) {
-    try {
-      return resolve("record", map, name, reference);
-    } catch (Refusal _) {
-      return null;
-    }
-  }
-
-  /** Finds a record by ID, then by name, then by ID prefix, as Docker does. */
-  private static <V> V resolve(
-      String kind, PMap<String, V> map, Function<V, String> name, @Nullable String reference) {
-    if (reference == null || reference.isEmpty()) {
-      throw Refusal.notFound(kind, "");
-    }
-    V exact = map.get(reference);
-    if (exact != null) {
-      return exact;
-    }
-    List<V> found = map.values().stream().filter(v -> name.apply(v).equals(reference)).toList();
-    if (found.isEmpty()) {
-      found =
-          map.entrySet().stream()
-              .filter(e -> e.getKey().startsWith(reference))
-              .map(Map.Entry::getValue)
-              .toList();
-    }
-    if (found.isEmpty()) {
-      throw Refusal.notFound(kind, reference);
-    }
-    if (found.size() > 1) {
-      throw Refusal.invalid(
-          kind + " " + reference + " is ambiguous (" + found.size() + " matches found)");
-    }
-    return found.getFirst();
   }
 
   /** Allocates the next free address of a network; empty when the network is full. */

@@ -55,7 +55,7 @@ public final class EndingNetworks {
         ipam == null || ipam.config() == null
             ? List.of()
             : ipam.config().stream().filter(one -> !one.equals(NOTHING)).toList();
-    if (cluster == null || !named.stream().allMatch(NetworkRequestCheck::isIpv6)) {
+    if (cluster == null || !named.stream().allMatch(Ipv6Subnet::isAskedBy)) {
       return request;
     }
     Function<List<Cidr>, Optional<Cidr>> freeBeside =

@@ -158,15 +158,18 @@ final class EndpointSpecCheck {
    * removed ones with a weight in {@code old}.
    */
   static void checkNodes(
-      Draft draft, Services.ServiceSpec spec, Services.@Nullable ServiceSpec old) {
+      Map<String, NodeRecord> nodes,
+      int format,
+      Services.ServiceSpec spec,
+      Services.@Nullable ServiceSpec old) {
     AllowListCheck.check(spec);
-    FloatingIps.check(spec, draft.nodes.values());
+    FloatingIps.check(spec, nodes.values());
     Set<String> known = old == null ? Set.of() : weights(old).keySet();
     for (String node : weights(spec).keySet()) {
       boolean exists =
-          draft.nodes.containsKey(node)
-              || draft.nodes.values().stream().anyMatch(n -> n.hostname().equals(node))
-              || matchesInOtherCase(draft, node);
+          nodes.containsKey(node)
+              || nodes.values().stream().anyMatch(n -> n.hostname().equals(node))
+              || (format >= CommandFormat.WEIGHTS_IN_ANY_CASE && matchesInOtherCase(nodes, node));
       if (!exists && !known.contains(node)) {
         throw Refusal.notFound("node", node);
       }
@@ -174,10 +177,9 @@ final class EndpointSpecCheck {
   }
 
   /** Only if every node would apply such a weight. */
-  private static boolean matchesInOtherCase(Draft draft, String hostname) {
-    return draft.means(CommandFormat.WEIGHTS_IN_ANY_CASE)
-        && draft.nodes.values().stream().allMatch(n -> n.knows(CommandFormat.WEIGHTS_IN_ANY_CASE))
-        && draft.nodes.values().stream().anyMatch(n -> n.hostname().equalsIgnoreCase(hostname));
+  private static boolean matchesInOtherCase(Map<String, NodeRecord> nodes, String hostname) {
+    return nodes.values().stream().allMatch(n -> n.knows(CommandFormat.WEIGHTS_IN_ANY_CASE))
+        && nodes.values().stream().anyMatch(n -> n.hostname().equalsIgnoreCase(hostname));
   }
 
   private static Map<String, Integer> weights(Services.ServiceSpec spec) {

@@ -138,7 +138,7 @@ final class FixedAddressCheck {
           service.name().equals(spec.name()) && (chosen.vip() != null || ServiceSpecs.dnsrr(spec));
       service.virtualIps().stream()
           .filter(vip -> vip.networkId().equals(id) && !replaced)
-          .map(vip -> Ipv4.format(ServiceAddresses.address(vip)))
+          .map(vip -> Ipv4.format(ServiceRecord.address(vip)))
           .forEach(vip -> holders.put(vip, "the virtual IP of service " + service.name()));
     }
     for (TaskRecord task : draft.groups.tasksOn(draft, id)) {

@@ -87,9 +87,9 @@ public final class GenericResources {
    * Chooses what a task gets on a node: by kind, the names that no other task there has, or the
    * number. Null for nothing.
    */
-  static @Nullable Map<String, String> assign(Draft draft, String nodeId, Services.TaskSpec task) {
+  static @Nullable Map<String, String> assign(
+      @Nullable NodeRecord node, Map<String, TaskRecord> tasks, Services.TaskSpec task) {
     SortedMap<String, Long> wanted = reserved(task);
-    NodeRecord node = draft.nodes.get(nodeId);
     if (wanted.isEmpty() || node == null) {
       return null;
     }
@@ -102,8 +102,8 @@ public final class GenericResources {
             assigned.put(kind, count.toString());
             return;
           }
-          for (TaskRecord other : draft.tasks.values()) {
-            if (other.nodeId().equals(nodeId)
+          for (TaskRecord other : tasks.values()) {
+            if (other.nodeId().equals(node.id())
                 && !other.status().state().terminal()
                 && other.genericResources() != null) {
               String held = other.genericResources().getOrDefault(kind, "");

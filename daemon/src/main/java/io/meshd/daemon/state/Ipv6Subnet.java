@@ -1,5 +1,6 @@
 package io.meshd.daemon.state;
 
+import io.meshd.api.Networks;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,5 +15,9 @@ public record Ipv6Subnet(String subnet, @Nullable String ipRange, String gateway
   /** Prefix length of {@link #subnet}. */
   public int prefixLength() {
     return Integer.parseInt(subnet.substring(subnet.indexOf('/') + 1));
+  }
+
+  static boolean isAskedBy(Networks.IpamConfig config) {
+    return config.subnet() != null && config.subnet().contains(":");
   }
 }

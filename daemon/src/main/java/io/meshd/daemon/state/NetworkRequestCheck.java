@@ -122,18 +122,6 @@ final class NetworkRequestCheck {
     return Ipv6RequestCheck.addressing(config);
   }
 
-  /** Whether the network is to have more than one IPv4 subnet. */
-  static boolean hasSeveralSubnets(Networks.CreateRequest request) {
-    Networks.Ipam ipam = request.ipam();
-    return ipam != null
-        && ipam.config() != null
-        && ipam.config().stream().filter(one -> !isIpv6(one)).count() > 1;
-  }
-
-  static boolean isIpv6(Networks.IpamConfig config) {
-    return orEmpty(config.subnet()).contains(":");
-  }
-
   /** The IPAM configurations for one address family. */
   private static List<Networks.IpamConfig> configs(Networks.CreateRequest request, boolean ipv6) {
     Networks.Ipam ipam = request.ipam();
@@ -145,7 +133,7 @@ final class NetworkRequestCheck {
       throw Refusal.invalid("IPAM driver \"" + driver + "\" is not supported: only \"default\" is");
     }
     List<Networks.IpamConfig> configs = ipam.config() == null ? List.of() : ipam.config();
-    return configs.stream().filter(config -> isIpv6(config) == ipv6).toList();
+    return configs.stream().filter(config -> Ipv6Subnet.isAskedBy(config) == ipv6).toList();
   }
 
   private static Addressing addressing(Networks.IpamConfig config) {

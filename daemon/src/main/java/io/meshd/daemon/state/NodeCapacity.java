@@ -55,7 +55,7 @@ public final class NodeCapacity {
               .<NetworkAttachmentConfig>mapMulti(
                   (on, found) -> {
                     NetworkRecord network =
-                        Draft.find(state.networks(), NetworkRecord::name, on.target());
+                        References.find(state.networks(), NetworkRecord::name, on.target());
                     if (network != null) {
                       found.accept(new NetworkAttachmentConfig(network.id(), on.aliases(), null));
                     }

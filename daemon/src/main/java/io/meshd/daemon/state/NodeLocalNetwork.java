@@ -34,10 +34,10 @@ public record NodeLocalNetwork(
       PMap<String, NodeLocalNetwork> networks,
       PMap<String, NetworkRecord> overlays,
       String reference) {
-    NodeLocalNetwork found = Draft.find(networks, NodeLocalNetwork::name, reference);
+    NodeLocalNetwork found = References.find(networks, NodeLocalNetwork::name, reference);
     return found == null
             || found.isExactly(reference)
-            || Draft.find(overlays, NetworkRecord::name, reference) == null
+            || References.find(overlays, NetworkRecord::name, reference) == null
         ? found
         : null;
   }

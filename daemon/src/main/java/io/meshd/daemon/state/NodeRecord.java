@@ -211,10 +211,10 @@ public record NodeRecord(
     @Nullable Integer number = NodeRecord.this.number;
     @Nullable Long exclusionVersion = NodeRecord.this.exclusionVersion;
 
-    /** Builds the record with the draft's version and time. */
-    NodeRecord build(Draft draft) {
-      version = draft.version();
-      updatedAt = draft.at();
+    /** Builds the record with the revision's version and time. */
+    NodeRecord build(Revision revision) {
+      version = revision.version();
+      updatedAt = revision.at();
       return build();
     }
 

@@ -51,13 +51,13 @@ public record PayloadReference(
    * Refuses malformed references and unknown secrets or configs, in Swarm's words (swarmkit
    * manager/controlapi/service.go, validateSecretRefsSpec and checkSecretExistence).
    */
-  static void check(Draft draft, Services.TaskSpec task) {
+  static void check(PayloadStore payloads, Services.TaskSpec task) {
     List<PayloadReference> all = of(task);
     for (PayloadKind kind : PayloadKind.values()) {
       List<PayloadReference> ofKind = all.stream().filter(r -> r.kind == kind).toList();
       checkForm(kind.noun(), ofKind);
       List<String> unknown =
-          ofKind.stream().filter(r -> !r.known(draft)).map(PayloadReference::name).toList();
+          ofKind.stream().filter(r -> !r.known(payloads)).map(PayloadReference::name).toList();
       if (!unknown.isEmpty()) {
         throw Refusal.invalid(
             kind.noun()
@@ -91,8 +91,8 @@ public record PayloadReference(
     }
   }
 
-  private boolean known(Draft draft) {
-    PayloadRecord payload = draft.payloads.records().get(id);
+  private boolean known(PayloadStore payloads) {
+    PayloadRecord payload = payloads.records().get(id);
     return payload != null
         && payload.complete()
         && payload.kind() == kind

@@ -4,6 +4,7 @@ import io.meshd.api.Services;
 import io.meshd.ipam.Cidr;
 import io.meshd.ipam.Cidr6;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.apache.commons.lang3.StringUtils;
@@ -22,7 +23,9 @@ final class PolicyCheck {
    * @param networks the spec's, with IDs as targets
    */
   static void check(
-      Draft draft, Services.ServiceSpec spec, List<Services.NetworkAttachmentConfig> networks) {
+      Map<String, NetworkRecord> overlays,
+      Services.ServiceSpec spec,
+      List<Services.NetworkAttachmentConfig> networks) {
     ServiceAccess access = ServiceAccess.of(spec);
     if (access != null) {
       checkSyntax(spec);
@@ -30,7 +33,7 @@ final class PolicyCheck {
           spec.name(),
           access,
           networks.stream()
-              .flatMap(config -> Stream.ofNullable(draft.networks.get(config.target())))
+              .flatMap(config -> Stream.ofNullable(overlays.get(config.target())))
               .toList());
     }
   }

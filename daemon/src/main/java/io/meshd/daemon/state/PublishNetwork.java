@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.pcollections.PMap;
 
 /**
  * Chooses the network over which ingress ports reach a service's tasks. It is each task's first
@@ -80,7 +81,7 @@ public final class PublishNetwork {
   }
 
   /** Refuses a setting that has no effect, or that would undo the encryption of ingress. */
-  static void check(Draft draft, ServiceSpec spec) {
+  static void check(PMap<String, NetworkRecord> networks, ServiceSpec spec) {
     if (setting(spec) == null) {
       return;
     }
@@ -89,7 +90,7 @@ public final class PublishNetwork {
           "publish-network applies only to ports in ingress mode, and service %s has none: remove the setting"
               .formatted(spec.name()));
     }
-    List<NetworkRecord> overlays = overlays(spec, draft.networks);
+    List<NetworkRecord> overlays = overlays(spec, networks);
     NetworkRecord chosen = chosen(spec, overlays);
     if (chosen == null) {
       throw Refusal.invalid(
@@ -100,7 +101,7 @@ public final class PublishNetwork {
                       ? "none"
                       : String.join(", ", overlays.stream().map(NetworkRecord::name).toList())));
     }
-    if (!chosen.encrypted() && isIngressEncrypted(draft.networks)) {
+    if (!chosen.encrypted() && isIngressEncrypted(networks)) {
       throw Refusal.invalid(
           "the ingress network is encrypted, but publish-network %s is not: choose an encrypted network, or remove the setting"
               .formatted(chosen.name()));
@@ -113,22 +114,6 @@ public final class PublishNetwork {
    */
   static boolean isSupportedBy(NodeRecord node) {
     return node.knows(CommandFormat.PUBLISH_NETWORK);
-  }
-
-  /** The attachments that a task keeps on its node; {@code nodeId} is empty while it is pending. */
-  static List<Attachment> onNode(Draft draft, String nodeId, List<Attachment> all) {
-    NodeRecord node = draft.nodes.get(nodeId);
-    boolean added = all.size() > 1 && draft.network(all.getFirst().networkId()).ingress();
-    return List.copyOf(
-        added && node != null && !isSupportedBy(node) ? all.subList(1, all.size()) : all);
-  }
-
-  /** The ID of the network of a stored spec's ingress ports; null if it has none. */
-  static @Nullable String idOf(Draft draft, ServiceSpec spec) {
-    return draft.means(CommandFormat.PUBLISH_NETWORK)
-            && ServiceSpecs.publishesIngress(ServiceSpecs.ports(spec))
-        ? ServiceAddresses.taskNetworks(draft, spec).getFirst().id()
-        : null;
   }
 
   /** Whether the task is reached over that network, or will be once it has addresses. */

@@ -23,18 +23,6 @@ public record ServiceAccess(
     return new ServiceAccess(stack, endpoint.policy(), endpoint.routes());
   }
 
-  /** Stores a service's settings in its tasks, which run on for their grace period. */
-  static void leaveToTasks(Draft draft, ServiceRecord removed) {
-    ServiceAccess access = of(removed.spec());
-    for (TaskRecord task : draft.groups.tasksOfService(draft, removed.id())) {
-      if (access != null && !task.status().state().terminal()) {
-        TaskRecord.Edit edit = task.new Edit();
-        edit.lastAccess = access;
-        draft.tasks = draft.tasks.plus(task.id(), edit.build(draft));
-      }
-    }
-  }
-
   /** The items of {@code allow-from}; see {@link AllowRule}. */
   public List<String> rules() {
     return policy == null || policy.allowFrom() == null ? List.of() : policy.allowFrom();

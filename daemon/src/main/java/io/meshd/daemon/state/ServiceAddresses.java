@@ -1,7 +1,6 @@
 package io.meshd.daemon.state;
 
 import io.meshd.api.Services;
-import io.meshd.ipam.Ipv4;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -16,11 +15,6 @@ final class ServiceAddresses {
   private static final Set<String> NODE_LOCAL = Set.of("bridge", "none");
 
   private ServiceAddresses() {}
-
-  /** The address of a VIP, without its prefix length. */
-  static int address(Services.VirtualIp vip) {
-    return Ipv4.parse(vip.addr().substring(0, vip.addr().indexOf('/')));
-  }
 
   /**
    * The service's virtual IPs: one on {@code ingress} if a port is published in ingress mode, as in

@@ -2,6 +2,7 @@ package io.meshd.daemon.state;
 
 import com.google.common.collect.MapMaker;
 import io.meshd.api.Services;
+import io.meshd.ipam.Ipv4;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -144,10 +145,10 @@ public record ServiceRecord(
     Services.@Nullable JobStatus jobStatus = ServiceRecord.this.jobStatus;
     @Nullable Map<Long, List<Services.PortConfig>> earlierPorts = ServiceRecord.this.earlierPorts;
 
-    /** Builds the record with the draft's version and time. */
-    ServiceRecord build(Draft draft) {
-      version = draft.version();
-      updatedAt = draft.at();
+    /** Builds the record with the revision's version and time. */
+    ServiceRecord build(Revision revision) {
+      version = revision.version();
+      updatedAt = revision.at();
       return build();
     }
 
@@ -169,5 +170,10 @@ public record ServiceRecord(
           jobStatus,
           earlierPorts);
     }
+  }
+
+  /** The address of a VIP, without its prefix length. */
+  static int address(Services.VirtualIp vip) {
+    return Ipv4.parse(vip.addr().substring(0, vip.addr().indexOf('/')));
   }
 }

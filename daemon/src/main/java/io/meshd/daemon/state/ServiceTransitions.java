@@ -16,9 +16,9 @@ final class ServiceTransitions {
 
   static String create(Draft draft, Command.CreateService command) {
     Services.ServiceSpec spec = resolved(draft, ServiceSpecCheck.checked(command.spec()));
-    EndpointSpecCheck.checkNodes(draft, spec, null);
-    PublishNetwork.check(draft, spec);
-    PayloadReference.check(draft, spec.taskTemplate());
+    EndpointSpecCheck.checkNodes(draft.nodes, draft.format, spec, null);
+    PublishNetwork.check(draft.networks, spec);
+    PayloadReference.check(draft.payloads, spec.taskTemplate());
     if (!draft.groups.servicesNamed(draft, spec.name()).isEmpty()) {
       throw Refusal.alreadyExists(
           "name conflicts with an existing object: service " + spec.name() + " already exists");
@@ -61,23 +61,23 @@ final class ServiceTransitions {
       throw Refusal.outOfSequence();
     }
     if (command.rollback() == null) {
-      EndpointSpecCheck.checkNodes(draft, spec, old.spec());
+      EndpointSpecCheck.checkNodes(draft.nodes, draft.format, spec, old.spec());
     }
     // The leader rolls back even if a secret or config is gone: the failing task then names it.
     if (command.byUser()) {
-      PayloadReference.check(draft, spec.taskTemplate());
+      PayloadReference.check(draft.payloads, spec.taskTemplate());
     }
-    PublishNetwork.check(draft, spec);
+    PublishNetwork.check(draft.networks, spec);
     ServiceRecord.Edit edit = old.new Edit();
     edit.spec = spec;
     edit.previousSpec = old.spec();
     edit.previousSpecVersion = old.specVersion();
     edit.ports = PublishedPorts.allocate(draft, old.id(), spec, old.ports());
     edit.specVersion = specVersion(draft, old, spec, edit.ports, command.rollback() != null);
-    String published = PublishNetwork.idOf(draft, spec);
+    String published = publishNetwork(draft, spec);
     Predicate<TaskRecord> stays =
         task -> isSameTask(task, old, spec, edit.ports) && PublishNetwork.reaches(published, task);
-    if (published != null && !published.equals(PublishNetwork.idOf(draft, old.spec()))) {
+    if (published != null && !published.equals(publishNetwork(draft, old.spec()))) {
       edit.specVersion = versionOnNetwork(draft, old, edit.specVersion, published, stays);
     }
     edit.specVersion = SlotAddresses.specVersion(draft, old, spec, edit.specVersion, stays);
@@ -254,7 +254,7 @@ final class ServiceTransitions {
   /** The spec as it is stored: networks as IDs, all in the task template. */
   private static Services.ServiceSpec resolved(Draft draft, Services.ServiceSpec spec) {
     List<Services.NetworkAttachmentConfig> networks = ServiceAddresses.resolve(draft, spec);
-    PolicyCheck.check(draft, spec, networks);
+    PolicyCheck.check(draft.networks, spec, networks);
     Services.TaskSpec task = spec.taskTemplate();
     return new Services.ServiceSpec(
         spec.name(),
@@ -349,7 +349,7 @@ final class ServiceTransitions {
   static String remove(Draft draft, Command.RemoveService command) {
     ServiceRecord service = draft.service(command.service());
     draft.services = draft.services.minus(service.id());
-    ServiceAccess.leaveToTasks(draft, service);
+    leaveAccessToTasks(draft, service);
     for (TaskRecord task : draft.groups.tasksOfService(draft, service.id())) {
       TaskTransitions.end(draft, task, TaskState.REMOVE);
     }
@@ -363,5 +363,25 @@ final class ServiceTransitions {
 
   private static void put(Draft draft, ServiceRecord service) {
     draft.services = draft.services.plus(service.id(), service);
+  }
+
+  /** The ID of the network of a stored spec's ingress ports; null if it has none. */
+  private static @Nullable String publishNetwork(Draft draft, Services.ServiceSpec spec) {
+    return draft.means(CommandFormat.PUBLISH_NETWORK)
+            && ServiceSpecs.publishesIngress(ServiceSpecs.ports(spec))
+        ? ServiceAddresses.taskNetworks(draft, spec).getFirst().id()
+        : null;
+  }
+
+  /** Stores a service's settings in its tasks, which run on for their grace period. */
+  private static void leaveAccessToTasks(Draft draft, ServiceRecord removed) {
+    ServiceAccess access = ServiceAccess.of(removed.spec());
+    for (TaskRecord task : draft.groups.tasksOfService(draft, removed.id())) {
+      if (access != null && !task.status().state().terminal()) {
+        TaskRecord.Edit edit = task.new Edit();
+        edit.lastAccess = access;
+        draft.tasks = draft.tasks.plus(task.id(), edit.build(draft));
+      }
+    }
   }
 }

@@ -176,7 +176,7 @@ public final class StateGrowth {
           StateSize.ofRecord(command);
       case Command.AdoptNetwork c -> isAdopted(state, c.swarmId()) ? 0 : StateSize.ofRecord(c);
       case Command.FollowServices c -> {
-        NetworkRecord network = Draft.find(state.networks(), NetworkRecord::name, c.network());
+        NetworkRecord network = References.find(state.networks(), NetworkRecord::name, c.network());
         AdoptedNetwork old = network == null ? null : network.swarm();
         yield old == null ? 0 : ofEdit(old.services(), c.services());
       }
@@ -238,7 +238,7 @@ public final class StateGrowth {
   }
 
   private static long ofUpdate(ClusterState state, Command.UpdateService update) {
-    ServiceRecord old = Draft.find(state.services(), ServiceRecord::name, update.service());
+    ServiceRecord old = References.find(state.services(), ServiceRecord::name, update.service());
     if (old == null) {
       return 0;
     }

@@ -258,10 +258,10 @@ public record TaskRecord(
     @Nullable Map<String, String> genericResources = TaskRecord.this.genericResources;
     @Nullable ServiceAccess lastAccess = TaskRecord.this.lastAccess;
 
-    /** Builds the record with the draft's version and time. */
-    TaskRecord build(Draft draft) {
-      version = draft.version();
-      updatedAt = draft.at();
+    /** Builds the record with the revision's version and time. */
+    TaskRecord build(Revision revision) {
+      version = revision.version();
+      updatedAt = revision.at();
       return build();
     }
 

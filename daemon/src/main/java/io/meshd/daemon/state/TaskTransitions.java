@@ -54,7 +54,10 @@ final class TaskTransitions {
                   placement.attachments,
                   service.registryAuth(),
                   command.jobIteration(),
-                  GenericResources.assign(draft, placement.nodeId, service.spec().taskTemplate()),
+                  GenericResources.assign(
+                      draft.nodes.get(placement.nodeId),
+                      draft.tasks,
+                      service.spec().taskTemplate()),
                   null));
       fixed.handOver(draft, task.id());
     }
@@ -86,7 +89,7 @@ final class TaskTransitions {
       attachments.add(attachment.get());
     }
     TaskRecord.Status status = nodeId.isEmpty() ? pending(draft, why) : assigned(draft);
-    return new Placement(nodeId, status, PublishNetwork.onNode(draft, nodeId, attachments));
+    return new Placement(nodeId, status, onNode(draft, nodeId, attachments));
   }
 
   private static TaskRecord.Status pending(Draft draft, @Nullable String why) {
@@ -129,12 +132,13 @@ final class TaskTransitions {
               : new Placement(
                   assignment.nodeId(),
                   assigned(draft),
-                  PublishNetwork.onNode(draft, assignment.nodeId(), task.attachments()));
+                  onNode(draft, assignment.nodeId(), task.attachments()));
       TaskRecord.Edit edit = task.new Edit();
       edit.nodeId = placement.nodeId;
       edit.status = placement.status;
       edit.attachments = placement.attachments;
-      edit.genericResources = GenericResources.assign(draft, placement.nodeId, task.spec());
+      edit.genericResources =
+          GenericResources.assign(draft.nodes.get(placement.nodeId), draft.tasks, task.spec());
       put(draft, edit);
       fixed.handOver(draft, task.id());
     }
@@ -261,5 +265,15 @@ final class TaskTransitions {
     }
     TaskRecord task = edit.build(draft);
     draft.tasks = draft.tasks.plus(task.id(), task);
+  }
+
+  /** The attachments that a task keeps on its node; {@code nodeId} is empty while it is pending. */
+  private static List<Attachment> onNode(Draft draft, String nodeId, List<Attachment> all) {
+    NodeRecord node = draft.nodes.get(nodeId);
+    boolean added = all.size() > 1 && draft.network(all.getFirst().networkId()).ingress();
+    return List.copyOf(
+        added && node != null && !PublishNetwork.isSupportedBy(node)
+            ? all.subList(1, all.size())
+            : all);
   }
 }
