@@ -54,12 +54,12 @@ class PackageArrowsTest {
 
   @Test
   void trafficNeedsNoManagerTaskOrApi() {
-    neverUses("network", "cluster", "raft", "tasks", "http");
+    neverUses("network", "cluster", "raft", "tasks", "http", "state.machine");
   }
 
   @Test
   void tasksNeedNoManager() {
-    neverUses("tasks", "cluster", "raft");
+    neverUses("tasks", "cluster", "raft", "state.machine");
   }
 
   @Test
@@ -84,15 +84,16 @@ class PackageArrowsTest {
    */
   private static final String ARROWS =
       """
-      cluster.backup:     host.disk security state
-      cluster.certs:      cluster.command cluster.control http security state
-      cluster.command:    http raft state
-      cluster.control:    cluster.command http security state state.view
-      cluster.history:    cluster.command cluster.control host.disk state
+      cluster.backup:     host.disk security state state.format state.machine
+      cluster.certs:      cluster.command cluster.control http security state state.format
+      cluster.command:    http raft state state.check state.format
+      cluster.control:    cluster.command http security state state.format state.template state.view
+      cluster.history:    cluster.command cluster.control host.disk state state.format
       cluster.join:       cluster.certs cluster.command cluster.control http security state
-      cluster.orchestrate: cluster.command state state.view
+                          state.format
+      cluster.orchestrate: cluster.command state state.format state.machine state.view
       cluster.watch:      cluster.command cluster.control cluster.history host.disk http state
-                          state.view
+                          state.format state.view
       host:               host.firewall host.link host.linux
       host.disk:
       host.epoll:
@@ -103,62 +104,71 @@ class PackageArrowsTest {
       host.socket:        host.disk host.link host.linux
       host.systemd:
       http:               host.epoll host.socket
-      network.dns:        host.epoll host.firewall host.link host.linux state state.view
+      network.dns:        host.epoll host.firewall host.link host.linux state state.template
+                          state.view
       network.floating:   host.firewall host.link host.socket network.ingress network.peers state
       network.forwarding: host host.disk host.firewall host.link host.linux host.socket
-                          network.ingress network.peers state state.view
+                          network.ingress network.peers state state.format state.view
       network.ingress:    host.epoll host.linux host.socket
-      network.peers:      security state state.view
+      network.peers:      security state state.format state.view
       node.config:        host.link host.linux host.socket http network.peers
       node.role:          cluster.backup cluster.certs cluster.command cluster.control
                           cluster.history cluster.join cluster.orchestrate cluster.watch host.disk
                           host.linux http node.config observe.metrics raft raft.transport security
-                          state tasks.reconcile
-      observe.access:     network.forwarding network.ingress state
+                          state state.format state.machine tasks.reconcile
+      observe.access:     network.forwarding network.ingress state state.view
       observe.dashboard:  host.disk http
       observe.doctor:     cluster.command cluster.control http network.forwarding
                           observe.doctor.access observe.doctor.check observe.doctor.cluster
                           observe.doctor.firewall observe.doctor.peers state
       observe.doctor.access: cluster.control host.firewall host.link network.forwarding
-                          observe.access observe.doctor.check state tasks.engine
+                          observe.access observe.doctor.check state state.machine tasks.engine
       observe.doctor.check: cluster.control state
       observe.doctor.cluster: cluster.certs cluster.control cluster.history observe.doctor.check
-                          observe.service state
+                          observe.service state state.check state.format state.view
       observe.doctor.engine: cluster.control host.firewall host.link observe.doctor.check state
-                          tasks.engine
+                          state.view tasks.engine
       observe.doctor.firewall: cluster.control host.firewall host.link host.socket http
                           network.ingress observe.doctor.check observe.doctor.peers state
       observe.doctor.host: host.link host.linux host.log observe.doctor.check state
       observe.doctor.peers: cluster.control network.forwarding observe.doctor.check state
       observe.doctor.traffic: host.link host.socket network.dns network.floating network.ingress
                           observe.doctor.check observe.doctor.host observe.doctor.peers state
+                          state.view
       observe.metrics:    cluster.command http network.ingress observe.service raft state
-                          tasks.reconcile
+                          state.format state.view tasks.reconcile
       observe.overview:   cluster.control http network.floating network.ingress observe.access state
       observe.service:    state
       observe.trace:      cluster.command cluster.control host.firewall host.socket http network.dns
-                          network.floating network.forwarding network.ingress state
+                          network.floating network.forwarding network.ingress state state.view
       observe.traffic:    cluster.command cluster.control host.socket http network.forwarding
-                          network.ingress observe.trace state
+                          network.ingress observe.trace state state.view
       raft:               host.disk
       raft.transport:     raft security
       rest:               cluster.command cluster.control http rest.container rest.logs rest.network
-                          rest.request rest.service rest.swarm rest.system state tasks.engine
-                          tasks.plugin tasks.process tasks.reconcile tasks.runtime
+                          rest.request rest.service rest.swarm rest.system state state.check
+                          state.format state.machine tasks.engine tasks.plugin tasks.process
+                          tasks.reconcile tasks.runtime
       rest.container:     cluster.command cluster.control http rest.logs rest.network rest.request
-                          rest.service state tasks.engine tasks.process tasks.runtime
+                          rest.service state state.view tasks.engine tasks.process tasks.runtime
       rest.logs:          cluster.command cluster.control http rest.request state tasks.runtime
       rest.network:       cluster.command cluster.control host.link http observe.access rest.request
-                          state tasks.engine tasks.plugin tasks.reconcile
-      rest.request:       cluster.command cluster.control http state
+                          state state.check state.format state.machine state.view tasks.engine
+                          tasks.plugin tasks.reconcile
+      rest.request:       cluster.command cluster.control http state state.format
       rest.service:       cluster.command cluster.control http observe.access rest.network
-                          rest.request state
+                          rest.request state state.format state.template
       rest.swarm:         cluster.certs cluster.command cluster.control http rest.request state
+                          state.format
       rest.system:        cluster.command cluster.control http rest.container rest.network
                           rest.request rest.service rest.swarm state tasks.engine tasks.process
       security:           host.disk
       state:              raft
-      state.view:         state
+      state.check:        state state.format
+      state.format:       state
+      state.machine:      raft state state.check state.format
+      state.template:     state
+      state.view:         state state.format
       tasks.container:    host.disk host.link host.linux host.socket http tasks.engine tasks.plugin
                           tasks.runtime
       tasks.engine:       http
@@ -166,7 +176,7 @@ class PackageArrowsTest {
                           tasks.engine tasks.reconcile
       tasks.process:      host.disk host.firewall host.link host.linux host.socket tasks.runtime
       tasks.reconcile:    host host.disk host.firewall host.link host.linux network.forwarding
-                          network.peers state state.view tasks.runtime
+                          network.peers state state.format state.template state.view tasks.runtime
       tasks.runtime:      host.disk host.linux host.socket
       """;
 
@@ -227,7 +237,9 @@ class PackageArrowsTest {
   void stateUsesNoClockRandomnessOrIo() {
     noClasses()
         .that()
-        .resideInAPackage(ROOT + ".state")
+        .resideInAPackage(ROOT + ".state..")
+        .and()
+        .doNotHaveSimpleName("ChangePace")
         .should()
         .dependOnClassesThat(
             resideInAnyPackage("java.nio.file..", "java.nio.channels..", "java.net.http..")
@@ -329,6 +341,18 @@ class PackageArrowsTest {
             target(nameMatching("wait|timedWait"))
                 .and(not(target(rawParameterTypes(new String[0])))))
         .because("a virtual thread can miss that timeout: use ChangeSignal")
+        .check(CLASSES);
+  }
+
+  /** An edit elsewhere would look like a change that the cluster has agreed on. */
+  @Test
+  void onlyStateEditsRecords() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackage(ROOT + ".state..")
+        .should()
+        .dependOnClassesThat()
+        .haveNameMatching(ROOT + ".state.*[$]Edit")
         .check(CLASSES);
   }
 }

@@ -9,7 +9,7 @@ import io.meshd.daemon.raft.InProcessTransport;
 import io.meshd.daemon.security.IdentityStore;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.ServiceRecord;
-import io.meshd.daemon.state.StateMachine;
+import io.meshd.daemon.state.machine.StateMachine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

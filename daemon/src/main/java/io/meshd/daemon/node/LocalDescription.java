@@ -13,7 +13,7 @@ import io.meshd.daemon.state.BridgeLabels;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
-import io.meshd.daemon.state.StateLimit;
+import io.meshd.daemon.state.format.StateLimit;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.EngineLabels;
 import io.meshd.daemon.tasks.plugin.EgressNetwork;

@@ -25,7 +25,7 @@ import io.meshd.daemon.rest.system.HostFacts;
 import io.meshd.daemon.rest.system.SystemRoutes;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.PayloadKind;
-import io.meshd.daemon.state.StateCodec;
+import io.meshd.daemon.state.format.StateCodec;
 import io.meshd.daemon.tasks.engine.Engine;
 import java.time.Clock;
 import java.time.Duration;

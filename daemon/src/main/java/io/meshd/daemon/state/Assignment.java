@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The managers' statement that a task, an endpoint or a node had certain addresses in one version
  * of the state. Its node passes it on by gossip, so that nodes with an older state can follow
- * ({@link NewerAssignments}).
+ * ({@code NewerAssignments}).
  *
  * <p>The JSON has arrays instead of objects, so that several assignments fit into a gossip packet.
  * New fields go to the end, where older versions ignore them.
@@ -84,7 +84,7 @@ public record Assignment(
      * A version that no record of the state has, so that the task gets its own target ports and
      * aliases: ports can change without a new version.
      */
-    long ownSpecVersion() {
+    public long ownSpecVersion() {
       return -specVersion;
     }
   }
@@ -97,7 +97,7 @@ public record Assignment(
       requireFields(protocol);
     }
 
-    PortConfig config() {
+    public PortConfig config() {
       return new PortConfig(null, protocol, target, published, "ingress", hostIp, null);
     }
   }
@@ -193,12 +193,12 @@ public record Assignment(
         ports);
   }
 
-  List<Attachment> attachments() {
+  public List<Attachment> attachments() {
     return addresses.stream().map(Address::attachment).toList();
   }
 
   /** The task as a running one; its node announces whether it is. */
-  TaskRecord taskRecord(OfTask of) {
+  public TaskRecord taskRecord(OfTask of) {
     List<NetworkAttachmentConfig> networks =
         addresses.stream()
             .map(at -> new NetworkAttachmentConfig(at.network, at.aliases, null))
@@ -223,7 +223,7 @@ public record Assignment(
         null);
   }
 
-  EndpointRecord endpointRecord(OfEndpoint of) {
+  public EndpointRecord endpointRecord(OfEndpoint of) {
     Address at = addresses.getFirst();
     EndpointRecord.Container container =
         of.containerId == null ? null : new EndpointRecord.Container(of.containerId, at.aliases);
@@ -232,7 +232,7 @@ public record Assignment(
   }
 
   /** As much of the node as forwarding needs. Its control address is only a guess. */
-  NodeRecord nodeRecord() {
+  public NodeRecord nodeRecord() {
     return new NodeRecord(
         node.id,
         version,

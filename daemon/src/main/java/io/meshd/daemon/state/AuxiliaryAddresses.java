@@ -13,11 +13,11 @@ import org.jspecify.annotations.Nullable;
  * The addresses of a network that belong to machines outside the cluster ({@code --aux-address
  * router=10.1.0.5}): no task, endpoint or virtual IP gets one.
  */
-final class AuxiliaryAddresses {
+public final class AuxiliaryAddresses {
   private AuxiliaryAddresses() {}
 
   /** All that a request names, of both address families. */
-  static Map<String, String> of(Networks.CreateRequest request) {
+  public static Map<String, String> of(Networks.CreateRequest request) {
     Map<String, String> all = new TreeMap<>();
     bySubnet(request).forEach(all::putAll);
     return all;
@@ -34,7 +34,7 @@ final class AuxiliaryAddresses {
   }
 
   /** Refuses a name with two addresses: the network's record has one for each name. */
-  static void checkNames(Networks.CreateRequest request) {
+  public static void checkNames(Networks.CreateRequest request) {
     Map<String, String> all = new TreeMap<>();
     for (Map<String, String> addresses : bySubnet(request)) {
       addresses.forEach(
@@ -54,7 +54,7 @@ final class AuxiliaryAddresses {
    *
    * @param subnets the network's, if the user has chosen them; else empty
    */
-  static @Nullable Map<String, String> check(
+  public static @Nullable Map<String, String> check(
       Networks.CreateRequest request, List<Ipv4Subnet> subnets) {
     Map<String, String> all = of(request);
     for (Map.Entry<String, String> each : all.entrySet()) {

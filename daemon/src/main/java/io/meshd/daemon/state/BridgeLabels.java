@@ -95,7 +95,7 @@ public final class BridgeLabels {
   }
 
   /** The IPv4 subnets among {@code own}, and those that the nodes have reported. */
-  static List<Cidr> subnets(ClusterState state, List<String> own) {
+  public static List<Cidr> subnets(ClusterState state, List<String> own) {
     return parse(
         Stream.concat(
             own.stream(),

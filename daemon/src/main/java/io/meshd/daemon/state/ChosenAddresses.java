@@ -19,13 +19,13 @@ import org.jspecify.annotations.Nullable;
  * @param vip null to allocate any
  * @param slots the address of slot 1 first; empty to allocate any
  */
-record ChosenAddresses(NetworkRecord network, @Nullable String vip, List<String> slots) {
-  static List<String> virtualIps(Services.ServiceSpec spec) {
+public record ChosenAddresses(NetworkRecord network, @Nullable String vip, List<String> slots) {
+  public static List<String> virtualIps(Services.ServiceSpec spec) {
     FixedAddresses fixed = fixed(spec);
     return fixed == null || fixed.virtualIps() == null ? List.of() : fixed.virtualIps();
   }
 
-  static List<String> slots(Services.ServiceSpec spec) {
+  public static List<String> slots(Services.ServiceSpec spec) {
     FixedAddresses fixed = fixed(spec);
     return fixed == null || fixed.slots() == null ? List.of() : fixed.slots();
   }
@@ -35,7 +35,8 @@ record ChosenAddresses(NetworkRecord network, @Nullable String vip, List<String>
   }
 
   /** The choices on each of the spec's networks, which are IDs; empty if it makes none. */
-  static List<ChosenAddresses> of(Services.ServiceSpec spec, Map<String, NetworkRecord> networks) {
+  public static List<ChosenAddresses> of(
+      Services.ServiceSpec spec, Map<String, NetworkRecord> networks) {
     if (virtualIps(spec).isEmpty() && slots(spec).isEmpty()) {
       return List.of();
     }
@@ -46,7 +47,7 @@ record ChosenAddresses(NetworkRecord network, @Nullable String vip, List<String>
         .toList();
   }
 
-  static ChosenAddresses on(NetworkRecord network, Services.ServiceSpec spec) {
+  public static ChosenAddresses on(NetworkRecord network, Services.ServiceSpec spec) {
     List<String> vips = select(network, virtualIps(spec));
     if (vips.size() > 1) {
       throw Refusal.invalid(
@@ -58,17 +59,17 @@ record ChosenAddresses(NetworkRecord network, @Nullable String vip, List<String>
   }
 
   /** The slots' addresses, then the virtual IP. */
-  List<String> all() {
+  public List<String> all() {
     return Stream.concat(slots.stream(), Stream.ofNullable(vip)).toList();
   }
 
   /** The address of a slot; null if it has none here. */
-  @Nullable String ofSlot(long slot) {
+  public @Nullable String ofSlot(long slot) {
     return slot >= 1 && slot <= slots.size() ? slots.get((int) slot - 1) : null;
   }
 
   /** Whether a subnet of the network has the address; refuses a text that is no address. */
-  static boolean contains(NetworkRecord network, String address) {
+  public static boolean contains(NetworkRecord network, String address) {
     try {
       if (!address.contains(":")) {
         return network.subnets().stream().anyMatch(subnet -> subnet.contains(address));

@@ -119,7 +119,7 @@ public record ClusterRecord(
     return edit.build();
   }
 
-  ClusterRecord withTerms(List<History.Term> others) {
+  public ClusterRecord withTerms(List<History.Term> others) {
     Edit edit = new Edit();
     edit.terms = others;
     return edit.build();
@@ -133,33 +133,33 @@ public record ClusterRecord(
   }
 
   /** The fields of the next record that may change, by name. */
-  final class Edit {
+  public final class Edit {
     private long version = ClusterRecord.this.version;
     private String updatedAt = ClusterRecord.this.updatedAt;
     private long keysVersion = ClusterRecord.this.keysVersion;
     private @Nullable List<History.Term> terms = ClusterRecord.this.terms;
     private @Nullable UserChange userChange = ClusterRecord.this.userChange;
-    String workerToken = ClusterRecord.this.workerToken;
-    String managerToken = ClusterRecord.this.managerToken;
-    int taskHistoryLimit = ClusterRecord.this.taskHistoryLimit;
-    List<String> gossipKeys = ClusterRecord.this.gossipKeys;
-    long nodeCertExpiry = ClusterRecord.this.nodeCertExpiry;
-    List<String> dataKeys = ClusterRecord.this.dataKeys;
-    @Nullable String keysRotatedAt = ClusterRecord.this.keysRotatedAt;
-    @Nullable Authority authority = ClusterRecord.this.authority;
-    @Nullable String unlockKey = ClusterRecord.this.unlockKey;
-    @Nullable KeyRotation keyRotation = ClusterRecord.this.keyRotation;
-    @Nullable SwarmSettings settings = ClusterRecord.this.settings;
+    public String workerToken = ClusterRecord.this.workerToken;
+    public String managerToken = ClusterRecord.this.managerToken;
+    public int taskHistoryLimit = ClusterRecord.this.taskHistoryLimit;
+    public List<String> gossipKeys = ClusterRecord.this.gossipKeys;
+    public long nodeCertExpiry = ClusterRecord.this.nodeCertExpiry;
+    public List<String> dataKeys = ClusterRecord.this.dataKeys;
+    public @Nullable String keysRotatedAt = ClusterRecord.this.keysRotatedAt;
+    public @Nullable Authority authority = ClusterRecord.this.authority;
+    public @Nullable String unlockKey = ClusterRecord.this.unlockKey;
+    public @Nullable KeyRotation keyRotation = ClusterRecord.this.keyRotation;
+    public @Nullable SwarmSettings settings = ClusterRecord.this.settings;
 
     /** Builds the record with the revision's version and time. */
-    ClusterRecord build(Revision revision) {
+    public ClusterRecord build(Revision revision) {
       version = revision.version();
       updatedAt = revision.at();
       return build();
     }
 
     /** Builds the record after a change of keys only, which leaves {@code version} as it is. */
-    ClusterRecord buildKeys(Revision revision) {
+    public ClusterRecord buildKeys(Revision revision) {
       keysVersion = revision.version();
       return build();
     }

@@ -75,7 +75,7 @@ public record ClusterState(
 
   /**
    * The state that workers receive: without join tokens, keys of the CA and the allocators'
-   * positions, which only the state machine needs. {@link NodeSecrets} selects the registry
+   * positions, which only the state machine needs. {@code NodeSecrets} selects the registry
    * credentials, secrets and configs for each node.
    */
   public ClusterState redacted() {
@@ -132,7 +132,7 @@ public record ClusterState(
   }
 
   /** This version with other services and tasks. */
-  ClusterState with(
+  public ClusterState with(
       PMap<String, ServiceRecord> otherServices, PMap<String, TaskRecord> otherTasks) {
     return copy(cluster, nodes, otherServices, otherTasks, endpoints, allocation, payloads);
   }
@@ -146,7 +146,7 @@ public record ClusterState(
   }
 
   /** This version with exactly these secrets and configs. */
-  ClusterState with(PayloadStore others) {
+  public ClusterState with(PayloadStore others) {
     return copy(cluster, nodes, services, tasks, endpoints, allocation, others);
   }
 

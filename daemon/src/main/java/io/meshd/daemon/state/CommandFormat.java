@@ -21,31 +21,31 @@ public final class CommandFormat {
   private CommandFormat() {}
 
   /** Container tasks with their specs and registry credentials; containers as endpoints. */
-  static final int CONTAINERS = 2;
+  public static final int CONTAINERS = 2;
 
   /** Networks adopted from a Docker Swarm. */
-  static final int SWARM_NETWORKS = 3;
+  public static final int SWARM_NETWORKS = 3;
 
   /** Networks with IPv6. */
-  static final int IPV6_NETWORKS = 4;
+  public static final int IPV6_NETWORKS = 4;
 
   /** Secrets and configs, and services that use them. */
-  static final int PAYLOADS = 5;
+  public static final int PAYLOADS = 5;
 
   /** Services that are jobs, and their tasks. */
-  static final int JOBS = 6;
+  public static final int JOBS = 6;
 
   /** Services on the nodes' own network, {@code host}. */
   static final int HOST_NETWORK = 6;
 
   /** Networks with auxiliary addresses. */
-  static final int AUXILIARY_ADDRESSES = 6;
+  public static final int AUXILIARY_ADDRESSES = 6;
 
   /** Which of its published ports a starting task listens on. */
-  static final int OPEN_PORTS = 6;
+  public static final int OPEN_PORTS = 6;
 
   /** Networks with several subnets; an ingress network of the user's own. */
-  static final int SUBNETS = 7;
+  public static final int SUBNETS = 7;
 
   /** Services whose tasks reserve generic resources. */
   static final int GENERIC_RESOURCES = 7;
@@ -54,28 +54,28 @@ public final class CommandFormat {
   static final int SWARM_SETTINGS = 7;
 
   /** Updates that remember the target ports of the tasks that they replace. */
-  static final int EARLIER_PORTS = 8;
+  public static final int EARLIER_PORTS = 8;
 
   /** The status of an update, which no longer changes that of the next one. */
-  static final int OWN_STATUS = 8;
+  public static final int OWN_STATUS = 8;
 
   /** Updates that keep a service's address on a removed network while tasks are there. */
-  static final int REMOVED_NETWORKS = 8;
+  public static final int REMOVED_NETWORKS = 8;
 
   /** Changes of nodes by their operators, which remember the last that excluded tasks. */
-  static final int NODE_EXCLUSION = 8;
+  public static final int NODE_EXCLUSION = 8;
 
   /** Restored records that are longer than an entry. */
-  static final int LONG_RECORDS = 8;
+  public static final int LONG_RECORDS = 8;
 
   /** Updates of published services on full networks, and later addresses for nodes there. */
-  static final int FULL_NETWORKS = 8;
+  public static final int FULL_NETWORKS = 8;
 
   /** Updates that keep the running tasks of an earlier spec when they restore it. */
-  static final int EARLIER_SPECS = 8;
+  public static final int EARLIER_SPECS = 8;
 
   /** Networks whose auxiliary addresses all have names of their own. */
-  static final int AUXILIARY_NAMES = 8;
+  public static final int AUXILIARY_NAMES = 8;
 
   /** The settings for the heartbeat period and for the limit on the state's size. */
   public static final int CLUSTER_LIMITS = 9;
@@ -84,7 +84,7 @@ public final class CommandFormat {
   static final int SWAP_AND_IMAGE_OPTIONS = 10;
 
   /** Networks of the Engines' local drivers. */
-  static final int NODE_LOCAL_NETWORKS = 10;
+  public static final int NODE_LOCAL_NETWORKS = 10;
 
   /** Allow-lists, policies, routes, floating and fixed addresses, and access to the host. */
   public static final int ACCESS_AND_ADDRESSES = 11;
@@ -93,13 +93,13 @@ public final class CommandFormat {
   public static final int PUBLISH_NETWORK = 12;
 
   /** Changes of the default policies of existing networks. */
-  static final int CHANGED_DEFAULT_POLICY = 12;
+  public static final int CHANGED_DEFAULT_POLICY = 12;
 
   /** Weights that name a node in another letter case. */
-  static final int WEIGHTS_IN_ANY_CASE = 12;
+  public static final int WEIGHTS_IN_ANY_CASE = 12;
 
   /** Fixed addresses that are kept for a rollback, and taken from tasks on lost nodes. */
-  static final int ROLLBACK_ADDRESSES = 12;
+  public static final int ROLLBACK_ADDRESSES = 12;
 
   /** Ports with {@code preserve-strict}; switches that know the stand-in addresses of nodes. */
   public static final int STAND_IN_ADDRESSES = 12;
@@ -148,7 +148,7 @@ public final class CommandFormat {
     return agreed(state.nodes().values());
   }
 
-  static int agreed(Iterable<NodeRecord> nodes) {
+  public static int agreed(Iterable<NodeRecord> nodes) {
     int lowest = Integer.MAX_VALUE;
     for (NodeRecord node : nodes) {
       if (node.manager()) {
@@ -172,7 +172,7 @@ public final class CommandFormat {
    * @throws ReplicatedLog.LaterFormatException when this meshd does not know the format; the
    *     message is for the operator
    */
-  static void requireKnown(String what, int format) {
+  public static void requireKnown(String what, int format) {
     if (format > CURRENT) {
       throw new ReplicatedLog.LaterFormatException(
           ("%s has format %s, but this meshd supports only formats up to %s: install the version"
@@ -182,7 +182,7 @@ public final class CommandFormat {
   }
 
   /** Refuses a manager that does not know every format that the managers may have written. */
-  static void requireManager(Iterable<NodeRecord> nodes, Nodes.NodeDescription description) {
+  public static void requireManager(Iterable<NodeRecord> nodes, Nodes.NodeDescription description) {
     int agreed = agreed(nodes);
     int own = of(description);
     if (agreed != Integer.MAX_VALUE && own < agreed) {

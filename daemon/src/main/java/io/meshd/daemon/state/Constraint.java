@@ -28,7 +28,7 @@ public record Constraint(String key, boolean equal, String value) {
           "node.platform.os",
           "node.platform.arch");
 
-  static Constraint parse(String text) {
+  public static Constraint parse(String text) {
     int equal = text.indexOf("==");
     int unequal = text.indexOf("!=");
     if (equal < 0 && unequal < 0) {

@@ -109,7 +109,7 @@ public final class FloatingIps {
   }
 
   /** Refuses floating addresses that cannot work on any network. */
-  static void check(ServiceSpec spec, Collection<NodeRecord> nodes) {
+  public static void check(ServiceSpec spec, Collection<NodeRecord> nodes) {
     for (PortConfig port : ServiceSpecs.ports(spec)) {
       for (String text : Objects.requireNonNullElse(port.floatingIps(), List.<String>of())) {
         String problem = problem(port, text, nodes);

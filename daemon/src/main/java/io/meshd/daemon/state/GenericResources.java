@@ -87,7 +87,7 @@ public final class GenericResources {
    * Chooses what a task gets on a node: by kind, the names that no other task there has, or the
    * number. Null for nothing.
    */
-  static @Nullable Map<String, String> assign(
+  public static @Nullable Map<String, String> assign(
       @Nullable NodeRecord node, Map<String, TaskRecord> tasks, Services.TaskSpec task) {
     SortedMap<String, Long> wanted = reserved(task);
     if (wanted.isEmpty() || node == null) {

@@ -25,7 +25,7 @@ public record History(List<Term> terms, long version) {
   /** Versions that a new history skips: more than another one can have used meanwhile. */
   public static final long GAP = 1_000_000_000;
 
-  static final int KEPT = 32;
+  public static final int KEPT = 32;
 
   /**
    * The versions that one leader has made.

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 public final class HostAccessCheck {
   private HostAccessCheck() {}
 
-  static void check(Services.TaskSpec task) {
+  public static void check(Services.TaskSpec task) {
     if (!isUsedBy(task)) {
       return;
     }

@@ -17,7 +17,7 @@ public record Ipv6Subnet(String subnet, @Nullable String ipRange, String gateway
     return Integer.parseInt(subnet.substring(subnet.indexOf('/') + 1));
   }
 
-  static boolean isAskedBy(Networks.IpamConfig config) {
+  public static boolean isAskedBy(Networks.IpamConfig config) {
     return config.subnet() != null && config.subnet().contains(":");
   }
 }

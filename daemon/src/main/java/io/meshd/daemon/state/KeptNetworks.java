@@ -10,7 +10,7 @@ import org.pcollections.PMap;
 
 /**
  * Keeps removed networks, with the addresses there, until their last tasks have ended: a task talks
- * to others until it ends. The state forgets them at once and may reuse their subnets, which {@link
+ * to others until it ends. The state forgets them at once and may reuse their subnets, which {@code
  * EndingNetworks} avoids; a new owner has priority. Not thread-safe. A daemon that starts in the
  * meantime does not know them.
  */
@@ -86,7 +86,7 @@ public final class KeptNetworks {
                         .anyMatch(subnet -> subnets.stream().anyMatch(subnet::overlaps)));
   }
 
-  static List<Cidr> subnets(NetworkRecord network) {
+  public static List<Cidr> subnets(NetworkRecord network) {
     return network.subnets().stream().map(subnet -> Cidr.parse(subnet.subnet())).toList();
   }
 }

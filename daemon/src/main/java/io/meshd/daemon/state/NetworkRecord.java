@@ -66,7 +66,7 @@ public record NetworkRecord(
   }
 
   /** A label wins over an option. Other values, which an earlier meshd stored, mean allow. */
-  static String defaultPolicy(
+  public static String defaultPolicy(
       @Nullable Map<String, String> labels, @Nullable Map<String, String> options) {
     String value = labels == null ? null : labels.get(DEFAULT_POLICY);
     if (value == null && options != null) {
@@ -81,7 +81,7 @@ public record NetworkRecord(
   }
 
   /** This network with one label in place of all that were meant as its default policy. */
-  NetworkRecord withDefaultPolicy(long newVersion, String policy) {
+  public NetworkRecord withDefaultPolicy(long newVersion, String policy) {
     Map<String, String> newLabels = withoutDefaultPolicy(labels);
     newLabels.put(DEFAULT_POLICY, policy);
     return with(newVersion, withoutDefaultPolicy(options), newLabels, swarm);
@@ -129,7 +129,7 @@ public record NetworkRecord(
   }
 
   /** Subnets for a sentence: {@code 10.1.0.0/24, 10.2.0.0/24}. */
-  static String text(List<Ipv4Subnet> subnets) {
+  public static String text(List<Ipv4Subnet> subnets) {
     return subnets.stream().map(Ipv4Subnet::subnet).collect(Collectors.joining(", "));
   }
 

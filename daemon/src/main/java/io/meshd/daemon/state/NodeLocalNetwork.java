@@ -30,7 +30,7 @@ public record NodeLocalNetwork(
     return find(state.nodeLocalNetworks(), state.networks(), reference);
   }
 
-  static @Nullable NodeLocalNetwork find(
+  public static @Nullable NodeLocalNetwork find(
       PMap<String, NodeLocalNetwork> networks,
       PMap<String, NetworkRecord> overlays,
       String reference) {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param vtep underlay address for VXLAN (the data path address), IPv6 without brackets
  * @param controlAddress address and port of the control listener, written as a {@link
  *     ControlAddress}
- * @param number the smallest number free when the node joined, kept until it leaves ({@link
+ * @param number the smallest number free when the node joined, kept until it leaves ({@code
  *     NodeNumbers}). Null in the state of an older daemon, until the next command
  * @param status as the leader last saw it
  * @param statusMessage for users; code asks for the {@link NodeCondition}
@@ -199,26 +199,26 @@ public record NodeRecord(
   }
 
   /** The fields of the next record that may change, by name. */
-  final class Edit {
-    long version = NodeRecord.this.version;
+  public final class Edit {
+    public long version = NodeRecord.this.version;
     private String updatedAt = NodeRecord.this.updatedAt;
-    Nodes.NodeSpec spec = NodeRecord.this.spec;
-    Nodes.NodeDescription description = NodeRecord.this.description;
-    String vtep = NodeRecord.this.vtep;
-    String controlAddress = NodeRecord.this.controlAddress;
-    NodeState status = NodeRecord.this.status;
-    @Nullable String statusMessage = NodeRecord.this.statusMessage;
-    @Nullable Integer number = NodeRecord.this.number;
-    @Nullable Long exclusionVersion = NodeRecord.this.exclusionVersion;
+    public Nodes.NodeSpec spec = NodeRecord.this.spec;
+    public Nodes.NodeDescription description = NodeRecord.this.description;
+    public String vtep = NodeRecord.this.vtep;
+    public String controlAddress = NodeRecord.this.controlAddress;
+    public NodeState status = NodeRecord.this.status;
+    public @Nullable String statusMessage = NodeRecord.this.statusMessage;
+    public @Nullable Integer number = NodeRecord.this.number;
+    public @Nullable Long exclusionVersion = NodeRecord.this.exclusionVersion;
 
     /** Builds the record with the revision's version and time. */
-    NodeRecord build(Revision revision) {
+    public NodeRecord build(Revision revision) {
       version = revision.version();
       updatedAt = revision.at();
       return build();
     }
 
-    NodeRecord build() {
+    public NodeRecord build() {
       return new NodeRecord(
           id,
           version,

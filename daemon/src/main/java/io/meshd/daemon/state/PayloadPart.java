@@ -15,7 +15,7 @@ import java.util.List;
  * @param base64 at most {@value #MAX_BYTES} bytes of content
  */
 public record PayloadPart(@JsonValue String base64) {
-  static final int MAX_BYTES = 96 << 10;
+  public static final int MAX_BYTES = 96 << 10;
 
   @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
   public PayloadPart {}
@@ -32,7 +32,7 @@ public record PayloadPart(@JsonValue String base64) {
     return parts;
   }
 
-  static byte[] join(List<PayloadPart> parts) {
+  public static byte[] join(List<PayloadPart> parts) {
     ByteArrayOutputStream content = new ByteArrayOutputStream();
     parts.forEach(part -> content.writeBytes(Base64.getDecoder().decode(part.base64)));
     return content.toByteArray();

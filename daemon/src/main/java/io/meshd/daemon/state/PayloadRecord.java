@@ -42,7 +42,8 @@ public record PayloadRecord(
     return missing == 0;
   }
 
-  PayloadRecord with(Map<String, String> newLabels, int stillMissing, long newVersion, String at) {
+  public PayloadRecord with(
+      Map<String, String> newLabels, int stillMissing, long newVersion, String at) {
     return new PayloadRecord(
         id, newVersion, createdAt, at, kind, name, newLabels, template, parts, stillMissing);
   }

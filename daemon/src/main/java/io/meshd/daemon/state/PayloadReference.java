@@ -51,7 +51,7 @@ public record PayloadReference(
    * Refuses malformed references and unknown secrets or configs, in Swarm's words (swarmkit
    * manager/controlapi/service.go, validateSecretRefsSpec and checkSecretExistence).
    */
-  static void check(PayloadStore payloads, Services.TaskSpec task) {
+  public static void check(PayloadStore payloads, Services.TaskSpec task) {
     List<PayloadReference> all = of(task);
     for (PayloadKind kind : PayloadKind.values()) {
       List<PayloadReference> ofKind = all.stream().filter(r -> r.kind == kind).toList();

@@ -36,7 +36,7 @@ public record PayloadStore(PMap<String, PayloadRecord> records, PMap<String, Pay
   }
 
   /** About the length of a payload's content; 0 for an unknown ID. */
-  long bytes(String id) {
+  public long bytes(String id) {
     long base64 = 0;
     for (int i = 0; parts.containsKey(key(id, i)); i++) {
       base64 += Objects.requireNonNull(parts.get(key(id, i))).base64().length();
@@ -44,19 +44,19 @@ public record PayloadStore(PMap<String, PayloadRecord> records, PMap<String, Pay
     return base64 / 4 * 3;
   }
 
-  static String key(String id, int part) {
+  public static String key(String id, int part) {
     return id + "/" + part;
   }
 
-  PayloadStore with(PayloadRecord payload) {
+  public PayloadStore with(PayloadRecord payload) {
     return new PayloadStore(records.plus(payload.id(), payload), parts);
   }
 
-  PayloadStore with(String id, int number, PayloadPart part) {
+  public PayloadStore with(String id, int number, PayloadPart part) {
     return new PayloadStore(records, parts.plus(key(id, number), part));
   }
 
-  PayloadStore without(PayloadRecord payload) {
+  public PayloadStore without(PayloadRecord payload) {
     PMap<String, PayloadPart> others = parts;
     for (int i = 0; i < payload.parts(); i++) {
       others = others.minus(key(payload.id(), i));
@@ -93,7 +93,7 @@ public record PayloadStore(PMap<String, PayloadRecord> records, PMap<String, Pay
   }
 
   /** Whether a task of that node uses payloads and has not ended. */
-  static boolean needs(TaskRecord task, String nodeId) {
+  public static boolean needs(TaskRecord task, String nodeId) {
     return task.nodeId().equals(nodeId)
         && !task.status().state().terminal()
         && PayloadReference.any(task.spec());

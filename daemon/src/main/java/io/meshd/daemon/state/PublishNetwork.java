@@ -20,12 +20,13 @@ import org.pcollections.PMap;
 public final class PublishNetwork {
   private PublishNetwork() {}
 
-  static @Nullable String setting(ServiceSpec spec) {
+  public static @Nullable String setting(ServiceSpec spec) {
     return spec.endpointSpec() == null ? null : spec.endpointSpec().publishNetwork();
   }
 
   /** The overlays of a stored spec, beginning with the chosen one. */
-  static List<NetworkRecord> overlays(ServiceSpec spec, Map<String, NetworkRecord> networks) {
+  public static List<NetworkRecord> overlays(
+      ServiceSpec spec, Map<String, NetworkRecord> networks) {
     List<NetworkRecord> overlays =
         new ArrayList<>(
             ServiceSpecs.networks(spec).stream()
@@ -81,7 +82,7 @@ public final class PublishNetwork {
   }
 
   /** Refuses a setting that has no effect, or that would undo the encryption of ingress. */
-  static void check(PMap<String, NetworkRecord> networks, ServiceSpec spec) {
+  public static void check(PMap<String, NetworkRecord> networks, ServiceSpec spec) {
     if (setting(spec) == null) {
       return;
     }
@@ -112,12 +113,12 @@ public final class PublishNetwork {
    * Whether a node can run a task that is on {@code ingress} beside its overlays. An earlier meshd
    * would give it no name server, and egress even from internal networks.
    */
-  static boolean isSupportedBy(NodeRecord node) {
+  public static boolean isSupportedBy(NodeRecord node) {
     return node.knows(CommandFormat.PUBLISH_NETWORK);
   }
 
   /** Whether the task is reached over that network, or will be once it has addresses. */
-  static boolean reaches(@Nullable String networkId, TaskRecord task) {
+  public static boolean reaches(@Nullable String networkId, TaskRecord task) {
     return networkId == null
         || task.attachments().isEmpty()
         || task.attachments().getFirst().networkId().equals(networkId);

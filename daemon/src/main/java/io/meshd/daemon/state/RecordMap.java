@@ -94,7 +94,7 @@ public final class RecordMap<V> extends AbstractMap<String, V> implements PMap<S
     return new RecordMap<>(EMPTY, 0);
   }
 
-  static <V> RecordMap<V> of(Map<String, V> map) {
+  public static <V> RecordMap<V> of(Map<String, V> map) {
     return map instanceof RecordMap<V> same ? same : RecordMap.<V>empty().plusAll(map);
   }
 
@@ -123,7 +123,7 @@ public final class RecordMap<V> extends AbstractMap<String, V> implements PMap<S
    * does not share with one that was summed before. Hence {@code size} must always be the same
    * function for one type of record.
    */
-  static <V> long sum(Map<String, V> map, ToLongFunction<? super V> size) {
+  public static <V> long sum(Map<String, V> map, ToLongFunction<? super V> size) {
     return RecordMap.<V>sumOf(of(map).root, size);
   }
 

@@ -7,11 +7,12 @@ import org.jspecify.annotations.Nullable;
 import org.pcollections.PMap;
 
 /** Finds the record that a user names. */
-final class References {
+public final class References {
   private References() {}
 
   /** The record that a command's reference names; null if the command will be refused for it. */
-  static <V> @Nullable V find(PMap<String, V> map, Function<V, String> name, String reference) {
+  public static <V> @Nullable V find(
+      PMap<String, V> map, Function<V, String> name, String reference) {
     try {
       return resolve("record", map, name, reference);
     } catch (Refusal _) {
@@ -20,7 +21,7 @@ final class References {
   }
 
   /** Finds a record by ID, then by name, then by ID prefix, as Docker does. */
-  static <V> V resolve(
+  public static <V> V resolve(
       String kind, PMap<String, V> map, Function<V, String> name, @Nullable String reference) {
     if (reference == null || reference.isEmpty()) {
       throw Refusal.notFound(kind, "");

@@ -1,36 +1,36 @@
 package io.meshd.daemon.state;
 
 /** Refuses a command: its draft is dropped. The message is for the user. */
-final class Refusal extends RuntimeException {
+public final class Refusal extends RuntimeException {
   private static final long serialVersionUID = 1L;
   private final Outcome.Reason reason;
 
-  Refusal(Outcome.Reason reason, String message) {
+  public Refusal(Outcome.Reason reason, String message) {
     super(message, null, false, false);
     this.reason = reason;
   }
 
-  static Refusal invalid(String message) {
+  public static Refusal invalid(String message) {
     return new Refusal(Outcome.Reason.INVALID_ARGUMENT, message);
   }
 
-  static Refusal notFound(String kind, String reference) {
+  public static Refusal notFound(String kind, String reference) {
     return new Refusal(Outcome.Reason.NOT_FOUND, kind + " " + reference + " not found");
   }
 
-  static Refusal alreadyExists(String message) {
+  public static Refusal alreadyExists(String message) {
     return new Refusal(Outcome.Reason.ALREADY_EXISTS, message);
   }
 
-  static Refusal precondition(String message) {
+  public static Refusal precondition(String message) {
     return new Refusal(Outcome.Reason.FAILED_PRECONDITION, message);
   }
 
-  static Refusal outOfSequence() {
+  public static Refusal outOfSequence() {
     return new Refusal(Outcome.Reason.OUT_OF_SEQUENCE, "update out of sequence");
   }
 
-  Outcome.Refused outcome() {
+  public Outcome.Refused outcome() {
     return new Outcome.Refused(reason, String.valueOf(getMessage()));
   }
 }

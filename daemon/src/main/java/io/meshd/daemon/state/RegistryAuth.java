@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Registry credentials that pull a service's image, as Docker's clients send them. They are never
- * printed, and a worker receives them only for its own tasks ({@link NodeSecrets}).
+ * printed, and a worker receives them only for its own tasks ({@code NodeSecrets}).
  *
  * @param header the value of {@code X-Registry-Auth}: a JSON object in base64url; empty for none
  */
@@ -18,7 +18,7 @@ public record RegistryAuth(@JsonValue String header) {
   public RegistryAuth {}
 
   /** The value to store: null instead of {@link #NONE}. */
-  @Nullable RegistryAuth orNull() {
+  public @Nullable RegistryAuth orNull() {
     return header.isEmpty() ? null : this;
   }
 

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param previousSpecVersion its {@code specVersion}
  * @param ports published ports with protocol and mode filled in. Every ingress port has its number.
  *     For a host-mode port without one, each node chooses a free port per task
- * @param virtualIps as {@link ServiceAddresses#updatedVirtualIps} allocates them
+ * @param virtualIps as {@code ServiceAddresses.updatedVirtualIps} allocates them
  * @param registryAuth credentials that pull the image of container tasks; secret
  * @param previousRegistryAuth the credentials of {@code previousSpec}
  * @param jobStatus the current run of a job; null for other services
@@ -130,29 +130,30 @@ public record ServiceRecord(
   }
 
   /** The fields of the next record that may change, by name. */
-  final class Edit {
+  public final class Edit {
     private long version = ServiceRecord.this.version;
     private String updatedAt = ServiceRecord.this.updatedAt;
-    Services.ServiceSpec spec = ServiceRecord.this.spec;
-    Services.@Nullable ServiceSpec previousSpec = ServiceRecord.this.previousSpec;
-    long previousSpecVersion = ServiceRecord.this.previousSpecVersion;
-    long specVersion = ServiceRecord.this.specVersion;
-    List<Services.PortConfig> ports = ServiceRecord.this.ports;
-    List<Services.VirtualIp> virtualIps = ServiceRecord.this.virtualIps;
-    Services.@Nullable UpdateStatus updateStatus = ServiceRecord.this.updateStatus;
-    @Nullable RegistryAuth registryAuth = ServiceRecord.this.registryAuth;
-    @Nullable RegistryAuth previousRegistryAuth = ServiceRecord.this.previousRegistryAuth;
-    Services.@Nullable JobStatus jobStatus = ServiceRecord.this.jobStatus;
-    @Nullable Map<Long, List<Services.PortConfig>> earlierPorts = ServiceRecord.this.earlierPorts;
+    public Services.ServiceSpec spec = ServiceRecord.this.spec;
+    public Services.@Nullable ServiceSpec previousSpec = ServiceRecord.this.previousSpec;
+    public long previousSpecVersion = ServiceRecord.this.previousSpecVersion;
+    public long specVersion = ServiceRecord.this.specVersion;
+    public List<Services.PortConfig> ports = ServiceRecord.this.ports;
+    public List<Services.VirtualIp> virtualIps = ServiceRecord.this.virtualIps;
+    public Services.@Nullable UpdateStatus updateStatus = ServiceRecord.this.updateStatus;
+    public @Nullable RegistryAuth registryAuth = ServiceRecord.this.registryAuth;
+    public @Nullable RegistryAuth previousRegistryAuth = ServiceRecord.this.previousRegistryAuth;
+    public Services.@Nullable JobStatus jobStatus = ServiceRecord.this.jobStatus;
+    public @Nullable Map<Long, List<Services.PortConfig>> earlierPorts =
+        ServiceRecord.this.earlierPorts;
 
     /** Builds the record with the revision's version and time. */
-    ServiceRecord build(Revision revision) {
+    public ServiceRecord build(Revision revision) {
       version = revision.version();
       updatedAt = revision.at();
       return build();
     }
 
-    ServiceRecord build() {
+    public ServiceRecord build() {
       return new ServiceRecord(
           id,
           version,
@@ -173,7 +174,7 @@ public record ServiceRecord(
   }
 
   /** The address of a VIP, without its prefix length. */
-  static int address(Services.VirtualIp vip) {
+  public static int address(Services.VirtualIp vip) {
     return Ipv4.parse(vip.addr().substring(0, vip.addr().indexOf('/')));
   }
 }

@@ -125,7 +125,7 @@ public final class ServiceSpecs {
    * means {@code on-failure} there, as in Swarm. Stored with the task, this holds on nodes without
    * a leader too, and on nodes that know no jobs.
    */
-  static Services.TaskSpec taskSpec(Services.ServiceSpec spec) {
+  public static Services.TaskSpec taskSpec(Services.ServiceSpec spec) {
     Services.TaskSpec task = spec.taskTemplate();
     Services.RestartPolicy policy = task.restartPolicy();
     if (!job(spec) || RestartTiming.neverRestarts(task)) {

@@ -67,10 +67,10 @@ public record SpecGate<V>(
               .onAllNodes("an exclusive floating address", exclusive -> exclusive));
 
   /** What every node has to enforce. {@code value} tells a changed rule from an unchanged one. */
-  record Rule(String kind, Object value, int format) {}
+  public record Rule(String kind, Object value, int format) {}
 
   /** The format that the managers need for a spec. */
-  static int formatOf(ServiceSpec spec) {
+  public static int formatOf(ServiceSpec spec) {
     return ALL.stream()
         .filter(gate -> gate.values.apply(spec).anyMatch(Objects::nonNull))
         .mapToInt(SpecGate::format)
@@ -83,7 +83,7 @@ public record SpecGate<V>(
     return ALL.stream().filter(gate -> gate.isUsedBy.test(task)).findFirst().orElse(null);
   }
 
-  static List<Rule> rulesOf(ServiceSpec spec) {
+  public static List<Rule> rulesOf(ServiceSpec spec) {
     return ALL.stream().flatMap(gate -> gate.rules(spec)).toList();
   }
 

@@ -45,7 +45,7 @@ public record SwarmSettings(
   }
 
   /** The lowest {@link CommandFormat} that knows these settings. */
-  int format() {
+  public int format() {
     return heartbeatNanos == null && stateLimit == null
         ? CommandFormat.SWARM_SETTINGS
         : CommandFormat.CLUSTER_LIMITS;

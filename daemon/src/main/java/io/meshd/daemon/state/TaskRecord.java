@@ -175,7 +175,7 @@ public record TaskRecord(
         && desiredState.compareTo(TaskState.RUNNING) <= 0;
   }
 
-  boolean isOnLostNode(Map<String, NodeRecord> nodes) {
+  public boolean isOnLostNode(Map<String, NodeRecord> nodes) {
     NodeRecord node = nodes.get(nodeId);
     return node != null && node.status() == NodeRecord.NodeState.DOWN;
   }
@@ -238,34 +238,34 @@ public record TaskRecord(
     return edit.build();
   }
 
-  TaskRecord with(@Nullable RegistryAuth auth) {
+  public TaskRecord with(@Nullable RegistryAuth auth) {
     Edit edit = new Edit();
     edit.registryAuth = auth;
     return edit.build();
   }
 
   /** The fields of the next record that may change, by name. */
-  final class Edit {
+  public final class Edit {
     private long version = TaskRecord.this.version;
     private String updatedAt = TaskRecord.this.updatedAt;
-    String nodeId = TaskRecord.this.nodeId;
-    Services.TaskSpec spec = TaskRecord.this.spec;
-    long specVersion = TaskRecord.this.specVersion;
-    TaskState desiredState = TaskRecord.this.desiredState;
-    Status status = TaskRecord.this.status;
-    List<Attachment> attachments = TaskRecord.this.attachments;
-    @Nullable RegistryAuth registryAuth = TaskRecord.this.registryAuth;
-    @Nullable Map<String, String> genericResources = TaskRecord.this.genericResources;
-    @Nullable ServiceAccess lastAccess = TaskRecord.this.lastAccess;
+    public String nodeId = TaskRecord.this.nodeId;
+    public Services.TaskSpec spec = TaskRecord.this.spec;
+    public long specVersion = TaskRecord.this.specVersion;
+    public TaskState desiredState = TaskRecord.this.desiredState;
+    public Status status = TaskRecord.this.status;
+    public List<Attachment> attachments = TaskRecord.this.attachments;
+    public @Nullable RegistryAuth registryAuth = TaskRecord.this.registryAuth;
+    public @Nullable Map<String, String> genericResources = TaskRecord.this.genericResources;
+    public @Nullable ServiceAccess lastAccess = TaskRecord.this.lastAccess;
 
     /** Builds the record with the revision's version and time. */
-    TaskRecord build(Revision revision) {
+    public TaskRecord build(Revision revision) {
       version = revision.version();
       updatedAt = revision.at();
       return build();
     }
 
-    TaskRecord build() {
+    public TaskRecord build() {
       return new TaskRecord(
           id,
           version,

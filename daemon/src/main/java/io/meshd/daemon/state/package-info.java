@@ -1,6 +1,7 @@
 /**
- * What the cluster agreed on: immutable versions of the state, the commands that change it, and the
- * pure machine between them. No I/O, no clock, no randomness; ids and times arrive in commands.
+ * What the cluster agreed on: the immutable records that every node reads. The packages below use
+ * them, never the other way round. All are without I/O, clock and randomness; ids and times arrive
+ * in commands.
  *
  * <p>Managers of two versions can share a log because every entry has a format number
  * (CommandFormat), which grows with each new command, field or meaning. Each manager announces the

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.http.RawHttpClient;
-import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.SwarmSettings;
 import io.meshd.daemon.state.TestCluster;
+import io.meshd.daemon.state.format.Command;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

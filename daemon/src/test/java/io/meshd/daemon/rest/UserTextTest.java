@@ -13,7 +13,7 @@ import io.meshd.api.Paths;
 import io.meshd.api.Secrets;
 import io.meshd.api.Services;
 import io.meshd.daemon.http.RawHttpClient.Answer;
-import io.meshd.daemon.state.StateCodec;
+import io.meshd.daemon.state.format.StateCodec;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.Set;

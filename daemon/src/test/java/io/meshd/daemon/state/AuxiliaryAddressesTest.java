@@ -5,6 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import io.meshd.api.Networks;
+import io.meshd.daemon.state.format.Command;
+import io.meshd.daemon.state.format.StateCodec;
+import io.meshd.daemon.state.machine.StateMachine;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;

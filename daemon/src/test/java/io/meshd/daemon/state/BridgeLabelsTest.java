@@ -3,6 +3,7 @@ package io.meshd.daemon.state;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.api.Networks;
+import io.meshd.daemon.state.machine.EndingNetworks;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -11,6 +11,7 @@ import io.meshd.api.Services.PortConfig;
 import io.meshd.api.Services.ServiceSpec;
 import io.meshd.api.SpecOutline;
 import io.meshd.api.settings.FloatingConstraints;
+import io.meshd.daemon.state.format.Command;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 
 import io.meshd.daemon.state.NodeRecord.NodeState;
+import io.meshd.daemon.state.format.Command;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -10,15 +10,15 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /** Specs with long lists, for the tests of what they cost a node. */
-final class LargeSpecs {
+public final class LargeSpecs {
   private LargeSpecs() {}
 
-  static <T> List<T> times(int count, IntFunction<T> item) {
+  public static <T> List<T> times(int count, IntFunction<T> item) {
     return IntStream.range(0, count).mapToObj(item).toList();
   }
 
   /** Creates the networks net0, net1, ..., with room for many tasks. */
-  static void createNetworks(TestCluster cluster, int count) {
+  public static void createNetworks(TestCluster cluster, int count) {
     for (int i = 0; i < count; i++) {
       String subnet = "10." + (100 + i) + ".0.0/16";
       cluster.done(
@@ -32,7 +32,7 @@ final class LargeSpecs {
    *
    * @param endpoint the JSON of its endpoint spec
    */
-  static ServiceSpec spec(
+  public static ServiceSpec spec(
       String name, int replicas, int networks, int aliases, Map<String, ?> endpoint) {
     List<NetworkAttachmentConfig> attachments =
         times(
@@ -50,7 +50,7 @@ final class LargeSpecs {
   }
 
   /** The JSON of ports from {@code first} on, each with one more field. */
-  static List<Map<String, Object>> ports(int first, int count, String field, Object value) {
+  public static List<Map<String, Object>> ports(int first, int count, String field, Object value) {
     return times(
         count, i -> Map.of("TargetPort", first + i, "PublishedPort", first + i, field, value));
   }

@@ -2,6 +2,8 @@ package io.meshd.daemon.state;
 
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
+import io.meshd.daemon.state.format.Command;
+import io.meshd.daemon.state.machine.NetworkTransitions;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +21,7 @@ public final class RandomCommands {
     random = new Random(seed);
   }
 
-  Random random() {
+  public Random random() {
     return random;
   }
 

@@ -1,6 +1,6 @@
 package io.meshd.daemon.cluster.backup;
 
-import io.meshd.daemon.state.Heap;
+import io.meshd.daemon.state.format.Heap;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package io.meshd.daemon.cluster.command;
 
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.Outcome;
+import io.meshd.daemon.state.format.Command;
 import java.util.Map;
 
 /** Proposes the commands of one request and writes an audit line for each. */

@@ -3,7 +3,7 @@ package io.meshd.daemon.cluster.command;
 import io.meshd.api.Json;
 import io.meshd.api.Services;
 import io.meshd.api.Services.PortConfig;
-import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.format.Command;
 import java.util.List;
 
 /** Says what a user can do about a change that does not fit into the Raft log. */

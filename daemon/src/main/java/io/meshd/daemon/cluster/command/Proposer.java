@@ -1,8 +1,8 @@
 package io.meshd.daemon.cluster.command;
 
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.Outcome;
+import io.meshd.daemon.state.format.Command;
 
 /** Proposes commands on a manager. Its methods block: call them from a virtual thread. */
 public interface Proposer {

@@ -2,11 +2,11 @@ package io.meshd.daemon.cluster.command;
 
 import io.meshd.daemon.raft.ReplicatedLog;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.Outcome;
-import io.meshd.daemon.state.StateCodec;
-import io.meshd.daemon.state.StateGrowth;
+import io.meshd.daemon.state.check.StateGrowth;
+import io.meshd.daemon.state.format.Command;
+import io.meshd.daemon.state.format.StateCodec;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Supplier;
 

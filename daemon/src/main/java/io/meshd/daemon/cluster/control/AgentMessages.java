@@ -3,7 +3,7 @@ package io.meshd.daemon.cluster.control;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.meshd.api.Nodes;
 import io.meshd.api.Paths;
-import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.format.Command;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -7,7 +7,7 @@ import io.meshd.daemon.state.Assignment;
 import io.meshd.daemon.state.Authority;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.StateCodec;
+import io.meshd.daemon.state.format.StateCodec;
 import java.io.IOException;
 import java.util.Base64;
 import java.util.Map;

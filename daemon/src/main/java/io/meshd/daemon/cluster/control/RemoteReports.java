@@ -3,7 +3,7 @@ package io.meshd.daemon.cluster.control;
 import io.meshd.api.Json;
 import io.meshd.api.Nodes;
 import io.meshd.daemon.security.Pem;
-import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.format.Command;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.http.HttpResponse;

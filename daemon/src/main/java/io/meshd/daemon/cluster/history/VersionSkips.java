@@ -2,11 +2,11 @@ package io.meshd.daemon.cluster.history;
 
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.History;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Outcome;
+import io.meshd.daemon.state.format.Command;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;

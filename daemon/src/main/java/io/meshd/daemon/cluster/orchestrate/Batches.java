@@ -1,9 +1,9 @@
 package io.meshd.daemon.cluster.orchestrate;
 
 import io.meshd.api.Json;
-import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskState;
+import io.meshd.daemon.state.format.Command;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;

@@ -1,10 +1,10 @@
 package io.meshd.daemon.cluster.orchestrate;
 
 import io.meshd.api.Services;
-import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.RegistryAuth;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.Times;
+import io.meshd.daemon.state.format.Command;
 import java.util.Objects;
 
 /**

@@ -1,8 +1,8 @@
 package io.meshd.daemon.cluster.watch;
 
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.NodeSecrets;
-import io.meshd.daemon.state.StateDelta;
+import io.meshd.daemon.state.format.StateDelta;
+import io.meshd.daemon.state.view.NodeSecrets;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.Predicate;

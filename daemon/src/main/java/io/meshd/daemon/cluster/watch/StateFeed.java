@@ -2,8 +2,8 @@ package io.meshd.daemon.cluster.watch;
 
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.ServiceSpecs;
-import io.meshd.daemon.state.StateDelta;
 import io.meshd.daemon.state.StateListener;
+import io.meshd.daemon.state.format.StateDelta;
 import io.meshd.daemon.state.view.ConcernedNodes;
 import java.time.Duration;
 import java.util.ArrayDeque;

@@ -1,9 +1,9 @@
 package io.meshd.daemon.cluster.watch;
 
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.Heap;
-import io.meshd.daemon.state.StateCodec;
-import io.meshd.daemon.state.StateDelta;
+import io.meshd.daemon.state.format.Heap;
+import io.meshd.daemon.state.format.StateCodec;
+import io.meshd.daemon.state.format.StateDelta;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.ByteArrayOutputStream;

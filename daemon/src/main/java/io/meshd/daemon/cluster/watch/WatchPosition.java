@@ -1,7 +1,7 @@
 package io.meshd.daemon.cluster.watch;
 
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.NodeSecrets;
+import io.meshd.daemon.state.view.NodeSecrets;
 import java.io.IOException;
 import java.io.OutputStream;
 import org.jspecify.annotations.Nullable;

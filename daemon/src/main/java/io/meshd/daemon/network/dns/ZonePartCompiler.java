@@ -9,7 +9,7 @@ import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
-import io.meshd.daemon.state.TaskTemplates;
+import io.meshd.daemon.state.template.TaskTemplates;
 import io.meshd.daemon.state.view.NamedBackends;
 import io.meshd.dataplane.sys.thread.Failures;
 import java.util.LinkedHashSet;

@@ -4,7 +4,7 @@ import io.meshd.daemon.cluster.control.ClusterClient;
 import io.meshd.daemon.cluster.control.ManagerAddresses;
 import io.meshd.daemon.cluster.watch.StateWatch;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.StateSize;
+import io.meshd.daemon.state.format.StateSize;
 import io.meshd.dataplane.sys.thread.PeriodicCheck;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;

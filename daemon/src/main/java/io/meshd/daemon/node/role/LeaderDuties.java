@@ -8,7 +8,7 @@ import io.meshd.daemon.cluster.control.NodeLiveness;
 import io.meshd.daemon.cluster.history.TermKeeper;
 import io.meshd.daemon.cluster.orchestrate.Orchestrator;
 import io.meshd.daemon.raft.ReplicatedLog;
-import io.meshd.daemon.state.StateMachine;
+import io.meshd.daemon.state.machine.StateMachine;
 import io.meshd.dataplane.sys.OpenParts;
 import java.time.InstantSource;
 import java.util.Map;

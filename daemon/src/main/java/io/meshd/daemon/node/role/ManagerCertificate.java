@@ -9,7 +9,7 @@ import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.daemon.security.NodeRole;
 import io.meshd.daemon.state.ClusterRecord;
-import io.meshd.daemon.state.StateMachine;
+import io.meshd.daemon.state.machine.StateMachine;
 import io.meshd.dataplane.sys.OpenParts;
 import java.io.IOException;
 import java.security.cert.X509Certificate;

@@ -10,7 +10,7 @@ import io.meshd.daemon.raft.ReplicatedLog;
 import io.meshd.daemon.raft.transport.ManagerTransport;
 import io.meshd.daemon.security.CertifiedNode;
 import io.meshd.daemon.state.NodeRecord;
-import io.meshd.daemon.state.StateMachine;
+import io.meshd.daemon.state.machine.StateMachine;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;

@@ -4,7 +4,7 @@ import io.meshd.daemon.cluster.backup.Backup;
 import io.meshd.daemon.cluster.backup.LockedBackupException;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.node.config.AdvertiseAddress;
-import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.format.Command;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;

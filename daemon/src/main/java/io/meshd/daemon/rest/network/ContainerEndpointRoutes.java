@@ -9,8 +9,8 @@ import io.meshd.daemon.cluster.control.NodeInput;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
-import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.EndpointRecord;
+import io.meshd.daemon.state.format.Command;
 import java.util.Objects;
 
 /**

@@ -8,7 +8,7 @@ import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.rest.request.Lookup;
-import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.format.Command;
 
 /** Changes an overlay's default policy. Docker's API cannot change a network. */
 final class NetworkUpdateRoutes {

@@ -1,7 +1,6 @@
 package io.meshd.daemon.rest.network;
 
 import io.meshd.api.Networks;
-import io.meshd.daemon.state.AddressUsage;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
@@ -12,6 +11,7 @@ import io.meshd.daemon.state.NodeAddress;
 import io.meshd.daemon.state.NodeLocalNetwork;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.view.AddressUsage;
 import io.meshd.ipam.Ipv4;
 import io.meshd.ipam.Mac;
 import java.nio.charset.StandardCharsets;

@@ -13,8 +13,8 @@ import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.KeyRotation;
+import io.meshd.daemon.state.format.Command;
 
 /** Rotates gossip and data keys, shows their digests, and shows gossip keys in clear to root. */
 public final class KeyRoutes {

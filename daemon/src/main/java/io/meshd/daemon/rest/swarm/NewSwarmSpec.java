@@ -9,9 +9,9 @@ import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.JsonBody;
 import io.meshd.daemon.state.ClusterRecord;
-import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.SwarmSettings;
+import io.meshd.daemon.state.format.Command;
 import java.util.Map;
 import java.util.Set;
 

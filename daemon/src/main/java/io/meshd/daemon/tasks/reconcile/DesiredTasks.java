@@ -11,7 +11,7 @@ import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskTemplates;
+import io.meshd.daemon.state.template.TaskTemplates;
 import io.meshd.daemon.tasks.runtime.DesiredTask;
 import io.meshd.daemon.tasks.runtime.DesiredTask.TaskNetwork;
 import io.meshd.daemon.tasks.runtime.HostPort;

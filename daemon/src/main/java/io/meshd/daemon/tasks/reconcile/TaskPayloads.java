@@ -5,12 +5,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.meshd.api.Services;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.Heap;
 import io.meshd.daemon.state.PayloadKind;
 import io.meshd.daemon.state.PayloadRecord;
 import io.meshd.daemon.state.PayloadReference;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskTemplates;
+import io.meshd.daemon.state.format.Heap;
+import io.meshd.daemon.state.template.TaskTemplates;
 import io.meshd.daemon.tasks.runtime.PayloadFolders;
 import io.meshd.daemon.tasks.runtime.PayloadFolders.PayloadFile;
 import java.io.IOException;

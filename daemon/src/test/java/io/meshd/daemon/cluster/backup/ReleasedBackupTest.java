@@ -11,7 +11,7 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.PayloadRecord;
 import io.meshd.daemon.state.PayloadStore;
 import io.meshd.daemon.state.ServiceRecord;
-import io.meshd.daemon.state.StateMachine;
+import io.meshd.daemon.state.machine.StateMachine;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;

@@ -20,7 +20,7 @@ import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.daemon.security.NodeKeys;
 import io.meshd.daemon.security.NodeRole;
 import io.meshd.daemon.security.TlsContexts;
-import io.meshd.daemon.state.Command;
+import io.meshd.daemon.state.format.Command;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;

@@ -3,13 +3,13 @@ package io.meshd.daemon.cluster.history;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.History;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Outcome;
-import io.meshd.daemon.state.RestoredState;
-import io.meshd.daemon.state.StateMachine;
 import io.meshd.daemon.state.TestCluster;
+import io.meshd.daemon.state.format.Command;
+import io.meshd.daemon.state.machine.RestoredState;
+import io.meshd.daemon.state.machine.StateMachine;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;

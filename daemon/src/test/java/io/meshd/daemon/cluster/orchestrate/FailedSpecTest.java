@@ -9,12 +9,12 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Services;
-import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.RegistryAuth;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TestCluster;
+import io.meshd.daemon.state.format.Command;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;

@@ -7,9 +7,9 @@ import static io.meshd.daemon.state.TestCluster.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.api.Services;
-import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TestCluster;
+import io.meshd.daemon.state.format.Command;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 

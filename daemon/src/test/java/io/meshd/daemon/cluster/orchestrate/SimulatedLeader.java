@@ -2,8 +2,8 @@ package io.meshd.daemon.cluster.orchestrate;
 
 import io.meshd.daemon.cluster.command.Ids;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.StateListener;
+import io.meshd.daemon.state.format.Command;
 import java.time.Instant;
 import java.util.List;
 

@@ -5,13 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.meshd.api.Services;
 import io.meshd.daemon.cluster.command.Ids;
-import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.Times;
+import io.meshd.daemon.state.format.Command;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;

@@ -8,10 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.meshd.api.Containers;
 import io.meshd.api.Services;
-import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.TestCluster;
+import io.meshd.daemon.state.format.Command;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;

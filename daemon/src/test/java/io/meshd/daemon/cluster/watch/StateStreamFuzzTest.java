@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.StateDelta;
 import io.meshd.daemon.state.TestCluster;
+import io.meshd.daemon.state.format.StateDelta;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.api.Services;
 import io.meshd.daemon.host.link.ReplyRoutes.Port;
-import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
+import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.tasks.reconcile.LeaderState;
 import java.util.List;
 import java.util.Set;

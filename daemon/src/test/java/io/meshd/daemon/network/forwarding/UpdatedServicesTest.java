@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.api.Services;
 import io.meshd.daemon.network.ingress.IngressPort;
-import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
+import io.meshd.daemon.state.format.Command;
 import io.meshd.dataplane.ForwardingSpec.VirtualService;
 import java.util.List;
 import java.util.Map;

@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.daemon.state.Authority;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TestCluster;
+import io.meshd.daemon.state.format.Command;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;

@@ -3,8 +3,8 @@ package io.meshd.daemon.tasks.plugin;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.TestCluster;
+import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.state.view.StateHolder;
 import io.meshd.daemon.tasks.engine.Engine;
 import java.io.IOException;

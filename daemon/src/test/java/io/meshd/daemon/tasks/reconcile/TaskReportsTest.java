@@ -2,8 +2,8 @@ package io.meshd.daemon.tasks.reconcile;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.TaskState;
+import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.tasks.runtime.TaskStatus;
 import io.meshd.daemon.tasks.runtime.TaskStatus.Phase;
 import java.time.Duration;

@@ -5,10 +5,10 @@ import io.meshd.daemon.observe.doctor.check.Check;
 import io.meshd.daemon.observe.doctor.check.ExaminedNode;
 import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.NodeCapacity;
 import io.meshd.daemon.state.NodeRecord;
-import io.meshd.daemon.state.StateLimit;
-import io.meshd.daemon.state.StateSize;
+import io.meshd.daemon.state.check.NodeCapacity;
+import io.meshd.daemon.state.format.StateLimit;
+import io.meshd.daemon.state.format.StateSize;
 
 /** Compares the size of the cluster's state with its limit. */
 public record StateSizeCheck(ExaminedNode here) implements Check {

@@ -3,11 +3,11 @@ package io.meshd.daemon.observe.doctor.cluster;
 import io.meshd.api.Checkups.Finding;
 import io.meshd.api.FindingCode;
 import io.meshd.daemon.observe.doctor.check.Notes;
-import io.meshd.daemon.state.AddressUsage;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeAddress;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.view.AddressUsage;
 import java.util.List;
 
 /** Reports overlays that have few or no free addresses. */

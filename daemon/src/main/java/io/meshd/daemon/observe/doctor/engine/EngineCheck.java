@@ -9,7 +9,7 @@ import io.meshd.daemon.host.link.NodeNamespace;
 import io.meshd.daemon.observe.doctor.check.Check;
 import io.meshd.daemon.observe.doctor.check.ExaminedNode;
 import io.meshd.daemon.observe.doctor.check.Notes;
-import io.meshd.daemon.state.NodeContainers;
+import io.meshd.daemon.state.view.NodeContainers;
 import io.meshd.daemon.tasks.engine.Engine;
 import java.io.IOException;
 import java.nio.file.Files;

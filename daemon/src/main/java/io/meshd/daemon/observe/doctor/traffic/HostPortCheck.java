@@ -9,8 +9,8 @@ import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
-import io.meshd.daemon.state.TaskNetworks;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.view.TaskNetworks;
 
 /**
  * Reports the host-mode ports of this node's containers that are only on internal networks. The

@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.api.Json;
 import io.meshd.api.Services;
-import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TestCluster;
+import io.meshd.daemon.state.format.Command;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

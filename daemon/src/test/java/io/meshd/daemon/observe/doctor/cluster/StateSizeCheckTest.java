@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.api.Checkups.Result;
 import io.meshd.daemon.observe.doctor.check.Notes;
-import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.PayloadKind;
 import io.meshd.daemon.state.PayloadPart;
 import io.meshd.daemon.state.TestCluster;
+import io.meshd.daemon.state.format.Command;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 

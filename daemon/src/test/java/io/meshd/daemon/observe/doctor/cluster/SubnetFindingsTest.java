@@ -2,9 +2,9 @@ package io.meshd.daemon.observe.doctor.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.meshd.daemon.state.Command;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
+import io.meshd.daemon.state.format.Command;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;

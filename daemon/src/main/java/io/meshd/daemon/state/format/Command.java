@@ -1,0 +1,553 @@
+package io.meshd.daemon.state.format;
+
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.meshd.api.Networks;
+import io.meshd.api.Nodes;
+import io.meshd.api.Services;
+import io.meshd.daemon.state.AdoptedNetwork;
+import io.meshd.daemon.state.Allocation;
+import io.meshd.daemon.state.Authority;
+import io.meshd.daemon.state.AuxiliaryAddresses;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.CommandFormat;
+import io.meshd.daemon.state.FixedText;
+import io.meshd.daemon.state.History;
+import io.meshd.daemon.state.Ipv6Subnet;
+import io.meshd.daemon.state.KeyRotation;
+import io.meshd.daemon.state.NetworkRecord;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.PayloadKind;
+import io.meshd.daemon.state.PayloadPart;
+import io.meshd.daemon.state.RegistryAuth;
+import io.meshd.daemon.state.SpecGate;
+import io.meshd.daemon.state.SwarmSettings;
+import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.TaskState;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A change to the state, as written to the log. Type names, fields and meanings are append-only: an
+ * old log must mean the same to a newer meshd.
+ */
+@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
+@JsonSubTypes({
+  @JsonSubTypes.Type(value = Command.InitCluster.class, name = "init-cluster"),
+  @JsonSubTypes.Type(value = Command.RotateToken.class, name = "rotate-token"),
+  @JsonSubTypes.Type(value = Command.SetUnlockKey.class, name = "set-unlock-key"),
+  @JsonSubTypes.Type(value = Command.UpsertNode.class, name = "upsert-node"),
+  @JsonSubTypes.Type(value = Command.SetNodeStatus.class, name = "set-node-status"),
+  @JsonSubTypes.Type(value = Command.UpdateNodeSpec.class, name = "update-node-spec"),
+  @JsonSubTypes.Type(value = Command.RemoveNode.class, name = "remove-node"),
+  @JsonSubTypes.Type(value = Command.CreateNetwork.class, name = "create-network"),
+  @JsonSubTypes.Type(value = Command.RemoveNetwork.class, name = "remove-network"),
+  @JsonSubTypes.Type(value = Command.RemoveIngress.class, name = "remove-ingress"),
+  @JsonSubTypes.Type(value = Command.CreateService.class, name = "create-service"),
+  @JsonSubTypes.Type(value = Command.UpdateService.class, name = "update-service"),
+  @JsonSubTypes.Type(value = Command.SetUpdateStatus.class, name = "set-update-status"),
+  @JsonSubTypes.Type(value = Command.RemoveService.class, name = "remove-service"),
+  @JsonSubTypes.Type(value = Command.CreateTasks.class, name = "create-tasks"),
+  @JsonSubTypes.Type(value = Command.AssignTasks.class, name = "assign-tasks"),
+  @JsonSubTypes.Type(value = Command.SetDesiredState.class, name = "set-desired-state"),
+  @JsonSubTypes.Type(value = Command.ReportTasks.class, name = "report-tasks"),
+  @JsonSubTypes.Type(value = Command.RemoveTasks.class, name = "remove-tasks"),
+  @JsonSubTypes.Type(value = Command.AttachEndpoint.class, name = "attach-endpoint"),
+  @JsonSubTypes.Type(value = Command.DetachEndpoint.class, name = "detach-endpoint"),
+  @JsonSubTypes.Type(value = Command.AttachContainer.class, name = "attach-container"),
+  @JsonSubTypes.Type(value = Command.NameContainers.class, name = "name-containers"),
+  @JsonSubTypes.Type(value = Command.UpdateCluster.class, name = "update-cluster"),
+  @JsonSubTypes.Type(value = Command.RequestKeyRotation.class, name = "request-key-rotation"),
+  @JsonSubTypes.Type(value = Command.AdvanceKeyRotation.class, name = "advance-key-rotation"),
+  @JsonSubTypes.Type(value = Command.RestoreState.class, name = "restore-state"),
+  @JsonSubTypes.Type(value = Command.TakeOver.class, name = "take-over"),
+  @JsonSubTypes.Type(value = Command.RotateAuthority.class, name = "rotate-authority"),
+  @JsonSubTypes.Type(value = Command.FinishAuthority.class, name = "finish-authority"),
+  @JsonSubTypes.Type(value = Command.DescribeNode.class, name = "describe-node"),
+  @JsonSubTypes.Type(value = Command.AdoptNetwork.class, name = "adopt-network"),
+  @JsonSubTypes.Type(value = Command.FollowServices.class, name = "follow-services"),
+  @JsonSubTypes.Type(value = Command.CreatePayload.class, name = "create-payload"),
+  @JsonSubTypes.Type(value = Command.AddPayloadPart.class, name = "add-payload-part"),
+  @JsonSubTypes.Type(value = Command.UpdatePayload.class, name = "update-payload"),
+  @JsonSubTypes.Type(value = Command.RemovePayload.class, name = "remove-payload"),
+  @JsonSubTypes.Type(
+      value = Command.CreateNodeLocalNetwork.class,
+      name = "create-node-local-network"),
+  @JsonSubTypes.Type(
+      value = Command.RemoveNodeLocalNetwork.class,
+      name = "remove-node-local-network"),
+  @JsonSubTypes.Type(value = Command.SetDefaultPolicy.class, name = "set-default-policy"),
+  @JsonSubTypes.Type(value = Command.BeginTerm.class, name = "begin-term"),
+})
+public sealed interface Command {
+
+  /** Time of the proposal by the proposer's clock, RFC 3339. */
+  String at();
+
+  /**
+   * The lowest {@link CommandFormat} that knows this command. Commands added after the first
+   * release override it, and so do those that may carry a field added later.
+   */
+  default int format() {
+    return CommandFormat.FIRST;
+  }
+
+  /**
+   * The last {@link CommandFormat} that changed what this command does. Its entries have this
+   * format once all managers know it; entries of earlier formats keep their meaning.
+   */
+  default int meaning() {
+    return format();
+  }
+
+  /** Creates the cluster and the network {@code ingress}. First command of a log. */
+  record InitCluster(
+      String at,
+      String clusterId,
+      String ingressNetworkId,
+      List<String> addressPools,
+      int subnetSize,
+      int dataPathPort,
+      String workerToken,
+      String managerToken,
+      @Nullable String gossipKey,
+      @Nullable String dataKey,
+      @Nullable Authority authority)
+      implements Command {}
+
+  /** Asks the leader for new keys for gossip and encrypted networks. */
+  record RequestKeyRotation(String at) implements Command {}
+
+  /**
+   * Takes the next step of the {@link KeyRotation} under way, or puts the first keys into empty
+   * rings.
+   *
+   * @param version the cluster's {@code keysVersion} that the step is based on, or rejected
+   * @param gossipKey new key, 32 bytes as base64, for steps that need one; {@code dataKey} likewise
+   */
+  record AdvanceKeyRotation(
+      String at, long version, @Nullable String gossipKey, @Nullable String dataKey)
+      implements Command {}
+
+  /**
+   * One piece of a backup, for a log without a cluster. The last piece has the cluster's record and
+   * the allocators' positions, and completes the restored state.
+   *
+   * @param joined a record that is too long for an entry: the number of its parts, which earlier
+   *     pieces have brought; null for none
+   */
+  record RestoreState(
+      String at, StateDelta part, @Nullable Allocation allocation, @Nullable Integer joined)
+      implements Command {
+    @Override
+    public int format() {
+      return joined == null ? CommandFormat.FIRST : CommandFormat.LONG_RECORDS;
+    }
+  }
+
+  /**
+   * Makes this node the only manager and all others workers: after a lost majority, or in a log
+   * that begins with a restored state. Version numbers skip far ahead, so that none from the old
+   * history is used again.
+   */
+  record TakeOver(String at, String nodeId) implements Command {}
+
+  /**
+   * Begins a term of the {@link History}.
+   *
+   * @param skipPast a version of another history, which the new term begins far above; or null
+   */
+  record BeginTerm(String at, @Nullable Long skipPast) implements Command {
+    @Override
+    public int format() {
+      return CommandFormat.TERMS;
+    }
+  }
+
+  /** Replaces the join token of {@code role}, worker or manager. */
+  record RotateToken(String at, String role, String token) implements Command {}
+
+  /** Sets the key that encrypts managers' keys at rest; null turns autolock off. */
+  record SetUnlockKey(String at, @Nullable String key) implements Command {}
+
+  /**
+   * {@code version}: the cluster's version that the change is based on, or rejected. {@code
+   * taskHistoryLimit}: tasks kept per slot, the running one included; negative for all. {@code
+   * nodeCertExpiry}: nanoseconds that new certificates are valid, or null to keep the setting.
+   * {@code settings}: null to keep them.
+   */
+  record UpdateCluster(
+      String at,
+      long version,
+      int taskHistoryLimit,
+      @Nullable Long nodeCertExpiry,
+      @Nullable SwarmSettings settings)
+      implements Command {
+    @Override
+    public int format() {
+      return settings == null ? CommandFormat.FIRST : settings.format();
+    }
+  }
+
+  /** Starts replacing the CA. {@code version}: the cluster's version that it is based on. */
+  record RotateAuthority(String at, long version, Authority.Next next) implements Command {}
+
+  /** Makes the next authority the current one, with new join tokens that name its root. */
+  record FinishAuthority(String at, long version, String workerToken, String managerToken)
+      implements Command {}
+
+  /** Updates the description that a node gives of itself. */
+  record DescribeNode(String at, String nodeId, Nodes.NodeDescription description)
+      implements Command {}
+
+  /** Adds a node, or updates the addresses and description of a known one; its spec stays. */
+  record UpsertNode(
+      String at,
+      String nodeId,
+      Nodes.NodeSpec spec,
+      Nodes.NodeDescription description,
+      String vtep,
+      String controlAddress)
+      implements Command {}
+
+  record SetNodeStatus(
+      String at, String nodeId, NodeRecord.NodeState status, @Nullable String message)
+      implements Command {}
+
+  /** {@code version}: the node's version that the change is based on, or rejected. */
+  record UpdateNodeSpec(String at, String nodeId, long version, Nodes.NodeSpec spec)
+      implements Command {
+    @Override
+    public int meaning() {
+      return CommandFormat.NODE_EXCLUSION;
+    }
+  }
+
+  record RemoveNode(String at, String nodeId, boolean force) implements Command {
+    @Override
+    public int meaning() {
+      return CommandFormat.FULL_NETWORKS;
+    }
+  }
+
+  record CreateNetwork(String at, String id, Networks.CreateRequest request) implements Command {
+    @Override
+    public int format() {
+      Networks.Ipam ipam = request.ipam();
+      if (ipam != null
+          && ipam.config() != null
+          && ipam.config().stream().filter(one -> !Ipv6Subnet.isAskedBy(one)).count() > 1) {
+        return CommandFormat.SUBNETS;
+      }
+      if (!AuxiliaryAddresses.of(request).isEmpty()) {
+        return CommandFormat.AUXILIARY_ADDRESSES;
+      }
+      return Boolean.TRUE.equals(request.enableIpv6())
+          ? CommandFormat.IPV6_NETWORKS
+          : CommandFormat.FIRST;
+    }
+
+    @Override
+    public int meaning() {
+      // Not in format(): an earlier meshd accepted the label, and its entries keep their effect.
+      return NetworkRecord.defaultPolicy(request.labels(), request.options()).equals("allow")
+          ? CommandFormat.AUXILIARY_NAMES
+          : CommandFormat.ACCESS_AND_ADDRESSES;
+    }
+  }
+
+  record CreateNodeLocalNetwork(String at, String id, Networks.CreateRequest request)
+      implements Command {
+    @Override
+    public int format() {
+      return CommandFormat.NODE_LOCAL_NETWORKS;
+    }
+  }
+
+  record RemoveNodeLocalNetwork(String at, String id) implements Command {
+    @Override
+    public int format() {
+      return CommandFormat.NODE_LOCAL_NETWORKS;
+    }
+  }
+
+  /** {@code network}: ID, name or unambiguous ID prefix, as in every command below. */
+  record RemoveNetwork(String at, String network) implements Command {}
+
+  /** {@code policy}: allow, deny or audit. */
+  record SetDefaultPolicy(String at, String network, String policy) implements Command {
+    @Override
+    public int format() {
+      return CommandFormat.CHANGED_DEFAULT_POLICY;
+    }
+  }
+
+  /** Removes the ingress network, which {@link RemoveNetwork} refuses. */
+  record RemoveIngress(String at, String network) implements Command {
+    @Override
+    public int format() {
+      return CommandFormat.SUBNETS;
+    }
+  }
+
+  /** {@code registryAuth}: credentials that pull the image, or null. */
+  record CreateService(
+      String at, String id, Services.ServiceSpec spec, @Nullable RegistryAuth registryAuth)
+      implements Command {
+    /** A service whose image needs no credentials. */
+    public CreateService(String at, String id, Services.ServiceSpec spec) {
+      this(at, id, spec, null);
+    }
+
+    @Override
+    public int meaning() {
+      return CommandFormat.PUBLISH_NETWORK;
+    }
+
+    @Override
+    public int format() {
+      return SpecGate.formatOf(spec);
+    }
+  }
+
+  /**
+   * {@code version}: the service's version that the change is based on, or rejected. {@code
+   * rollback}: the reason for a rollback, where {@code spec} is the previous spec; null for any
+   * other change. {@code registryAuth}: new credentials, or null to keep the current ones or, in a
+   * rollback, to restore the previous ones.
+   */
+  record UpdateService(
+      String at,
+      String service,
+      long version,
+      Services.ServiceSpec spec,
+      @Nullable String rollback,
+      @Nullable RegistryAuth registryAuth)
+      implements Command {
+
+    /** False for the leader's rollback of a failed update. */
+    public boolean byUser() {
+      return rollback == null || FixedText.ROLLBACK_BY_USER.matches(rollback);
+    }
+
+    /** An update that gives no new credentials. */
+    public UpdateService(
+        String at,
+        String service,
+        long version,
+        Services.ServiceSpec spec,
+        @Nullable String rollback) {
+      this(at, service, version, spec, rollback, null);
+    }
+
+    @Override
+    public int format() {
+      return SpecGate.formatOf(spec);
+    }
+
+    @Override
+    public int meaning() {
+      return CommandFormat.PUBLISH_NETWORK;
+    }
+  }
+
+  /** Ignored when the service has been updated or rolled back since the leader decided on it. */
+  record SetUpdateStatus(String at, String serviceId, Services.UpdateStatus status)
+      implements Command {
+    @Override
+    public int meaning() {
+      return CommandFormat.OWN_STATUS;
+    }
+  }
+
+  record RemoveService(String at, String service) implements Command {}
+
+  /**
+   * Creates tasks of a service from its spec at the time this is applied.
+   *
+   * @param jobIteration run of the job that the tasks are for, or null if the service is no job;
+   *     rejected when the job has been updated since
+   */
+  record CreateTasks(String at, String serviceId, List<NewTask> tasks, @Nullable Long jobIteration)
+      implements Command {
+    /** Creates tasks of a service that is no job. */
+    public CreateTasks(String at, String serviceId, List<NewTask> tasks) {
+      this(at, serviceId, tasks, null);
+    }
+
+    @Override
+    public int format() {
+      return jobIteration == null ? CommandFormat.FIRST : CommandFormat.JOBS;
+    }
+
+    @Override
+    public int meaning() {
+      return CommandFormat.PUBLISH_NETWORK;
+    }
+  }
+
+  /** {@code nodeId}: empty for a pending task; {@code message} then says why it is pending. */
+  record NewTask(
+      String id, long slot, String nodeId, TaskState desiredState, @Nullable String message) {}
+
+  /** Assigns pending tasks to nodes. */
+  record AssignTasks(String at, List<Assignment> assignments) implements Command {
+    @Override
+    public int meaning() {
+      return CommandFormat.PUBLISH_NETWORK;
+    }
+  }
+
+  record Assignment(String taskId, String nodeId) {}
+
+  record SetDesiredState(String at, List<String> taskIds, TaskState desiredState)
+      implements Command {}
+
+  /** Records the status that nodes report of their tasks; unknown tasks are ignored. */
+  record ReportTasks(String at, List<Report> reports) implements Command {
+    @Override
+    public int format() {
+      return reports.stream().anyMatch(report -> report.status().openPorts() != null)
+          ? CommandFormat.OPEN_PORTS
+          : CommandFormat.FIRST;
+    }
+  }
+
+  record Report(String taskId, TaskRecord.Status status) {
+
+    /** Leaves out what some managers of the state do not know: for them the task only starts. */
+    public Report knownTo(ClusterState state) {
+      return status.openPorts() == null || CommandFormat.agreed(state) >= CommandFormat.OPEN_PORTS
+          ? this
+          : new Report(taskId, status.withOpenPorts(null));
+    }
+  }
+
+  record RemoveTasks(String at, List<String> taskIds) implements Command {
+    @Override
+    public int meaning() {
+      return CommandFormat.FULL_NETWORKS;
+    }
+  }
+
+  record AttachEndpoint(
+      String at,
+      String id,
+      String nodeId,
+      String network,
+      @Nullable String service,
+      @Nullable String name,
+      String netns,
+      @Nullable String address)
+      implements Command {}
+
+  /** {@code endpoint}: ID, name or unambiguous ID prefix. */
+  record DetachEndpoint(String at, String endpoint) implements Command {}
+
+  /**
+   * Creates an endpoint for a container of a node's Docker Engine.
+   *
+   * @param address requested address, or null for any
+   */
+  record AttachContainer(
+      String at, String id, String nodeId, String network, @Nullable String address)
+      implements Command {
+    @Override
+    public int format() {
+      return CommandFormat.CONTAINERS;
+    }
+  }
+
+  /** Records the names that a node's Docker Engine gives its containers. */
+  record NameContainers(String at, String nodeId, List<ContainerName> containers)
+      implements Command {
+    @Override
+    public int format() {
+      return CommandFormat.CONTAINERS;
+    }
+  }
+
+  record ContainerName(String endpointId, String containerId, String name, List<String> aliases) {}
+
+  /**
+   * Adds a network that a Docker Swarm created, so that this cluster carries its traffic. Adopting
+   * it again changes nothing.
+   *
+   * @param swarmId the network's ID in the Swarm
+   * @param name the network's name in the Swarm; if that is taken here, the network gets {@code
+   *     swarmId} as its name
+   * @param gateway null for the first address
+   */
+  record AdoptNetwork(
+      String at,
+      String id,
+      String swarmId,
+      String name,
+      String subnet,
+      @Nullable String gateway,
+      Map<String, String> options)
+      implements Command {
+    @Override
+    public int format() {
+      return CommandFormat.SWARM_NETWORKS;
+    }
+  }
+
+  /** Replaces the list of services that the Docker Swarm has on one of its networks. */
+  record FollowServices(String at, String network, List<AdoptedNetwork.Service> services)
+      implements Command {
+    @Override
+    public int format() {
+      return CommandFormat.SWARM_NETWORKS;
+    }
+  }
+
+  /**
+   * Creates a secret or config with the first part of its content. It stays invisible until {@link
+   * AddPayloadPart} has added all other parts.
+   *
+   * @param template template language of the content, or null for plain content
+   * @param parts number of parts of the content, {@code first} included
+   */
+  record CreatePayload(
+      String at,
+      String id,
+      PayloadKind kind,
+      String name,
+      Map<String, String> labels,
+      @Nullable String template,
+      int parts,
+      PayloadPart first)
+      implements Command {
+    @Override
+    public int format() {
+      return CommandFormat.PAYLOADS;
+    }
+  }
+
+  /** {@code number}: position of the part; the first added here is 1, and none may be skipped. */
+  record AddPayloadPart(String at, String id, int number, PayloadPart part) implements Command {
+    @Override
+    public int format() {
+      return CommandFormat.PAYLOADS;
+    }
+  }
+
+  /** {@code version}: the payload's version that the change is based on, or rejected. */
+  record UpdatePayload(
+      String at, PayloadKind kind, String id, long version, Map<String, String> labels)
+      implements Command {
+    @Override
+    public int format() {
+      return CommandFormat.PAYLOADS;
+    }
+  }
+
+  record RemovePayload(String at, PayloadKind kind, String id) implements Command {
+    @Override
+    public int format() {
+      return CommandFormat.PAYLOADS;
+    }
+  }
+}
