@@ -83,7 +83,8 @@ public final class RemoteReports {
   }
 
   /**
-   * Opens a line for beats to the manager that answered last; null when it is of an older version.
+   * Opens a heartbeat connection to the manager that responded last; null when it is of an older
+   * version.
    */
   @Nullable HeartbeatConnection openBeatLine() throws IOException {
     List<String> known = managers.list();
