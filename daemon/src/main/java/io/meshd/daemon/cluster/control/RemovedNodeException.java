@@ -2,6 +2,7 @@ package io.meshd.daemon.cluster.control;
 
 import io.meshd.daemon.state.FixedText;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /** A manager answers that this node was removed from the cluster. */
 public final class RemovedNodeException extends IOException {
@@ -18,7 +19,7 @@ public final class RemovedNodeException extends IOException {
   }
 
   /** The managers' response to a node that is not in their state. */
-  public static String refusalOf(String nodeId) {
+  public static String refusalOf(@Nullable String nodeId) {
     return FixedText.NODE_REMOVED.text("Permission denied: node " + nodeId);
   }
 }

@@ -25,6 +25,6 @@ public final class StateHolder implements StateListener {
 
   /** Waits for a state that meets the condition; false after the time limit. */
   public boolean await(Predicate<ClusterState> wanted, Duration limit) throws InterruptedException {
-    return changed.await(limit, () -> state instanceof ClusterState now && wanted.test(now));
+    return changed.await(limit, () -> state != null && wanted.test(state));
   }
 }
