@@ -98,7 +98,7 @@ public final class Ingress implements AutoCloseable {
         Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().daemon().name("ingress-host").factory());
     watches = new ServerWatches(loops, host, this::followServer);
-    retries.start();
+    host.execute(retries::start); // also starts the host thread, in the caller's namespace
   }
 
   /**
