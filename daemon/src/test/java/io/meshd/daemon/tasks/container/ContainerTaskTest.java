@@ -154,9 +154,10 @@ class ContainerTaskTest {
     }
   }
 
-  /** The Engine responds with 304 to the stop of a container that it has not begun to start. */
+  /** The Engine responds with 304 to the stop of a container that it does not count as running. */
   @Test
-  void stopThatOvertakesStartIsRepeated() throws Exception {
+  void stopWaitsForStartAndIsRepeatedAfterRefusal() throws Exception {
+    CountDownLatch stopped = new CountDownLatch(1);
     AtomicReference<Map<String, Object>> state = new AtomicReference<>(CREATED);
     List<String> stops = answerStops(state);
     CountDownLatch starting = new CountDownLatch(1);
@@ -168,20 +169,23 @@ class ContainerTaskTest {
             "/containers/c1/start",
             exchange -> {
               starting.countDown();
-              await().atMost(PATIENT).until(() -> !stops.isEmpty());
-              state.set(RUNNING);
+              stopped.await();
               exchange.respond(204, null);
             });
     AtomicInteger inspections = new AtomicInteger();
     openEngine(
         () -> {
-          inspections.incrementAndGet();
-          return state.get();
+          boolean first = inspections.incrementAndGet() == 1;
+          return first || EXITED.equals(state.get()) ? state.get() : RUNNING;
         });
     ContainerTask task = begin(stored("any").to(Phase.STARTING, "starting", null), (_, _) -> {});
     starting.await();
 
     task.stop();
+    assertEquals(List.of(), stops);
+    stopped.countDown();
+    await().atMost(PATIENT).until(() -> !stops.isEmpty());
+    state.set(RUNNING);
 
     assertEquals(Phase.SHUTDOWN, awaitEnd(task).phase());
     assertEquals(EXITED, state.get());
