@@ -54,7 +54,7 @@ import org.slf4j.LoggerFactory;
 public final class AtomixLog implements ReplicatedLog {
   private static final Logger LOG = LoggerFactory.getLogger(AtomixLog.class);
   private static final int FREE_SEGMENTS = 8;
-  private static final int RESIGNED_TIMEOUTS = 6;
+  private static final int RESIGNED_TIMEOUTS = 3;
   private static final Duration START_LIMIT = Duration.ofSeconds(30);
   private static final Duration RESTORE_LIMIT = Duration.ofMinutes(30);
   private static final Duration JOIN_LIMIT = Duration.ofSeconds(60);
@@ -110,14 +110,17 @@ public final class AtomixLog implements ReplicatedLog {
       Duration electionTimeout,
       Duration heartbeat,
       Duration proposalLimit) {
-    /** Segments of 1 MiB, entries to 256 KiB, 800 ms election, 200 ms heartbeat, 10 s each. */
+    /**
+     * The election timeout outlasts the pauses and slow syncs of throttled machines. The heartbeat
+     * suits followers with 0.5, which wait only 800 ms.
+     */
     public static Settings of(Path directory, DataKeys keys) {
       return new Settings(
           directory,
           keys,
           1 << 20,
           1 << 18,
-          Duration.ofMillis(800),
+          Duration.ofSeconds(3),
           Duration.ofMillis(200),
           Duration.ofSeconds(10));
     }
@@ -278,7 +281,7 @@ public final class AtomixLog implements ReplicatedLog {
             contact,
             removedMembers,
             persistentVote);
-    this.membership = new RaftConfiguration(contact, settings.electionTimeout().multipliedBy(2));
+    this.membership = new RaftConfiguration(contact, settings.electionTimeout());
     this.disk =
         new DiskSpace(
             settings.directory(),

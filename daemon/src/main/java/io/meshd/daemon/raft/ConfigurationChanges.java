@@ -6,7 +6,6 @@ import io.atomix.protocols.raft.RaftServer;
 import io.atomix.protocols.raft.cluster.RaftMember;
 import io.atomix.protocols.raft.cluster.impl.DefaultRaftMember;
 import io.atomix.protocols.raft.cluster.impl.RaftMemberContext;
-import io.atomix.protocols.raft.impl.RaftContext;
 import io.atomix.protocols.raft.protocol.LeaveRequest;
 import io.atomix.protocols.raft.protocol.LeaveResponse;
 import io.atomix.protocols.raft.protocol.RaftResponse;
@@ -25,7 +24,7 @@ final class ConfigurationChanges {
   private static final String TAKE_OVER = "takeOver";
   private static final String TAKEN_OUT = "takenOut";
 
-  private final RaftContext raft;
+  private final SealedContext raft;
   private final RaftMessages messages;
   private final LeaderClient leaderClient;
   private final FollowerContact contact;
@@ -33,7 +32,7 @@ final class ConfigurationChanges {
   private final DiskSpace disk;
 
   ConfigurationChanges(
-      RaftContext raft,
+      SealedContext raft,
       RaftMessages messages,
       LeaderClient leaderClient,
       FollowerContact contact,
@@ -108,7 +107,9 @@ final class ConfigurationChanges {
             });
   }
 
-  /** Hands leadership to the reachable member with the most complete log. */
+  /**
+   * Hands leadership to the reachable member with the most complete log and the latest response.
+   */
   CompletableFuture<Void> stepDown() {
     return CompletableFuture.supplyAsync(this::successor, raft.getThreadContext())
         .thenCompose(
@@ -127,11 +128,10 @@ final class ConfigurationChanges {
       return self;
     }
     return raft.getCluster().getActiveMemberStates().stream()
-        .filter(
-            member ->
-                contact.within(
-                    member.getMember().memberId(), raft.getElectionTimeout().multipliedBy(2)))
-        .max(Comparator.comparingLong(RaftMemberContext::getMatchIndex))
+        .filter(member -> contact.within(member.getMember().memberId(), raft.electionTimeout()))
+        .max(
+            Comparator.comparingLong(RaftMemberContext::getMatchIndex)
+                .thenComparingLong(RaftMemberContext::getResponseTime))
         .map(member -> member.getMember().memberId())
         .orElseThrow(
             () -> new ReplicatedLog.RefusedException("no other manager can take over leadership"));

@@ -5,7 +5,6 @@ import io.atomix.protocols.raft.RaftError;
 import io.atomix.protocols.raft.cluster.RaftMember;
 import io.atomix.protocols.raft.cluster.impl.DefaultRaftMember;
 import io.atomix.protocols.raft.cluster.impl.RaftMemberContext;
-import io.atomix.protocols.raft.impl.RaftContext;
 import io.atomix.protocols.raft.protocol.ConfigurationResponse;
 import io.atomix.protocols.raft.protocol.JoinRequest;
 import io.atomix.protocols.raft.protocol.JoinResponse;
@@ -38,12 +37,12 @@ final class Joining {
   private static final long PAUSE_MILLIS = 50;
 
   /** Election timeouts within which the leader contacts a member that it has accepted. */
-  private static final int CONTACT_TIMEOUTS = 10;
+  private static final int CONTACT_TIMEOUTS = 3;
 
   /** Pauses after which a member without a leader joins again. */
   private static final int CONTACT_PAUSES = 20;
 
-  private final RaftContext raft;
+  private final SealedContext raft;
   private final RaftMessages messages;
   private final LeaderClient leaderClient;
   private final RemovedMembers removedMembers;
@@ -51,7 +50,7 @@ final class Joining {
   private final DefaultRaftMember self;
 
   Joining(
-      RaftContext raft,
+      SealedContext raft,
       RaftMessages messages,
       LeaderClient leaderClient,
       RemovedMembers removedMembers,
@@ -85,7 +84,7 @@ final class Joining {
   /** Finds out early that connections to this node are blocked: those from here work. */
   private void awaitLeader() throws IOException {
     long deadline =
-        System.nanoTime() + raft.getElectionTimeout().multipliedBy(CONTACT_TIMEOUTS).toNanos();
+        System.nanoTime() + raft.electionTimeout().multipliedBy(CONTACT_TIMEOUTS).toNanos();
     while (leaderClient.leader() == null) {
       requireTime(
           deadline,

@@ -149,7 +149,7 @@ final class LogCompactor implements AutoCloseable {
   }
 
   private boolean answers(RaftMemberContext member) {
-    return contact.within(member.getMember().memberId(), raft.getElectionTimeout().multipliedBy(2));
+    return contact.within(member.getMember().memberId(), raft.electionTimeout().multipliedBy(2));
   }
 
   private void complete(SealedSnapshots.Draft draft) {

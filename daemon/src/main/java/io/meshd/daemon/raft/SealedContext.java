@@ -12,6 +12,9 @@ import io.atomix.protocols.raft.storage.system.MetaStore;
 import io.atomix.protocols.raft.utils.LoadMonitor;
 import io.atomix.utils.concurrent.ThreadContext;
 import io.atomix.utils.concurrent.ThreadContextFactory;
+import io.atomix.utils.serializer.Serializer;
+import java.lang.reflect.Field;
+import java.time.Duration;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +28,8 @@ final class SealedContext extends RaftContext {
 
   private static final int HIGH_LOAD = 500;
 
+  private static final int QUICK_POLLS = 4;
+
   private final TaskGuard guard;
   private final ConfigurationFile configuration;
   private final SealedSnapshots snapshots;
@@ -34,6 +39,9 @@ final class SealedContext extends RaftContext {
   private final @Nullable CheckedLogWriter writer;
 
   private volatile long committed;
+
+  /** When this member last saw an election begin; null if it has seen none. */
+  private volatile @Nullable Long electionNanos;
 
   /** Whether the Raft thread is about to force entries to the disk. */
   private boolean forcing;
@@ -63,6 +71,7 @@ final class SealedContext extends RaftContext {
     this.configuration = new ConfigurationFile(storage);
     this.snapshots = snapshots;
     super("meshd", self, membership, protocol, storage, type, threads, true);
+    dropCopyOfVote(storage);
     guard.install(getServiceManager().executor());
     getLogReader().close(); // FollowerLog has its own
     synchronizedSessions = new SynchronizedSessions(this, threads);
@@ -70,6 +79,53 @@ final class SealedContext extends RaftContext {
     endLoadThread();
     load = new LoadMonitor(LOAD_SECONDS, HIGH_LOAD, getThreadContext());
     writer = new CheckedLogWriter(getLog(), disk, onFailure);
+  }
+
+  /**
+   * {@link PersistentVote} has each vote on disk before it counts, in earlier versions too. Atomix'
+   * copy would cost three more syncs for each election.
+   */
+  private void dropCopyOfVote(RaftStorage storage) {
+    Field field = AtomixInternals.field(RaftContext.class, "meta");
+    try (MetaStore own = (MetaStore) AtomixInternals.get(field, this)) {
+      if (own.loadVote() != null) {
+        own.storeVote(null); // it would count for later terms
+      }
+    }
+    MetaStore termOnly =
+        new MetaStore(storage, Serializer.using(LogFormat.STORAGE)) {
+          @Override
+          public synchronized void storeVote(@Nullable MemberId vote) {}
+        };
+    AtomixInternals.set(field, this, termOnly);
+  }
+
+  /** The configured timeout. */
+  Duration electionTimeout() {
+    return super.getElectionTimeout();
+  }
+
+  /**
+   * The timeout for Atomix' timers. It is long to protect a leader or a running election. Without
+   * either, as after a start or a lost quorum, a follower polls more often: a poll changes nothing
+   * while the others hear a leader.
+   */
+  @Override
+  public Duration getElectionTimeout() {
+    Duration timeout = electionTimeout();
+    Long began = electionNanos;
+    boolean electing = began != null && System.nanoTime() - began < 2 * timeout.toNanos();
+    return getRole() == RaftServer.Role.FOLLOWER && getLeader() == null && !electing
+        ? timeout.dividedBy(QUICK_POLLS)
+        : timeout;
+  }
+
+  @Override
+  public void setTerm(long term) {
+    if (term > getTerm()) {
+      electionNanos = System.nanoTime();
+    }
+    super.setTerm(term);
   }
 
   @Override

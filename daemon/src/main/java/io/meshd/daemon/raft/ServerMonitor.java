@@ -31,7 +31,7 @@ final class ServerMonitor {
   private static final int DISK_CHECK_INTERVAL = 5;
 
   /** Election timeouts without a check until {@link #isStalled}. */
-  private static final int LEASE_TIMEOUTS = 6;
+  private static final int LEASE_TIMEOUTS = 2;
 
   /** Checks without progress until {@link #isBehind}. Unlike a time, they skip a suspension. */
   private static final int BEHIND_CHECKS = 20;
@@ -107,12 +107,12 @@ final class ServerMonitor {
 
   /**
    * Whether the Raft thread has stood still, as on a hung disk, for so long that its role and its
-   * leader are out of date. Each check renews this lease. A leader that sent no heartbeat for a
-   * third of it steps down anyway once its thread runs, so the lease ends no leadership that would
-   * have lasted. The only voter cannot be replaced, and needs none. Callable on any thread.
+   * leader are out of date. Each check renews this lease. A leader that sent no heartbeat for so
+   * long steps down anyway once its thread runs, so the lease ends no leadership that would have
+   * lasted. The only voter cannot be replaced, and needs none. Callable on any thread.
    */
   boolean isStalled() {
-    return System.nanoTime() - checkedNanos > LEASE_TIMEOUTS * raft.getElectionTimeout().toNanos()
+    return System.nanoTime() - checkedNanos > LEASE_TIMEOUTS * raft.electionTimeout().toNanos()
         && RaftConfiguration.voting(raft).size() > 1;
   }
 
@@ -143,7 +143,7 @@ final class ServerMonitor {
     raft.getThreadContext()
         .setAlone(
             role == RaftServer.Role.LEADER && raft.getCluster().getRemoteMemberStates().isEmpty());
-    Duration twice = raft.getElectionTimeout().plus(raft.getElectionTimeout());
+    Duration twice = raft.electionTimeout().plus(raft.electionTimeout());
     if (role == RaftServer.Role.LEADER
         && inRoleLongerThan(twice)
         && !contact.majorityWithin(raft, twice)) {

@@ -80,7 +80,7 @@ final class ServerRules {
   void bind(SealedContext context, LeaderRequests requests) {
     fromLeader = requests;
     raft = context;
-    answerLimit = new TimeLimit(context.getElectionTimeout());
+    answerLimit = new TimeLimit(context.electionTimeout());
     context.addRoleChangeListener(
         role -> {
           elections.roleChanged();

@@ -65,7 +65,7 @@ final class JoiningTest {
   void memberWithClosedPortIsTakenOutAgain() throws Exception {
     long open = openFiles();
     managers.network.refuse((to, subject) -> to.equals("n2"));
-    managers.electionTimeout(Duration.ofMillis(500)); // the join gives up after ten of them
+    managers.electionTimeout(Duration.ofMillis(1500)); // the join gives up after three of them
     IOException failed = assertThrows(IOException.class, () -> managers.join("n2"));
     assertTrue(failed.toString().contains("its control port (TCP 2377)"), failed.toString());
     await().untilAsserted(() -> assertEquals(List.of(managers.log("n1").member()), members()));

@@ -55,8 +55,8 @@ public final class LeaderForwarder {
   /** The header with the address of a caller without a certificate. */
   public static final String SEEN = "X-Meshd-Seen";
 
-  /** How long to wait for a new leader; longer than an election takes. */
-  private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(5);
+  /** How long to wait for a new leader; enough for a second election after a split vote. */
+  private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(12);
 
   private static final Duration CHECK_LIMIT = Duration.ofSeconds(2);
   private static final int NO_RESPONSE = 0;
@@ -196,9 +196,14 @@ public final class LeaderForwarder {
    * @return the response's status, or {@link #NO_RESPONSE}
    */
   private int askIfLeader(String manager) throws InterruptedException {
+    long end = System.nanoTime() + checkLimit.toNanos();
     try {
+      // While Raft hears it, it is only slow. Giving up would cost it another TLS handshake.
       HttpResponse<InputStream> answer =
-          client.send(manager, "GET", AgentMessages.LEADER, Map.of(), new byte[0], checkLimit);
+          client.sendWhile(
+              () -> System.nanoTime() - end < 0 || manager.equals(leader.get()),
+              ClusterClient.request(
+                  manager, "GET", AgentMessages.LEADER, Map.of(), new byte[0], ELECTION_TIMEOUT));
       closeQuietly(answer.body());
       return answer.statusCode();
     } catch (IOException e) {

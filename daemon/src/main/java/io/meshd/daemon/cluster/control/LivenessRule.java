@@ -85,6 +85,10 @@ final class LivenessRule {
     static Verdict of(String nodeId, NodeCondition condition, Object... detail) {
       return new Verdict(nodeId, condition.state(), condition.text(detail));
     }
+
+    boolean isSilent() {
+      return NodeCondition.SILENT.matches(message);
+    }
   }
 
   /** A port that the leader should try, to pass a response to {@link #answered}. */

@@ -226,7 +226,13 @@ public final class NodeLiveness implements AutoCloseable {
     if (!unfit.isEmpty()) {
       resign.accept(unfit);
     }
-    for (LivenessRule.Verdict verdict : rule.check(state, gossip, now)) {
+    List<LivenessRule.Verdict> verdicts = rule.check(state, gossip, now);
+    // A leader that is cut off leads for some more seconds, in which every other node seems lost.
+    if (verdicts.stream().anyMatch(LivenessRule.Verdict::isSilent)
+        && !(leading.confirm() && System.nanoTime() - now < graceNanos / 2)) {
+      verdicts = verdicts.stream().filter(verdict -> !verdict.isSilent()).toList();
+    }
+    for (LivenessRule.Verdict verdict : verdicts) {
       Outcome outcome =
           leading.propose(
               new Command.SetNodeStatus(

@@ -13,6 +13,7 @@ import io.meshd.dataplane.sys.thread.AlignedSleep;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,7 +31,15 @@ public final class WatchStreams {
   private static final Duration BEAT = Duration.ofSeconds(1);
 
   /** Without a leader for this long, the watch ends so that the node tries another manager. */
-  private static final Duration LEADERLESS_LIMIT = Duration.ofSeconds(3);
+  private static final Duration LEADERLESS_LIMIT = Duration.ofSeconds(6);
+
+  /**
+   * How long a new watch waits for a leader; less than nodes wait for the response. Each refusal
+   * brings another TLS handshake, and those can keep slow managers too busy to elect a leader.
+   */
+  private static final Duration HOLD = Duration.ofSeconds(3);
+
+  private static final Duration HOLD_POLL = Duration.ofMillis(100);
 
   private static final Duration COALESCE = Duration.ofMillis(20);
 
@@ -52,7 +61,7 @@ public final class WatchStreams {
   /** Streams until the node disconnects or is removed, or this manager is cut off. */
   public void serve(Exchange exchange, String nodeId) {
     WatchRequest request = WatchRequest.of(exchange);
-    if (!hasLeader.getAsBoolean() || !skips.makeRoom(nodeId, request.position())) {
+    if (!awaitLeader() || !skips.makeRoom(nodeId, request.position())) {
       throw new ApiException(503, RaftProposer.NO_LEADER);
     }
     ClusterState base = request.since() == 0 ? null : feed.at(request.since());
@@ -93,5 +102,15 @@ public final class WatchStreams {
   private static Duration untilBeat() {
     Duration left = AlignedSleep.untilTick(BEAT);
     return left.compareTo(BEAT.dividedBy(4)) < 0 ? left.plus(BEAT) : left;
+  }
+
+  private boolean awaitLeader() {
+    long end = System.nanoTime() + HOLD.toNanos();
+    while (!hasLeader.getAsBoolean()
+        && System.nanoTime() - end < 0
+        && !Thread.currentThread().isInterrupted()) {
+      LockSupport.parkNanos(HOLD_POLL.toNanos());
+    }
+    return hasLeader.getAsBoolean();
   }
 }

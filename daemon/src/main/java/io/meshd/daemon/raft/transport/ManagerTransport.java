@@ -53,7 +53,7 @@ public final class ManagerTransport implements RaftTransport {
   /**
    * How long the transport waits for another manager.
    *
-   * @param connect for TCP; the TLS handshake has twice as long
+   * @param connect for TCP; the TLS handshake has ten times as long, for a starved CPU
    * @param answer from the request to its answer, a new connection included
    */
   record Limits(Duration connect, Duration answer) {

@@ -139,7 +139,7 @@ final class PeerLink {
               @Override
               protected void initChannel(Channel opened) {
                 SslHandler handler = new SslHandler(tls.get());
-                handler.setHandshakeTimeoutMillis(2L * connectMillis);
+                handler.setHandshakeTimeoutMillis(10L * connectMillis);
                 opened
                     .pipeline()
                     .addLast(handler, Frames.splitter(), new ResponseHandler(counters));
