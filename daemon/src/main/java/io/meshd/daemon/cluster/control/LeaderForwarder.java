@@ -1,5 +1,7 @@
 package io.meshd.daemon.cluster.control;
 
+import com.google.common.escape.Escaper;
+import com.google.common.net.PercentEscaper;
 import io.meshd.api.ApiVersion;
 import io.meshd.api.Paths;
 import io.meshd.daemon.cluster.command.RaftProposer;
@@ -57,6 +59,9 @@ public final class LeaderForwarder {
 
   /** How long to wait for a new leader; enough for a second election after a split vote. */
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(12);
+
+  /** The server accepts more in a request than the client can send, such as plain JSON filters. */
+  private static final Escaper URI_CHARACTERS = new PercentEscaper("-._~!$&'()*+,;=:@/?%", false);
 
   private static final Duration CHECK_LIMIT = Duration.ofSeconds(2);
   private static final int NO_RESPONSE = 0;
@@ -217,7 +222,7 @@ public final class LeaderForwarder {
     String asked = exchange.apiVersion();
     String version = asked == null ? "" : "/v" + ApiVersion.lower(asked, Paths.COMMON_API_VERSION);
     String query = exchange.rawQuery().isEmpty() ? "" : "?" + exchange.rawQuery();
-    return version + exchange.path() + query;
+    return version + URI_CHARACTERS.escape(exchange.path() + query);
   }
 
   private static void copy(
