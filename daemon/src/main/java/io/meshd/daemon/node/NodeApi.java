@@ -135,8 +135,13 @@ final class NodeApi implements AutoCloseable {
   void prepare() {
     addRoutes(server.routes());
     metrics.addToSocket(server.routes());
-    HealthRoutes health = new HealthRoutes(() -> node.forwarding().flatMap(NodeForwarding::served));
+    HealthRoutes health = new HealthRoutes(this::served);
     plainServers.open(config.healthAddr(), health::addTo);
+  }
+
+  private Optional<HealthRoutes.Served> served() {
+    boolean expelled = node.active().find().filter(now -> now.role().isExpelled()).isPresent();
+    return expelled ? Optional.empty() : node.forwarding().flatMap(NodeForwarding::served);
   }
 
   /** Opens the other listeners. */

@@ -13,6 +13,7 @@ public enum NodeCondition implements Sentence {
   IMPAIRED(NodeState.UNKNOWN, "%s: it keeps its tasks and gets no new ones"),
   LOCKED(NodeState.UNKNOWN, IMPAIRED.text("the manager is locked, or cannot reach the leader")),
   IMPAIRED_BY_ADDRESS(NodeState.UNKNOWN, IMPAIRED.text(FixedText.ADDRESS_GONE.template())),
+  LEFT(NodeState.DOWN, "the node has left the swarm"),
   /** Swarm's message. */
   FAILED(NodeState.DOWN, "heartbeat failure"),
   NO_CONTROL(

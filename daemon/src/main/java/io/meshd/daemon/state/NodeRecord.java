@@ -103,6 +103,11 @@ public record NodeRecord(
     return status == NodeState.READY || (impaired() && !is(NodeCondition.LOCKED));
   }
 
+  /** Whether the node has left, or neither calls nor gossips. Another down node may still serve. */
+  public boolean gone() {
+    return is(NodeCondition.LEFT) || is(NodeCondition.FAILED);
+  }
+
   /** Whether the node is down or {@link #silent}. */
   public boolean lost() {
     return status == NodeState.DOWN || silent();

@@ -413,7 +413,7 @@ final class LivenessRule {
     boolean calling = calledWithin(node, grace, now);
     Verdict unchanged = new Verdict(id, record.status(), record.statusMessage());
     if (node.departed) {
-      return Verdict.of(id, NodeCondition.FAILED);
+      return Verdict.of(id, NodeCondition.LEFT);
     }
     if (node.pause != null
         && now - node.pause.until <= 0

@@ -127,6 +127,11 @@ public abstract sealed class ClusterRole implements AutoCloseable
   /** Control addresses of all managers. */
   public abstract List<String> managers();
 
+  /** Whether a manager says that this node was removed, which its own state does not show. */
+  public boolean isExpelled() {
+    return false;
+  }
+
   /** Describes what is wrong with the role; empty when nothing is. */
   public abstract String error();
 

@@ -377,6 +377,11 @@ public final class ManagerRole extends ClusterRole {
   }
 
   @Override
+  public boolean isExpelled() {
+    return history.probe.removed();
+  }
+
+  @Override
   public String error() {
     if (!halted.isEmpty()) {
       return "this manager has stopped participating in Raft: " + halted;

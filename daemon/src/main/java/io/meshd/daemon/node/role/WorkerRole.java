@@ -152,6 +152,11 @@ public final class WorkerRole extends ClusterRole {
   }
 
   @Override
+  public boolean isExpelled() {
+    return watch.removed();
+  }
+
+  @Override
   public String error() {
     // Managers refuse an invalid certificate in the TLS handshake, without a message.
     String invalid = watch.connected() ? "" : credentials().invalidity();

@@ -14,6 +14,7 @@ import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.observe.doctor.firewall.RestrictedPortCheck;
 import io.meshd.daemon.observe.doctor.peers.ControlFailure;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.TaskRecord;
@@ -174,6 +175,16 @@ final class ClusterCheckup {
   }
 
   private void addUnchecked(NodeRecord node, NodeRequests.Answer<?, ?> failed, boolean busy) {
+    if (node.is(NodeCondition.LEFT)) {
+      notes
+          .on(node)
+          .error(
+              FindingCode.NODE_UNREACHABLE,
+              status(node),
+              "%sremove its entry: `meshctl node rm %s`"
+                  .formatted(node.manager() ? "demote it and " : "", node.id()));
+      return;
+    }
     if (node.lacksAddress()) {
       notes
           .on(node)
