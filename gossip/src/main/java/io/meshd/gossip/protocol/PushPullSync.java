@@ -128,7 +128,8 @@ final class PushPullSync {
 
   private void reconnect() {
     reconnect = null;
-    List<Address> absent = new ArrayList<>(missingSeeds());
+    Set<Address> missing = missingSeeds();
+    List<Address> absent = new ArrayList<>(missing);
     for (GossipPeer peer : members.sampler().sample(1, p -> p.state() == Liveness.DEAD)) {
       absent.add(peer.address());
     }
@@ -140,6 +141,15 @@ final class PushPullSync {
       reconnecting = true;
       Address address = absent.get(random.nextInt(absent.size()));
       exchange(address, true, RECONNECT_TIMEOUT_NANOS, done -> reconnecting = false);
+      // A seed that was a member lately is the likeliest to be back, among any number of others.
+      List<GossipPeer> lost =
+          members
+              .sampler()
+              .sample(1, peer -> peer.state() == Liveness.DEAD && missing.contains(peer.address()));
+
+      if (!lost.isEmpty() && !lost.getFirst().address().equals(address)) {
+        exchange(lost.getFirst().address(), true, RECONNECT_TIMEOUT_NANOS, _ -> {});
+      }
     }
   }
 

@@ -15,10 +15,12 @@ import io.meshd.gossip.wire.Address;
 import io.meshd.gossip.wire.Message.Suspect;
 import io.meshd.gossip.wire.PushPull.Liveness;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class SimClusterTest {
@@ -281,5 +283,37 @@ class SimClusterTest {
     cluster.machine(3).kill();
     cluster.run(Duration.ofSeconds(30));
     return cluster.watch(0).seen;
+  }
+
+  @Test
+  void seedsThatAreLongGoneDoNotDelayHealing() {
+    SimNetwork network = new SimNetwork(5);
+    List<SimMachine> machines = Stream.generate(network::machine).limit(242).toList();
+    List<Address> seeds = machines.stream().map(SimMachine::address).toList();
+    List<GossipNode> nodes = new ArrayList<>();
+    for (SimMachine machine : machines.subList(0, 2)) {
+      NodeConfig config =
+          new NodeConfig("n" + nodes.size(), machine.address(), Map.of(), Timing.lan());
+      nodes.add(
+          new GossipNode(
+              config,
+              machine,
+              machine,
+              network.random(),
+              () -> seeds,
+              new Counters(),
+              _ -> new NoPayload()));
+      machine.run(nodes.getLast());
+    }
+    nodes.forEach(GossipNode::start);
+    network.time().run(Duration.ofSeconds(15));
+    Runnable heal = network.cut((_, _) -> true);
+    network.time().run(Duration.ofSeconds(120));
+    assertEquals(1, nodes.getFirst().members().living());
+
+    heal.run();
+    network.time().run(Duration.ofSeconds(8));
+
+    assertEquals(2, nodes.getFirst().members().living());
   }
 }

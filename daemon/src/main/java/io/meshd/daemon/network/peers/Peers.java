@@ -216,9 +216,10 @@ public final class Peers implements StateListener, AutoCloseable {
     ClusterState state = Objects.requireNonNull(states.newest());
     boolean otherNodes = before == null || before.nodes() != state.nodes();
     if (otherNodes) {
+      // A worker that returns finds the others itself.
       seeds =
           state.nodes().values().stream()
-              .filter(node -> !node.id().equals(self))
+              .filter(node -> !node.id().equals(self) && (node.manager() || !node.gone()))
               .map(node -> addressOf(node.address()))
               .toList();
     }
