@@ -1,5 +1,6 @@
 package io.meshd.daemon.cluster.orchestrate;
 
+import com.google.common.collect.Sets;
 import io.meshd.daemon.cluster.command.Ids;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
@@ -32,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>its record, one of its tasks or the node of one has changed; for a global service, any node
  *   <li>a time has come that the last look named, such as the end of a restart delay
- *   <li>the last look found something to do, or no node for a task
+ *   <li>the last look found something to do
+ *   <li>a task has no node, and what it waits for has changed ({@link NodePicker.Wait})
  * </ul>
  *
  * <p>Each service has a {@link Plan} of its own. An exception drops only that plan, and becomes one
@@ -57,6 +59,12 @@ final class Decisions {
 
   /** IDs of services to look at. */
   private final Set<String> due = new HashSet<>();
+
+  // IDs of services with a task that has no node.
+  private final Set<String> waitingForNodes = new HashSet<>();
+  private final Set<String> waitingForLoads = new HashSet<>();
+
+  private boolean loadsChanged;
 
   /** When services are due at the latest, by ID. */
   private final Map<String, Instant> wakes = new HashMap<>();
@@ -105,12 +113,17 @@ final class Decisions {
         });
     NodePicker picker = new NodePicker(state, now, loads, removedPorts, failures);
     List<Plan> plans = new ArrayList<>();
-    for (String id : due.stream().sorted(oldestFirst(state)).toList()) {
+    for (String id :
+        Sets.union(due, waitingForLoads).stream().sorted(oldestFirst(state)).toList()) {
+      if (!due.contains(id) && !loadsChanged && !picker.hasPlaced()) {
+        continue;
+      }
       Plan plan = decide(state, id, picker, now);
       if (!plan.steps().isEmpty()) {
         plans.add(plan);
       }
     }
+    loadsChanged = picker.hasPlaced(); // those places are free again if the commands fail
     return new Decision(
         Batches.of(plans, problems, Times.format(now)),
         wakes.values().stream().min(Comparator.naturalOrder()).orElse(null));
@@ -146,10 +159,10 @@ final class Decisions {
       problems.failed(id, Step.CHECK_TASK, ofTask.text(), ofTask.cause(), now);
     }
     problems.retain(id, plan.steps(), now);
-    boolean unsettled = picker.takeRefused();
-    if (plan.steps().isEmpty() && !unsettled) {
-      due.remove(id);
-    }
+    NodePicker.Wait wait = picker.takeWait();
+    set(due, id, !plan.steps().isEmpty() || wait == NodePicker.Wait.ANYTHING);
+    set(waitingForNodes, id, wait != NodePicker.Wait.NOTHING);
+    set(waitingForLoads, id, wait == NodePicker.Wait.LOADS);
     Instant retry = problems.nextRetry(id, now);
     if (retry != null) {
       plan.wakeAt(retry);
@@ -161,6 +174,10 @@ final class Decisions {
       wakes.put(id, wake);
     }
     return plan;
+  }
+
+  private static void set(Set<String> ids, String id, boolean member) {
+    var _ = member ? ids.add(id) : ids.remove(id);
   }
 
   private void reconcile(
@@ -200,6 +217,7 @@ final class Decisions {
   }
 
   /** Finds out which services the changes since the last decision concern. */
+  @SuppressWarnings("ReferenceEquality") // versions share unchanged maps
   private void follow(ClusterState state) {
     failures.follow(state);
     RecordMap.changes(known.tasks(), state.tasks(), this::changeTask);
@@ -212,6 +230,9 @@ final class Decisions {
     if (!nodes.isEmpty()) {
       due.addAll(global);
     }
+    if (!nodes.isEmpty() || known.networks() != state.networks()) {
+      due.addAll(waitingForNodes);
+    }
     if (historyLimit(known.cluster()) != historyLimit(state.cluster())) {
       due.addAll(state.services().keySet());
     }
@@ -222,22 +243,22 @@ final class Decisions {
     loads.change(old, next);
     if (old != null) {
       due.add(old.serviceId());
+      loadsChanged |= !old.nodeId().isEmpty();
     }
     if (next != null) {
       due.add(next.serviceId());
+      loadsChanged |= !next.nodeId().isEmpty();
     }
   }
 
   private void changeService(String id, @Nullable ServiceRecord old, @Nullable ServiceRecord next) {
     due.add(id);
+    loadsChanged |= old != null; // tasks that do not run yet hold their service's ports
+
     if (old != null && (next == null || !old.spec().equals(next.spec()))) {
       problems.forget(id);
     }
-    if (next != null && ServiceSpecs.global(next.spec())) {
-      global.add(id);
-    } else {
-      global.remove(id);
-    }
+    set(global, id, next != null && ServiceSpecs.global(next.spec()));
   }
 
   private static long historyLimit(@Nullable ClusterRecord cluster) {

@@ -1,5 +1,6 @@
 package io.meshd.daemon.cluster.orchestrate;
 
+import com.google.common.collect.Comparators;
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
 import io.meshd.daemon.state.ClusterState;
@@ -56,11 +57,22 @@ final class NodePicker {
   /** Number of places that ending tasks leave to their successors, by service and node. */
   private final Map<String, Integer> keptPlaces = new HashMap<>();
 
-  private boolean refused;
+  private Wait wait = Wait.NOTHING;
+  private boolean hasPlaced;
   private @Nullable NodeError error;
 
   /** The last task without a node. Equal tasks get none, because loads only grow in a decision. */
   private @Nullable Unplaced unplaced;
+
+  /** What must change before a task without a node can get one, or another explanation. */
+  enum Wait {
+    NOTHING,
+    /** A node or a network. */
+    NODES,
+    /** Those, or what other tasks use on the nodes. */
+    LOADS,
+    ANYTHING
+  }
 
   private record Unplaced(String serviceId, Services.TaskSpec task, Choice choice) {}
 
@@ -299,21 +311,29 @@ final class NodePicker {
   }
 
   private Choice refuse(Demand demand, Map<Obstacle, Long> obstacles) {
-    refused = true;
+    boolean competes =
+        !demand.reserved.equals(new ServiceSpecs.Reserved(0, 0))
+            || !demand.genericResources.isEmpty()
+            || !demand.hostPorts.isEmpty();
+    wait = Comparators.max(wait, competes ? Wait.LOADS : Wait.NODES);
     return new Choice("", Obstacle.explain(obstacles, demand.gate, demand.engineFeature));
   }
 
   /** Leaves a task without a node, until a change of the state ends the reason. */
   Choice postpone(String why) {
-    refused = true;
+    wait = Wait.ANYTHING;
     return new Choice("", why);
   }
 
-  /** Whether some task got no node since the last call: any change may make room for it. */
-  boolean takeRefused() {
-    boolean was = refused;
-    refused = false;
+  /** What the tasks wait for that got no node since the last call. */
+  Wait takeWait() {
+    Wait was = wait;
+    wait = Wait.NOTHING;
     return was;
+  }
+
+  boolean hasPlaced() {
+    return hasPlaced;
   }
 
   /** The last exception since the last call; null for none. */
@@ -324,6 +344,7 @@ final class NodePicker {
   }
 
   private Choice place(Demand demand, String nodeId) {
+    hasPlaced = true;
     placed.add(nodeId, demand.service.id(), demand.task);
     if (!demand.hostPorts.isEmpty()) {
       takePorts(demand.hostPorts, nodeId);

@@ -36,10 +36,10 @@ public final class NodeCapacity {
   private static final int HEAP_DIVISOR = 8;
 
   /** Two descriptors each: the eighth of meshd.service's limit that connections leave free. */
-  private static final int MAX_LISTENERS = 65_536;
+  static final int MAX_LISTENERS = 65_536;
 
   /** Each has an election, and two packet sockets that see all of the link's ARP or NDP. */
-  private static final int MAX_FLOATING_IPS = 256;
+  static final int MAX_FLOATING_IPS = 256;
 
   private final ClusterState state;
 
@@ -88,7 +88,7 @@ public final class NodeCapacity {
   /** Says how the services exceed the smallest node's heap, and what helps; null if they fit. */
   public static @Nullable String excess(ClusterState state) {
     NodeCapacity capacity = new NodeCapacity(state, List.of());
-    Nodes.NodeDescription node = capacity.smallest();
+    Nodes.NodeDescription node = smallest(state);
     return node == null ? null : capacity.excess(node);
   }
 
@@ -99,7 +99,7 @@ public final class NodeCapacity {
 
   /** Why a node cannot join; null if it can. One that is no smaller than another always can. */
   @Nullable String refusal(Nodes.NodeDescription joining) {
-    Nodes.NodeDescription smallest = smallest();
+    Nodes.NodeDescription smallest = smallest(state);
     return smallest != null && limit(joining) < limit(smallest) ? excess(joining) : null;
   }
 
@@ -119,12 +119,12 @@ public final class NodeCapacity {
       return "with service %s, each node would have %,d %s: at most %,d are allowed"
           .formatted(spec.name(), listeners, NodeCost.Unit.LISTENER.text, MAX_LISTENERS);
     }
-    Nodes.NodeDescription node = smallest();
+    Nodes.NodeDescription node = smallest(state);
     if (node == null) {
       return null;
     }
-    long payloads = payloadBytes(spec);
-    if (payloads > limit(node) && (old == null || payloads > payloadBytes(old))) {
+    long payloads = payloadBytes(state, spec);
+    if (payloads > limit(node) && (old == null || payloads > payloadBytes(state, old))) {
       return ("each task of service %s would have %s of secrets and configs, but node %s can write"
               + " only %s: mount fewer of them, or %s")
           .formatted(
@@ -172,18 +172,18 @@ public final class NodeCapacity {
     return "give %s more memory or a larger heap (-Xmx in MESHD_OPTS)".formatted(node.hostname());
   }
 
-  private Nodes.@Nullable NodeDescription smallest() {
+  static Nodes.@Nullable NodeDescription smallest(ClusterState state) {
     return state.nodes().values().stream()
         .map(NodeRecord::description)
         .min(Comparator.comparingLong(StateLimit::heap))
         .orElse(null);
   }
 
-  private static long limit(Nodes.NodeDescription node) {
+  static long limit(Nodes.NodeDescription node) {
     return StateLimit.heap(node) / HEAP_DIVISOR;
   }
 
-  private static long floatingIps(Collection<ServiceSpec> specs) {
+  static long floatingIps(Collection<ServiceSpec> specs) {
     return specs.stream()
         .flatMap(spec -> ServiceSpecs.ports(spec).stream())
         .flatMap(port -> FloatingIps.of(port).stream())
@@ -192,7 +192,7 @@ public final class NodeCapacity {
   }
 
   /** A node has all files of a task in its heap while it writes them, each copy of one too. */
-  private long payloadBytes(ServiceSpec spec) {
+  static long payloadBytes(ClusterState state, ServiceSpec spec) {
     return PayloadReference.of(spec.taskTemplate()).stream()
         .mapToLong(reference -> state.payloads().bytes(reference.id()))
         .sum();

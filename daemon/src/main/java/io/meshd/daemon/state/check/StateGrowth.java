@@ -41,6 +41,9 @@ public final class StateGrowth {
   /** The specs of these commands. */
   private final List<Services.ServiceSpec> pending = new ArrayList<>();
 
+  /** Guarded by {@link #pending}. */
+  private final CostBound bound = new CostBound();
+
   /**
    * The decision on a command.
    *
@@ -86,7 +89,10 @@ public final class StateGrowth {
     String refusal;
     // Not the lock of the reserved bytes, for which the creation of tasks would wait.
     synchronized (pending) {
-      refusal = new NodeCapacity(state, pending).refusal(spec);
+      refusal =
+          bound.surelyFits(state, pending, spec)
+              ? null
+              : new NodeCapacity(state, pending).refusal(spec);
       if (refusal == null) {
         pending.add(spec);
         return new Admission(size.bytes, spec, null);

@@ -4,6 +4,7 @@ import static io.meshd.daemon.state.LargeSpecs.ports;
 import static io.meshd.daemon.state.LargeSpecs.spec;
 import static io.meshd.daemon.state.LargeSpecs.times;
 import static io.meshd.daemon.state.TestCluster.AT;
+import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -14,18 +15,24 @@ import io.meshd.api.Json;
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
 import io.meshd.api.Services.ServiceSpec;
+import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.LargeSpecs;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.PayloadKind;
 import io.meshd.daemon.state.PayloadPart;
+import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.state.format.StateLimit;
 import io.meshd.daemon.state.template.TaskTemplates;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -226,5 +233,51 @@ final class NodeCapacityTest {
         create(spec("s", 1, 1, 0, Map.of("Policy", Map.of("AllowFrom", List.of("*:x")))));
     assertNull(growth.admit(cluster.state(), invalid).refusal());
     assertEquals(Outcome.Refused.class, cluster.apply(invalid).getClass());
+  }
+
+  @Test
+  void runningBoundAdmitsOnlyWhatFullComputationDoes() {
+    Random random = new Random(Long.getLong("meshd.seed", 1));
+    CostBound bound = new CostBound();
+    Set<String> outcomes = new HashSet<>();
+    cluster.describe("n2", heap(8));
+    for (int step = 0; step < 2000; step++) {
+      ClusterState state = cluster.state();
+      ServiceSpec spec = requireNonNull(NodeCapacity.valid(state, randomSpec(random)));
+      List<ServiceSpec> pending =
+          List.of(requireNonNull(NodeCapacity.valid(state, randomSpec(random))));
+      boolean sure = bound.surelyFits(state, pending, spec);
+      boolean fits = new NodeCapacity(state, pending).refusal(spec) == null;
+      assertEquals(new CostBound().surelyFits(state, pending, spec), sure, "step " + step);
+      outcomes.add(sure + " " + fits);
+      ServiceRecord old = state.services().get(spec.name());
+      if (old != null) {
+        cluster.done(
+            random.nextBoolean()
+                ? new Command.RemoveService(AT, old.id())
+                : new Command.UpdateService(AT, old.id(), old.version(), spec, null));
+      } else if (fits) {
+        cluster.done(create(spec));
+      }
+      if (step == 1000) {
+        cluster.done(join(4096));
+      }
+    }
+    assertEquals(Set.of("true true", "false true", "false false"), outcomes);
+  }
+
+  private static ServiceSpec randomSpec(Random random) {
+    int number = random.nextInt(10, 30);
+    List<String> rules =
+        IntStream.range(1, random.nextInt(2, 60)).mapToObj(port -> "s*:" + port).toList();
+    Map<String, ?> endpoint =
+        random.nextBoolean()
+            ? Map.of("Policy", Map.of("AllowFrom", rules))
+            : Map.of("Ports", ports(number * 100, random.nextInt(1, 5), "Protocol", "tcp"));
+    ServiceSpec spec =
+        spec("s" + number, random.nextInt(20), random.nextInt(1, 3), random.nextInt(3), endpoint);
+    return number < 14
+        ? TestCluster.with(spec, new Services.ServiceMode(null, new Services.Global()))
+        : spec;
   }
 }
