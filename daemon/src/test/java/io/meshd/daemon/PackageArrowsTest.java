@@ -125,7 +125,7 @@ class PackageArrowsTest {
                           observe.access observe.doctor.check state state.machine tasks.engine
       observe.doctor.check: cluster.control state
       observe.doctor.cluster: cluster.certs cluster.control cluster.history observe.doctor.check
-                          observe.service state state.check state.format state.view
+                          observe.service raft state state.check state.format state.view
       observe.doctor.engine: cluster.control host.firewall host.link observe.doctor.check state
                           state.view tasks.engine
       observe.doctor.firewall: cluster.control host.firewall host.link host.socket http

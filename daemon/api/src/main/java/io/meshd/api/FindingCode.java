@@ -37,6 +37,7 @@ public enum FindingCode {
 
   // Managers
   NO_LEADER("The node knows no leader, and no manager that does"),
+  LEADER_UNSTABLE("The managers keep electing new leaders"),
   HISTORY_CONFLICT("The cluster is split, or a node refuses the state that the managers offer"),
   MANAGER_LOCKED("A manager waits for its unlock key"),
   STATE_LIMIT("The cluster state is at or near its size limit"),

@@ -5,12 +5,14 @@ import io.meshd.daemon.host.firewall.HostFirewall;
 import io.meshd.daemon.network.dns.LimitedClient;
 import io.meshd.daemon.network.ingress.PortStatus;
 import io.meshd.daemon.node.role.ClusterRole;
+import io.meshd.daemon.node.role.ManagerRole;
 import io.meshd.daemon.observe.doctor.NodeDoctor;
 import io.meshd.daemon.observe.doctor.SelfExamination;
 import io.meshd.daemon.observe.doctor.access.NodeAccessCheck;
 import io.meshd.daemon.observe.doctor.check.Clocks;
 import io.meshd.daemon.observe.doctor.check.ExaminedNode;
 import io.meshd.daemon.observe.doctor.cluster.CertificateCheck;
+import io.meshd.daemon.observe.doctor.cluster.ElectionsCheck;
 import io.meshd.daemon.observe.doctor.cluster.HistoryCheck;
 import io.meshd.daemon.observe.doctor.cluster.QuorumCheck;
 import io.meshd.daemon.observe.doctor.cluster.ServiceCheck;
@@ -93,6 +95,9 @@ record NodeChecks(NodeInspection node, @Nullable TcpApiStatus tcpApi) implements
     doctor.add("gossip", new GossipCheck(here, dataplane, gossipPort, this::reach));
     doctor.add("control", new ControlCheck(here, clocks));
     doctor.add("quorum", quorum);
+    if (role instanceof ManagerRole manager) {
+      doctor.add("quorum", new ElectionsCheck(manager.strain()));
+    }
     doctor.add("history", new HistoryCheck(role.historyConflict()));
     doctor.add("bulk", new BulkCheck(here, dataplane, clocks));
     doctor.add("address", new AddressCheck(here, dataplane));

@@ -15,6 +15,7 @@ import io.meshd.daemon.host.disk.DataKeys;
 import io.meshd.daemon.host.disk.DurableFiles;
 import io.meshd.dataplane.sys.thread.Backoff;
 import io.meshd.dataplane.sys.thread.ControlLoop;
+import io.meshd.dataplane.sys.thread.PeriodicCheck;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -87,6 +88,8 @@ public final class AtomixLog implements ReplicatedLog {
   private final LeaderRequests fromLeader;
   private final LogCompactor compactor;
   private final DiskSpace disk;
+  private final StrainWatch strain = new StrainWatch();
+  private final PeriodicCheck sampler;
   private final CompletableFuture<String> failureReason = new CompletableFuture<>();
   private final CompletableFuture<String> haltReason = new CompletableFuture<>();
   private volatile boolean closed;
@@ -334,6 +337,9 @@ public final class AtomixLog implements ReplicatedLog {
             raft,
             this::catchUpWhileProgressing,
             () -> fail("elected leader, but cannot apply the Raft log entries"));
+    sampler =
+        PeriodicCheck.start(
+            () -> strain.sample(System.nanoTime(), raft.getTerm(), raft.takeLongestSync()));
   }
 
   private static RaftStorage storage(Settings settings) {
@@ -698,6 +704,11 @@ public final class AtomixLog implements ReplicatedLog {
   }
 
   @Override
+  public Strain strain() {
+    return strain.total();
+  }
+
+  @Override
   public Path directory() {
     return settings.directory();
   }
@@ -811,6 +822,7 @@ public final class AtomixLog implements ReplicatedLog {
   @Override
   public void close() {
     closed = true;
+    sampler.close();
     raft.guard().close();
     leadership.close();
     if (leaderId() != null) {

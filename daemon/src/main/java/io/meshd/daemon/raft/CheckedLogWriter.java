@@ -5,6 +5,8 @@ import io.atomix.protocols.raft.storage.log.entry.RaftLogEntry;
 import io.atomix.storage.StorageException;
 import io.atomix.storage.journal.Indexed;
 import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -28,6 +30,8 @@ final class CheckedLogWriter extends RaftLogWriter {
 
   /** The last entry that is on the disk for certain; 0 until something was forced. */
   private long forced;
+
+  private final AtomicLong longestSync = new AtomicLong();
 
   /** The last entry of an earlier process, which may have acknowledged it. */
   private long inherited;
@@ -107,12 +111,14 @@ final class CheckedLogWriter extends RaftLogWriter {
       throw new StorageException("an earlier write to the Raft log failed");
     }
     if (unforced) {
+      long began = System.nanoTime();
       onDisk(
           "cannot sync the Raft log to disk",
           () -> {
             super.flush();
             syncDirectory();
           });
+      longestSync.accumulateAndGet(System.nanoTime() - began, Math::max);
       unforced = false;
     }
     forced = getLastIndex();
@@ -177,5 +183,10 @@ final class CheckedLogWriter extends RaftLogWriter {
       }
       throw e;
     }
+  }
+
+  /** The longest sync since the last call. Callable on any thread. */
+  Duration takeLongestSync() {
+    return Duration.ofNanos(longestSync.getAndSet(0));
   }
 }

@@ -82,6 +82,8 @@ public interface ReplicatedLog extends AutoCloseable {
   /** This member's current position in the log. */
   LogStatus status();
 
+  Strain strain();
+
   Path directory();
 
   /** Adds a listener for changes of leadership, called on a separate thread. */

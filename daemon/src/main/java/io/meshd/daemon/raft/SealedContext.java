@@ -198,6 +198,10 @@ final class SealedContext extends RaftContext {
     }
   }
 
+  Duration takeLongestSync() {
+    return writer == null ? Duration.ZERO : writer.takeLongestSync();
+  }
+
   AppliedIndex applied() {
     return applied;
   }

@@ -25,6 +25,7 @@ import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.observe.metrics.MetricsSnapshot;
 import io.meshd.daemon.raft.RaftTransport;
 import io.meshd.daemon.raft.ReplicatedLog;
+import io.meshd.daemon.raft.Strain;
 import io.meshd.daemon.security.NodeRole;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
@@ -273,6 +274,10 @@ public final class ManagerRole extends ClusterRole {
     } catch (ApiException e) {
       throw new IOException(e.text());
     }
+  }
+
+  public Strain strain() {
+    return log.strain();
   }
 
   public LeaderDuties duties() {
