@@ -116,7 +116,7 @@ final class SealedContext extends RaftContext {
     Long began = electionNanos;
     boolean electing = began != null && System.nanoTime() - began < 2 * timeout.toNanos();
     return getRole() == RaftServer.Role.FOLLOWER && getLeader() == null && !electing
-        ? timeout.dividedBy(QUICK_POLLS)
+        ? Duration.ofMillis(Math.ceilDiv(timeout.toMillis(), QUICK_POLLS))
         : timeout;
   }
 
