@@ -511,6 +511,8 @@ class ContainerTasksTest {
         "n1 has the tasks of both",
         () ->
             services.running("web").stream().map(Task::node).toList().equals(List.of("n1", "n1")));
+    String incomplete = cluster.meshctl("n1", "service", "logs", "web").err();
+    assertTrue(incomplete.contains("the log stream from node n2 was interrupted"), incomplete);
     assertTrue(stock.on("n2", "images").err().contains("this needs a Docker Engine"));
     assertTrue(stock.on("n2", "network", "ls").orFail().contains("docker_gwbridge"));
     startService(

@@ -64,7 +64,12 @@ final class LineFrames {
    *     asked for
    */
   static @Nullable Line read(InputStream in, String node, Selection asked) throws IOException {
-    byte[] header = in.readNBytes(HEADER);
+    byte[] header;
+    try {
+      header = in.readNBytes(HEADER);
+    } catch (IOException e) {
+      throw new IOException("the log stream from node " + node + " was interrupted", e);
+    }
     if (header.length == 0) {
       return null;
     }

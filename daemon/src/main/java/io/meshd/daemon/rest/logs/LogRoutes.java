@@ -199,8 +199,14 @@ public final class LogRoutes {
     boolean parts = exchange.query("times") != null;
     Thread reader = Thread.currentThread();
     exchange.onDisconnect(reader::interrupt);
-    try (OutputStream out = exchange.stream(200, LogFrames.CONTENT_TYPE)) {
+    // Not closed after an error, or the leader would take the log for complete.
+    OutputStream out = exchange.stream(200, LogFrames.CONTENT_TYPE);
+    try {
       tasks.logs(id, asked.lines(), line -> LineFrames.write(out, line, parts));
+    } catch (IOException e) {
+      if (tasks.knows(id)) {
+        throw new ApiException(503, "cannot read the log of task " + id + ": " + e.getMessage());
+      }
     }
   }
 }
