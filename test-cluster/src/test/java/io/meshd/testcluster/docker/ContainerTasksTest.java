@@ -479,9 +479,23 @@ class ContainerTasksTest {
         .toString();
   }
 
-  /** dockerd without live-restore ends its containers when it starts again. */
   @Test
   @Order(7)
+  void containerOfFailedTaskDoesNotRunBesideItsReplacement() {
+    createService("single", List.of("--restart-delay", "0s"), "busybox", "sleep", "1000000");
+    Task task = services.awaitRunning("single", 1).getFirst();
+    docker(task.node(), "kill", containerName(task)).orFail();
+    awaitError("single", "Failed", "non-zero exit");
+
+    docker(task.node(), "start", containerName(task)).orFail();
+
+    awaitTrue("it is stopped", () -> inspect(task, "{{.State.Running}}").strip().equals("false"));
+    removeServices("single");
+  }
+
+  /** dockerd without live-restore ends its containers when it starts again. */
+  @Test
+  @Order(8)
   void tasksReturnAfterDockerdIsKilled() {
     List<Task> before = services.awaitRunning("web", 2);
     cluster.script("kill", "--docker", "n2").orFail();
@@ -501,7 +515,7 @@ class ContainerTasksTest {
   }
 
   @Test
-  @Order(8)
+  @Order(9)
   void nodeWithoutEngineGetsNoTask() {
     cluster.script("stop", "--docker", "n2").orFail();
     awaitTrue(
@@ -529,7 +543,7 @@ class ContainerTasksTest {
   }
 
   @Test
-  @Order(9)
+  @Order(10)
   void healthCheckDecidesWhenTaskIsReadyAndEnds() {
     stock.docker(
         "service",
@@ -579,7 +593,7 @@ class ContainerTasksTest {
   }
 
   @Test
-  @Order(10)
+  @Order(11)
   void containerGetsOptionsOfServiceSpec() {
     stock.docker(
         ("service create -d --no-resolve-image --name spec"
@@ -616,7 +630,7 @@ class ContainerTasksTest {
 
   /** Tasks of both runtimes listen on their node's own addresses. */
   @Test
-  @Order(10)
+  @Order(11)
   void hostNetworkIsTheNodesOwn() {
     String options = "--network host --constraint node.hostname==n2";
     createService(
@@ -637,7 +651,7 @@ class ContainerTasksTest {
 
   /** The first has room for two tasks beside its gateway, the virtual IP and two nodes. */
   @Test
-  @Order(10)
+  @Order(11)
   void tasksOfSeveralSubnetsReachEachOther() {
     cluster.createNetwork("wide", "--subnet", "10.60.1.0/29", "--subnet", "10.60.2.0/24");
     createService(
@@ -702,7 +716,7 @@ class ContainerTasksTest {
 
   /** Local copies of the image are enough; the client is warned that they may differ. */
   @Test
-  @Order(11)
+  @Order(12)
   void unreachableRegistryGivesWarning() {
     docker("n1", "tag", "busybox", UNREACHABLE_REGISTRY + "busybox").orFail();
     String other = docker("n2", "create", "busybox", "true").orFail().strip();
@@ -737,7 +751,7 @@ class ContainerTasksTest {
   }
 
   @Test
-  @Order(11)
+  @Order(12)
   void containersContinueAfterTheirFilesWereCorrupt() {
     Task task = services.awaitTask("there");
     String started = inspect(task, "{{.State.StartedAt}}");
@@ -757,7 +771,7 @@ class ContainerTasksTest {
   }
 
   @Test
-  @Order(12)
+  @Order(13)
   void leavingNodeAndRemovedServicesLeaveNothingBehind() {
     assertEquals("n2", services.awaitTask("there").node());
     cluster.meshctl("n2", "swarm", "leave").orFail();
@@ -795,7 +809,7 @@ class ContainerTasksTest {
   }
 
   @Test
-  @Order(13)
+  @Order(14)
   void errorWithoutEngineNamesProcessRuntime() {
     cluster.script("stop", "--docker", "n1").orFail();
     awaitTrue(

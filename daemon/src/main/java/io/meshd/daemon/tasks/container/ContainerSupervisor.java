@@ -90,7 +90,9 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
     this.swarm = swarm;
     this.payloads = payloads;
     this.listener = listener;
-    this.orphans = new OrphanContainers(containers, this::knows, this::networksInUse);
+    this.orphans =
+        new OrphanContainers(
+            containers, this::knows, id -> findEnded(id) != null, this::networksInUse);
     this.events =
         new EngineEvents(engine, "container-events", EVENTS, this::lookAtAll, this::onEvent);
     for (ContainerFile file : ContainerFile.all(folder)) {
@@ -133,6 +135,9 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
   private void onEvent(JsonNode event) {
     boolean signal = event.path("Action").asText().equals("kill");
     with(taskOf(event), signal ? ContainerTask::onSignal : ContainerTask::look);
+    if (event.path("Action").asText().equals("start") && findEnded(taskOf(event)) != null) {
+      orphans.soon();
+    }
   }
 
   private static String taskOf(JsonNode event) {

@@ -483,11 +483,9 @@ final class ContainerTask extends ManagedTask {
 
   private void stopRestarted() {
     try {
-      engine.existing().stop(Objects.requireNonNull(stored().containerId()), Duration.ZERO);
+      engine.existing().kill(Objects.requireNonNull(stored().containerId()));
     } catch (IOException e) {
-      if (!(e instanceof RefusedException refused && refused.notModified())) {
-        LOG.warn("cannot stop the restarted container of task {}: {}", task().id(), e.getMessage());
-      }
+      LOG.warn("cannot stop the restarted container of task {}: {}", task().id(), e.getMessage());
     }
   }
 

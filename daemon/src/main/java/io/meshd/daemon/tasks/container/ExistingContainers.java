@@ -36,6 +36,17 @@ final class ExistingContainers {
     }
   }
 
+  /** Stops a container without a grace period, if it runs. */
+  void kill(String id) throws IOException {
+    try {
+      stop(id, Duration.ZERO);
+    } catch (RefusedException e) {
+      if (!e.notModified()) {
+        throw e;
+      }
+    }
+  }
+
   /** Removes a container, even a running one, with its anonymous volumes. */
   void remove(String id) throws IOException {
     try {
@@ -69,7 +80,7 @@ final class ExistingContainers {
     return found;
   }
 
-  private static String taskOf(JsonNode container) {
+  static String taskOf(JsonNode container) {
     return container.path("Labels").path(CreateRequest.LABEL).asText();
   }
 

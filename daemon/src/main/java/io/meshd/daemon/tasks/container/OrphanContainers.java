@@ -1,5 +1,6 @@
 package io.meshd.daemon.tasks.container;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.tasks.engine.NoEngineException;
 import io.meshd.dataplane.sys.thread.Backoff;
@@ -8,7 +9,6 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
@@ -16,7 +16,8 @@ import java.util.function.Supplier;
 
 /**
  * Removes containers and networks that no task needs: containers of tasks that this node has
- * forgotten, or could not note before meshd ended. Waits while the Engine is away.
+ * forgotten, or could not note before meshd ended. Stops those of ended tasks that run again, as
+ * after {@code docker restart}. Waits while the Engine is away.
  */
 final class OrphanContainers implements AutoCloseable {
   private static final Duration IDLE = Duration.ofSeconds(60);
@@ -25,6 +26,7 @@ final class OrphanContainers implements AutoCloseable {
 
   private final EngineContainers containers;
   private final Predicate<String> known;
+  private final Predicate<String> ended;
   private final Supplier<List<String>> networks;
 
   private final AtomicBoolean wanted = new AtomicBoolean();
@@ -39,9 +41,13 @@ final class OrphanContainers implements AutoCloseable {
    * @param networks IDs of the cluster's networks that tasks are on
    */
   OrphanContainers(
-      EngineContainers containers, Predicate<String> known, Supplier<List<String>> networks) {
+      EngineContainers containers,
+      Predicate<String> known,
+      Predicate<String> ended,
+      Supplier<List<String>> networks) {
     this.containers = containers;
     this.known = known;
+    this.ended = ended;
     this.networks = networks;
   }
 
@@ -71,9 +77,13 @@ final class OrphanContainers implements AutoCloseable {
   }
 
   private void removeContainers(Predicate<String> keep, ErrorList errors) throws IOException {
-    for (Map.Entry<String, String> container : containers.existing().all().entrySet()) {
-      if (!keep.test(container.getValue())) {
-        errors.attempt(() -> containers.existing().remove(container.getKey()));
+    for (JsonNode container : containers.existing().listed(CreateRequest.LABEL)) {
+      String id = container.path("Id").asText();
+      String task = ExistingContainers.taskOf(container);
+      if (!keep.test(task)) {
+        errors.attempt(() -> containers.existing().remove(id));
+      } else if (container.path("State").asText().equals("running") && ended.test(task)) {
+        errors.attempt(() -> containers.existing().kill(id));
       }
     }
   }

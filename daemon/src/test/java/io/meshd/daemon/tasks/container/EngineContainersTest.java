@@ -102,7 +102,8 @@ class EngineContainersTest {
     listed.add(container("stuck", List.of("/web.2.t1"), "running"));
     openEngine(folder, listed, createUnlessTaken(listed));
 
-    try (OrphanContainers orphans = new OrphanContainers(containers(folder), _ -> true, List::of)) {
+    try (OrphanContainers orphans =
+        new OrphanContainers(containers(folder), _ -> true, _ -> false, List::of)) {
       orphans.removeAll();
     }
 
