@@ -308,7 +308,7 @@ class SimClusterTest {
     nodes.forEach(GossipNode::start);
     network.time().run(Duration.ofSeconds(15));
     Runnable heal = network.cut((_, _) -> true);
-    network.time().run(Duration.ofSeconds(120));
+    network.time().run(Duration.ofMinutes(2));
     assertEquals(1, nodes.getFirst().members().living());
 
     heal.run();
