@@ -1,5 +1,6 @@
 package io.meshd.daemon.cluster.control;
 
+import com.google.common.collect.MapMaker;
 import com.google.common.escape.Escaper;
 import com.google.common.net.PercentEscaper;
 import io.meshd.api.ApiVersion;
@@ -9,6 +10,7 @@ import io.meshd.daemon.cluster.command.Requester;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Caller;
 import io.meshd.daemon.http.Exchange;
+import io.meshd.dataplane.sys.thread.Backoff;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -22,10 +24,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -80,6 +84,12 @@ public final class LeaderForwarder {
   private final Duration checkLimit;
 
   /**
+   * Lets one call at a time ask each manager, by its address. Waiting calls would otherwise all
+   * open connections, whose TLS handshakes a slow manager never finishes.
+   */
+  private final Map<String, Semaphore> turns = new MapMaker().weakValues().makeMap();
+
+  /**
    * @param managers control addresses host:port, the presumed leader first
    * @param leader the leader's control address, or null while it is unknown
    */
@@ -124,11 +134,12 @@ public final class LeaderForwarder {
       case Caller.Remote remote -> headers.put(SEEN, remote.address());
     }
     long end = System.nanoTime() + ELECTION_TIMEOUT.toNanos();
+    Backoff pauses = new Backoff(PAUSE, Duration.ofSeconds(1));
     while (!tryEach(exchange, headers)) {
       if (System.nanoTime() > end) {
         throw new ApiException(503, RaftProposer.NO_LEADER);
       }
-      Thread.sleep(PAUSE);
+      Thread.sleep(pauses.next());
     }
   }
 
@@ -154,7 +165,7 @@ public final class LeaderForwarder {
                 ClusterClient.request(
                     manager, exchange.method(), target(exchange), headers, exchange.body(), LIMIT));
         if (answer.statusCode() == NOT_LEADER) {
-          closeQuietly(answer.body());
+          discard(answer);
           continue;
         }
         if (!change) {
@@ -162,7 +173,10 @@ public final class LeaderForwarder {
         }
         copy(answer, exchange, worthWaiting);
         return true;
-      } catch (ConnectException | HttpConnectTimeoutException | NoRouteToHostException e) {
+      } catch (ConnectException
+          | HttpConnectTimeoutException
+          | NoRouteToHostException
+          | SSLHandshakeException e) {
         LOG.debug("manager {}: {}", manager, ErrorText.of(e));
       } catch (IOException e) {
         LOG.info("no response to a request forwarded to manager {}: {}", manager, ErrorText.of(e));
@@ -202,18 +216,38 @@ public final class LeaderForwarder {
    */
   private int askIfLeader(String manager) throws InterruptedException {
     long end = System.nanoTime() + checkLimit.toNanos();
+    // While Raft hears it, it is only slow. Giving up would cost it another TLS handshake.
+    BooleanSupplier worthWaiting =
+        () -> System.nanoTime() - end < 0 || manager.equals(leader.get());
+    Semaphore turn = turns.computeIfAbsent(manager, _ -> new Semaphore(1, true));
+    Duration patience = manager.equals(leader.get()) ? ELECTION_TIMEOUT : checkLimit;
+    if (!turn.tryAcquire(patience.toNanos(), TimeUnit.NANOSECONDS)) {
+      return NO_RESPONSE;
+    }
     try {
-      // While Raft hears it, it is only slow. Giving up would cost it another TLS handshake.
-      HttpResponse<InputStream> answer =
-          client.sendWhile(
-              () -> System.nanoTime() - end < 0 || manager.equals(leader.get()),
-              ClusterClient.request(
-                  manager, "GET", AgentMessages.LEADER, Map.of(), new byte[0], ELECTION_TIMEOUT));
-      closeQuietly(answer.body());
+      if (!worthWaiting.getAsBoolean()) {
+        return NO_RESPONSE;
+      }
+      var request =
+          ClusterClient.request(
+              manager, "GET", AgentMessages.LEADER, Map.of(), new byte[0], ELECTION_TIMEOUT);
+      HttpResponse<InputStream> answer = client.sendWhile(worthWaiting, request);
+      discard(answer);
       return answer.statusCode();
     } catch (IOException e) {
       LOG.debug("manager {}: {}", manager, ErrorText.of(e));
       return NO_RESPONSE;
+    } finally {
+      turn.release();
+    }
+  }
+
+  /** Reads to the end, so that the connection can be reused. */
+  private void discard(HttpResponse<InputStream> answer) throws InterruptedException {
+    try (InputStream body = answer.body()) {
+      var _ = readAll(body, () -> true, checkLimit);
+    } catch (IOException e) {
+      LOG.debug("cannot read a manager's response", e);
     }
   }
 
