@@ -145,7 +145,7 @@ final class NodeForwarding implements AutoCloseable {
         dataplane.apply(previous.tables);
         LOG.info("forwarding resumed with the previous daemon's tables");
       }
-      var _ = opened.add(new DropLogger(dataplane::counters));
+      opened.add(new DropLogger(dataplane::counters)).start();
 
       NeighbourTable.raiseLimits(Sysctls.NET);
       plumbing =

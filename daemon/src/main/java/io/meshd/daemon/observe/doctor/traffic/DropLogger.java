@@ -23,6 +23,9 @@ public final class DropLogger implements AutoCloseable {
   public DropLogger(Supplier<Map<String, Long>> counters) {
     this.counters = counters;
     lastCounters = counters.get();
+  }
+
+  public void start() {
     loop.start();
   }
 
