@@ -61,7 +61,13 @@ class UdpUnderlayTest {
     }
   }
 
+  /** The table repeats or skips rows when another process binds or closes a socket meanwhile. */
   private static List<Integer> boundPorts() throws IOException {
+    List<Integer> ports = readPorts();
+    return ports.equals(readPorts()) ? ports : boundPorts();
+  }
+
+  private static List<Integer> readPorts() throws IOException {
     return Files.readAllLines(Path.of("/proc/thread-self/net/udp")).stream()
         .map(line -> line.strip().split(" +", 3)[1])
         .filter(local -> local.startsWith(IN_TABLE))
