@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -29,8 +30,21 @@ import org.junit.jupiter.params.provider.MethodSource;
  * of a leader which looks at every service.
  */
 class PendingTasksTest {
+  private static final long MEMORY = 1L << 30;
+
   private final Simulation sim = new Simulation(3);
   private final TestCluster cluster = sim.cluster;
+
+  @BeforeEach
+  void giveNodesMemory() {
+    for (NodeRecord node : cluster.state().nodes().values()) {
+      Nodes.NodeDescription old = node.description();
+      var description =
+          new Nodes.NodeDescription(
+              old.hostname(), old.platform(), new Nodes.Resources(0, MEMORY), old.engine());
+      cluster.done(new Command.DescribeNode(sim.at(), node.id(), description));
+    }
+  }
 
   static LongStream seeds() {
     long first = Long.getLong("meshd.seed", 1);
@@ -92,9 +106,8 @@ class PendingTasksTest {
       spec.putObject("Mode").putObject("Global");
     }
     if (random.nextInt(3) == 0) {
-      long memory =
-          requireNonNull(cluster.state().nodes().get("n1")).description().resources().memoryBytes();
-      spec.withObject("/TaskTemplate/Resources/Reservations").put("MemoryBytes", memory / 2);
+
+      spec.withObject("/TaskTemplate/Resources/Reservations").put("MemoryBytes", MEMORY / 2);
     }
     if (random.nextInt(3) == 0) {
       spec.withArray("/TaskTemplate/Placement/Constraints")
