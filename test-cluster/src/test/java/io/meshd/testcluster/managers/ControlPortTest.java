@@ -136,7 +136,7 @@ class ControlPortTest {
   private long residentKib() {
     return Long.parseLong(
         cluster
-            .sh("n1", "awk '/VmRSS/ {print $2}' /proc/$(pgrep -f [i]o.meshd.daemon.Meshd)/status")
+            .sh("n1", "awk '/VmRSS/ {print $2}' /proc/$(pgrep -of [i]o.meshd.daemon.Meshd)/status")
             .strip());
   }
 
