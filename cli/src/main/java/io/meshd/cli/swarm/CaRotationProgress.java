@@ -52,6 +52,8 @@ final class CaRotationProgress {
     }
     List<Nodes.@Nullable TlsInfo> nodes =
         Arrays.stream(api.get(Paths.NODES, Nodes.Node[].class))
+            // The rotation does not wait for a node that has left.
+            .filter(node -> swarm.rootRotationInProgress() || !node.status().state().equals("down"))
             .map(node -> node.description().tlsInfo())
             .toList();
     long certificates =

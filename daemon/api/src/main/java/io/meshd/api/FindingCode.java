@@ -52,6 +52,7 @@ public enum FindingCode {
   UPDATE_PAUSED("An update or rollback of a service is paused"),
   SUBNET_NEARLY_FULL("An overlay has few free addresses"),
   SUBNET_FULL("An overlay has no free address"),
+  NO_SLICE("A node has no source ports for clients' addresses"),
   IMAGES_DIFFER("A service runs different images under one name"),
   SUBNET_OVERLAP("An overlay's subnet overlaps with a route of the node"),
 

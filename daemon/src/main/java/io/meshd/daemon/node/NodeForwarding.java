@@ -310,7 +310,7 @@ final class NodeForwarding implements AutoCloseable {
 
   private ClusterPortLimit portLimit(ClusterState state) {
     Set<ClusterPortLimit.Listener> listeners = new HashSet<>();
-    for (NodeRecord node : state.nodes().values()) {
+    for (NodeRecord node : state.presentNodes()) {
       ControlAddress control = ControlAddress.parse(node.controlAddress());
       for (IpAddress address :
           List.of(IpAddress.parse(control.ip()), IpAddress.parse(node.vtep()))) {

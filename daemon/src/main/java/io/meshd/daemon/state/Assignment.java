@@ -249,6 +249,8 @@ public record Assignment(
         NodeRecord.NodeState.READY,
         null,
         node.number,
+        null,
+        null,
         null);
   }
 }

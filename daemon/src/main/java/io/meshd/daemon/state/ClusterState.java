@@ -172,4 +172,9 @@ public record ClusterState(
         otherPayloads,
         nodeLocalNetworks);
   }
+
+  /** The nodes that are not {@link NodeRecord#abandoned}. */
+  public List<NodeRecord> presentNodes() {
+    return nodes.values().stream().filter(node -> !node.abandoned()).toList();
+  }
 }

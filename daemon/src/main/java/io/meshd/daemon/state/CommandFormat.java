@@ -119,8 +119,11 @@ public final class CommandFormat {
   /** Nodes that name the containers on a node-local network. */
   public static final int CONTAINER_SURVEY = 13;
 
+  /** Nodes that are gone get no addresses, and abandoned ones give theirs back. */
+  public static final int GONE_NODES = 14;
+
   /** The highest format that this meshd knows. */
-  public static final int CURRENT = TERMS;
+  public static final int CURRENT = GONE_NODES;
 
   /** The format of managers that announce none and of entries without a number. */
   public static final int FIRST = 1;

@@ -17,12 +17,15 @@ import org.jspecify.annotations.Nullable;
  * @param vtep underlay address for VXLAN (the data path address), IPv6 without brackets
  * @param controlAddress address and port of the control listener, written as a {@link
  *     ControlAddress}
- * @param number the smallest number free when the node joined, kept until it leaves ({@code
+ * @param number unique among the nodes; it selects the node's slice and stand-in address ({@code
  *     NodeNumbers}). Null in the state of an older daemon, until the next command
  * @param status as the leader last saw it
  * @param statusMessage for users; code asks for the {@link NodeCondition}
  * @param exclusionVersion the state version of the last change of {@code spec} after which the node
  *     no longer met the constraints of some service; null if there was none
+ * @param formerNumber the number before the node got a slice. Open connections still use its
+ *     stand-in address
+ * @param abandonedAt see {@link #abandoned}
  */
 public record NodeRecord(
     String id,
@@ -36,7 +39,12 @@ public record NodeRecord(
     NodeState status,
     @Nullable String statusMessage,
     @Nullable Integer number,
-    @Nullable Long exclusionVersion) {
+    @Nullable Long exclusionVersion,
+    @Nullable Integer formerNumber,
+    @Nullable String abandonedAt) {
+
+  /** Nodes with a lower number have a slice of source ports for clients' addresses. */
+  public static final int SLICES = 128;
 
   /** Engine label with the API version of the node's Docker Engine. */
   public static final String DOCKER = "meshd.docker-api";
@@ -106,6 +114,19 @@ public record NodeRecord(
   /** Whether the node has left, or neither calls nor gossips. Another down node may still serve. */
   public boolean gone() {
     return is(NodeCondition.LEFT) || is(NodeCondition.FAILED);
+  }
+
+  /**
+   * Whether this worker has left, or has been {@link #gone} for a day. It stays in the list and may
+   * return, but nothing waits for it, and what it holds is taken when others need it.
+   */
+  public boolean abandoned() {
+    return abandonedAt != null && status == NodeState.DOWN;
+  }
+
+  /** Whether the node needs a slice, and has none. */
+  public boolean lacksSlice() {
+    return number != null && number >= SLICES && !gone();
   }
 
   /** Whether the node is down or {@link #silent}. */
@@ -215,6 +236,8 @@ public record NodeRecord(
     public @Nullable String statusMessage = NodeRecord.this.statusMessage;
     public @Nullable Integer number = NodeRecord.this.number;
     public @Nullable Long exclusionVersion = NodeRecord.this.exclusionVersion;
+    public @Nullable Integer formerNumber = NodeRecord.this.formerNumber;
+    public @Nullable String abandonedAt = NodeRecord.this.abandonedAt;
 
     /** Builds the record with the revision's version and time. */
     public NodeRecord build(Revision revision) {
@@ -236,7 +259,9 @@ public record NodeRecord(
           status,
           statusMessage,
           number,
-          exclusionVersion);
+          exclusionVersion,
+          formerNumber,
+          abandonedAt);
     }
   }
 }

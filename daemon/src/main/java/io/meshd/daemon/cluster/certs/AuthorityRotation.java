@@ -13,6 +13,7 @@ import io.meshd.daemon.security.Pem;
 import io.meshd.daemon.state.Authority;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.state.format.Command;
@@ -104,6 +105,7 @@ public final class AuthorityRotation implements StateListener, AutoCloseable {
     }
     String issuer = Authorities.info(next.root(), next.root()).certIssuerPublicKey();
     return state.nodes().values().stream()
+        .filter(node -> !node.is(NodeCondition.LEFT))
         .map(node -> node.description().tlsInfo())
         .allMatch(info -> info != null && info.certIssuerPublicKey().equals(issuer));
   }

@@ -369,9 +369,10 @@ final class LivenessRule {
         && !of(record.id()).starting;
   }
 
-  /** Whether gossip and calls agree that every node is there, and have lately. */
+  /** Whether gossip and calls agree that every node is there or gone, and have lately. */
   synchronized boolean isCalm(ClusterState state, long now) {
     return state.nodes().values().stream()
+        .filter(node -> !node.gone() || calledWithin(of(node.id()), grace, now))
         .allMatch(
             node ->
                 node.status() == NodeState.READY
@@ -435,8 +436,14 @@ final class LivenessRule {
       if (hasCalledFor(node, limit, now)) {
         return withoutGossip(id, node.impairment);
       }
-      // Without calls the reason changes at most once: each change restarts the time until the node
-      // is lost.
+      if (record.is(NodeCondition.FAILED)
+          && alive
+          && !mayBeLocked(record, state)
+          && now - node.gossipSince > 2 * limit) {
+        return Verdict.of(id, NodeCondition.NO_CONTROL); // it is not gone, and may serve
+      }
+      // The reason changes only after a while: each change restarts the time until the node is
+      // lost.
       boolean outdated =
           (record.is(NodeCondition.NO_CONTROL) && !alive && now - node.gossipSince > limit)
               || (isDownWithoutGossip(record) && silence > limit);

@@ -212,6 +212,7 @@ final class ServiceTasks {
           .forEach(task -> plan.end(task, TaskState.REMOVE));
     }
     NodeRecord unready = markAway(all);
+    all.values().forEach(this::forgetIfAbandoned);
     // Only eligible nodes take part in an update: a paused node would get no new task. The update
     // waits for those that are away.
     Set<String> eligible =
@@ -257,6 +258,16 @@ final class ServiceTasks {
   private boolean hasOutdatedTask(Slot slot) {
     TaskRecord newest = slot.newest();
     return newest != null && !newest.status().state().terminal() && !updated.isCurrent(newest);
+  }
+
+  /** A finished slot stays, or its task would run again if the node returned. */
+  private void forgetIfAbandoned(Slot slot) {
+    NodeRecord node = state.nodes().get(slot.nodeId);
+    if (node != null && node.abandoned() && !slot.finished() && !RollingUpdate.active(service)) {
+      slot.tasks.stream()
+          .filter(task -> task.status().state().terminal())
+          .forEach(task -> plan.end(task, TaskState.REMOVE));
+    }
   }
 
   /** Sets the message of a global service's update, unless the plan changes its state. */

@@ -1,5 +1,6 @@
 package io.meshd.daemon.network.floating;
 
+import com.google.common.collect.Maps;
 import io.meshd.daemon.host.firewall.HostTables;
 import io.meshd.daemon.host.link.HostAddress;
 import io.meshd.daemon.host.socket.ListeningPort;
@@ -253,13 +254,15 @@ public final class FloatingAddresses implements StateListener, AutoCloseable {
 
   private Contact contact(Map<String, NodeRecord> nodes, Set<String> silent) {
     Set<String> lost = new HashSet<>(silent);
-    for (String id : nodes.keySet()) {
+    Set<String> present = Maps.filterValues(nodes, node -> !node.abandoned()).keySet();
+    lost.retainAll(present);
+    for (String id : present) {
       Life life = peers.life(id);
       if (life == Life.SUSPECTED || life == Life.GONE) {
         lost.add(id);
       }
     }
-    return new Contact(lost, nodes.size());
+    return new Contact(lost, present.size());
   }
 
   /** How many of an address's ports are not bound here, or have backends on silent nodes only. */

@@ -199,7 +199,7 @@ public final class ForwardingCompiler {
 
   private void remote(String otherNode, Attachment attachment, boolean node) {
     NodeRecord record = state.nodes().get(otherNode);
-    if (record == null || !isWanted(attachment)) {
+    if (record == null || record.abandoned() || !isWanted(attachment)) {
       return; // a node that left: its tasks are about to be removed
     }
     IpAddress vtep = IpAddress.parse(record.vtep());

@@ -64,6 +64,10 @@ final class PreservedCompiler {
     return number == null || !PortSlice.exists(number) ? null : new PortSlice(number);
   }
 
+  private static Ipv4Address standIn(int number) {
+    return Ipv4Address.parse(StandInAddress.ofNode(number).getHostAddress());
+  }
+
   private void add(String serviceId, Attachment attachment) {
     for (ReplyRoutes.Port port : ports.ofService(serviceId)) {
       targets
@@ -87,9 +91,15 @@ final class PreservedCompiler {
     for (NodeAddress address : state.nodeAddresses().values()) {
       NodeRecord node = state.nodes().get(address.nodeId());
       Integer number = node == null ? null : node.number();
-      if (number != null && address.attachment().networkId().equals(networkId)) {
+      if (node != null
+          && number != null
+          && !node.abandoned()
+          && address.attachment().networkId().equals(networkId)) {
         Ipv4Address own = Ipv4Address.parse(address.attachment().address());
-        standIns.put(Ipv4Address.parse(StandInAddress.ofNode(number).getHostAddress()), own);
+        standIns.put(standIn(number), own);
+        if (node.formerNumber() != null) {
+          standIns.put(standIn(node.formerNumber()), own);
+        }
         if (PortSlice.exists(number)) {
           slices.add(new NodeSlice(own, new PortSlice(number)));
         }
@@ -133,7 +143,7 @@ final class PreservedCompiler {
         .map(Cidr6::parse)
         .forEach(oursIpv6::add);
     Set<InetAddress> nodes = new HashSet<>();
-    for (NodeRecord each : state.nodes().values()) {
+    for (NodeRecord each : state.presentNodes()) {
       Failures.isolate(
           "node " + each.hostname(), () -> nodes.add(InetAddress.ofLiteral(each.address())));
     }

@@ -25,6 +25,7 @@ public final class PortHealth {
   private final Shortage shortage = new Shortage();
   private volatile Facts facts = new Facts("", null, false);
   private volatile boolean stopping;
+  private volatile boolean lacksSlice;
 
   private record Facts(String port, @Nullable BindError bindError, boolean withoutServer) {}
 
@@ -42,6 +43,11 @@ public final class PortHealth {
   /** {@code withoutServer}: whether every task refuses on all ports of the service. */
   void set(String port, @Nullable BindError bindError, boolean withoutServer) {
     facts = new Facts(port, bindError, withoutServer);
+  }
+
+  /** A strict port without a slice refuses all external clients. */
+  void follow(PreservationConfig config) {
+    lacksSlice = config.strict() && config.firstPort() == 0;
   }
 
   /** The port refuses connections from now on, because meshd stops. */
@@ -88,7 +94,8 @@ public final class PortHealth {
     if (stopping) {
       return new PortProblem(Cause.STOPPING, "port " + port + " is closed, because meshd stops");
     }
-    String lacking = shortage.lacking(nowNanos);
+    String lacking =
+        lacksSlice ? "source ports for clients' addresses" : shortage.lacking(nowNanos);
     return lacking == null
         ? null
         : new PortProblem(

@@ -66,6 +66,7 @@ abstract sealed class PublishedPort permits TcpPort, UdpPort {
       log.warn("service {}: {}", wanted.serviceName(), next.message());
     }
     error = next;
+    health.follow(wanted.preserving());
     health.set(BindError.portLabel(wanted), next, lacksServer());
   }
 

@@ -96,7 +96,9 @@ final class ClusterCheckup {
         state.nodes().values().stream()
             .sorted(Comparator.comparing(NodeRecord::hostname).thenComparing(NodeRecord::id))
             .toList();
-    List<NodeRecord> up = compareClocks(worthAsking(all));
+    all.stream().filter(ClusterCheckup::isAway).forEach(this::addAway);
+    List<NodeRecord> up =
+        compareClocks(worthAsking(all.stream().filter(node -> !isAway(node)).toList()));
     List<String> answered = new ArrayList<>();
     List<Finding> reported = new ArrayList<>();
     for (var answer : NodeRequests.ask(up, atOnce(up.size()), LIMIT, examined)) {
@@ -160,6 +162,26 @@ final class ClusterCheckup {
     }
   }
 
+  /** Its address may belong to another machine by now. */
+  private static boolean isAway(NodeRecord node) {
+    return node.abandoned() || node.is(NodeCondition.LEFT);
+  }
+
+  private void addAway(NodeRecord node) {
+    notes
+        .on(node)
+        .error(
+            FindingCode.NODE_UNREACHABLE,
+            status(node),
+            "%s%sremove its entry: `meshctl node rm %s`"
+                .formatted(
+                    node.is(NodeCondition.LEFT)
+                        ? ""
+                        : "run `meshctl doctor` on the node, or if it is gone, ",
+                    node.manager() ? "demote it and " : "",
+                    node.id()));
+  }
+
   private void addSilent(NodeRequests.Answer<NodeRecord, ?> answer) {
     if (answer.late()) {
       late.put(answer.target(), answer);
@@ -175,16 +197,7 @@ final class ClusterCheckup {
   }
 
   private void addUnchecked(NodeRecord node, NodeRequests.Answer<?, ?> failed, boolean busy) {
-    if (node.is(NodeCondition.LEFT)) {
-      notes
-          .on(node)
-          .error(
-              FindingCode.NODE_UNREACHABLE,
-              status(node),
-              "%sremove its entry: `meshctl node rm %s`"
-                  .formatted(node.manager() ? "demote it and " : "", node.id()));
-      return;
-    }
+
     if (node.lacksAddress()) {
       notes
           .on(node)

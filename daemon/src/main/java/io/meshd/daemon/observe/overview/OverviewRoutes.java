@@ -89,7 +89,7 @@ public final class OverviewRoutes {
                   control.leaderAddress(),
                   RecentEvents.of(events.get(), state),
                   clock.millis()));
-      validUntilNanos = asked + Math.max(LEAST_NANOS, state.nodes().size() * NANOS_PER_NODE);
+      validUntilNanos = asked + Math.max(LEAST_NANOS, state.presentNodes().size() * NANOS_PER_NODE);
     }
     return last;
   }

@@ -79,7 +79,7 @@ public final class TrafficRoutes {
     DocumentLines lines = new DocumentLines(exchange);
     FanIn sources = new FanIn();
     exchange.onDisconnect(sources::stop);
-    for (NodeRecord node : leader.state().nodes().values()) {
+    for (NodeRecord node : leader.state().presentNodes()) {
       boolean self = node.id().equals(cluster.control().localStatus().nodeId());
       sources.add(
           "traffic-" + node.hostname(),

@@ -56,7 +56,7 @@ final class CostBound {
   }
 
   private void follow(ClusterState state) {
-    if (state.nodes().size() != nodes.nodes().size()) {
+    if (state.presentNodes().size() != nodes.presentNodes().size()) {
       nodes = nodes.with(state.nodes(), nodes.tasks(), nodes.endpoints());
       counted = RecordMap.empty();
       sum = Cost.NONE;

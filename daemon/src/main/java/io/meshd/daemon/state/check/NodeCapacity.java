@@ -173,7 +173,7 @@ public final class NodeCapacity {
   }
 
   static Nodes.@Nullable NodeDescription smallest(ClusterState state) {
-    return state.nodes().values().stream()
+    return state.presentNodes().stream()
         .map(NodeRecord::description)
         .min(Comparator.comparingLong(StateLimit::heap))
         .orElse(null);

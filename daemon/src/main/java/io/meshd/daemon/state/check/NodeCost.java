@@ -55,6 +55,7 @@ final class NodeCost {
   }
 
   private final ClusterState state;
+  private final int nodes;
   private final List<Item> items = new ArrayList<>();
   private final Map<String, RuleMatches> networks = new HashMap<>();
 
@@ -63,6 +64,7 @@ final class NodeCost {
    */
   NodeCost(ClusterState state, Collection<ServiceSpec> specs) {
     this.state = state;
+    nodes = state.presentNodes().size();
     for (ServiceSpec spec : specs) {
       ServiceSpecs.networks(spec)
           .forEach(on -> members(on.target()).add(AllowRule.Kind.SERVICE, spec.name()));
@@ -100,14 +102,14 @@ final class NodeCost {
   /** Tasks that run concurrently; few enough that no product overflows. */
   private long tasks(ServiceSpec spec) {
     if (ServiceSpecs.global(spec)) {
-      return state.nodes().size();
+      return nodes;
     }
     long most = ServiceSpecs.job(spec) ? ServiceSpecs.maxConcurrent(spec) : Long.MAX_VALUE;
     return Math.clamp(Math.min(most, ServiceSpecs.replicas(spec)), 0, Integer.MAX_VALUE);
   }
 
   private void addPorts(ServiceSpec spec, long tasks) {
-    long ownTasks = Math.ceilDiv(tasks, Math.max(1, state.nodes().size()));
+    long ownTasks = Math.ceilDiv(tasks, Math.max(1, nodes));
     long listeners = 0;
     long entries = 0;
     for (PortConfig port : ServiceSpecs.ports(spec)) {

@@ -281,7 +281,7 @@ public final class StateGrowth {
 
   private static long tasks(ClusterState state, Services.ServiceSpec spec) {
     if (ServiceSpecs.global(spec)) {
-      return state.nodes().size();
+      return state.presentNodes().size();
     }
     return Math.max(0, ServiceSpecs.replicas(spec));
   }

@@ -95,7 +95,8 @@ public sealed interface Command {
 
   /**
    * The last {@link CommandFormat} that changed what this command does. Its entries have this
-   * format once all managers know it; entries of earlier formats keep their meaning.
+   * format once all managers know it; entries of earlier formats keep their meaning. From {@link
+   * CommandFormat#GONE_NODES} on, every entry has the agreed format instead.
    */
   default int meaning() {
     return format();

@@ -229,7 +229,9 @@ public final class StateCodec {
    * @param agreed the highest format that all managers know
    */
   public static byte[] encode(Command command, int agreed) {
-    int format = Math.max(command.format(), Math.min(command.meaning(), agreed));
+    boolean uniform = agreed >= CommandFormat.GONE_NODES && agreed != Integer.MAX_VALUE;
+    int meaning = uniform ? CommandFormat.CURRENT : command.meaning();
+    int format = Math.max(command.format(), Math.min(meaning, agreed));
     byte[] entry = write(command);
     if (format == CommandFormat.FIRST) {
       return entry;

@@ -44,7 +44,7 @@ public record StateLimit(long bytes, String remedy) {
         new StateLimit(
             Objects.requireNonNullElse(setting, SwarmSettings.DEFAULT_STATE_LIMIT),
             "raise the limit with `meshctl swarm update --state-limit`");
-    for (NodeRecord node : state.nodes().values()) {
+    for (NodeRecord node : state.presentNodes()) {
       if (capacity(node.description(), node.manager()) < lowest.bytes) {
         lowest = of(node.description(), node.manager());
       }

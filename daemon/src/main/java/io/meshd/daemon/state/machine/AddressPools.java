@@ -1,5 +1,7 @@
 package io.meshd.daemon.state.machine;
 
+import com.google.common.collect.HashMultimap;
+import com.google.common.collect.SetMultimap;
 import io.meshd.daemon.state.Allocation;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ChosenAddresses;
@@ -27,6 +29,9 @@ final class AddressPools {
   /** The pools that this command has built so far, by search key. */
   private final Map<String, AddressPool> pools = new HashMap<>();
 
+  /** What this command has taken from each pool; perhaps it is in no record yet. */
+  private final SetMultimap<String, Integer> taken = HashMultimap.create();
+
   private RecordMap<Long> nextHost;
 
   /** {@code nextHost}: see {@link Allocation}. */
@@ -45,11 +50,21 @@ final class AddressPools {
 
   /** Allocates the next free address of a network; empty when all its subnets are full. */
   OptionalInt allocate(NetworkRecord network) {
+    OptionalInt address = allocateFree(network);
+    while (address.isEmpty() && AbandonedNodes.release(draft, network.id())) {
+      pools.clear();
+      address = allocateFree(network);
+    }
+    return address;
+  }
+
+  private OptionalInt allocateFree(NetworkRecord network) {
     for (Ipv4Subnet subnet : network.subnets()) {
       AddressPool pool = pool(network, subnet);
       OptionalInt address = pool.allocate();
       if (address.isPresent()) {
         nextHost = nextHost.plus(key(network, subnet), pool.next());
+        taken.put(key(network, subnet), address.getAsInt());
         return address;
       }
     }
@@ -58,7 +73,10 @@ final class AddressPools {
 
   /** Allocates the given address, which must be in a subnet of the network; false if in use. */
   boolean reserve(NetworkRecord network, int address) {
-    return pool(network, network.subnetOf(Ipv4.format(address))).reserve(address);
+    Ipv4Subnet subnet = network.subnetOf(Ipv4.format(address));
+    boolean free = pool(network, subnet).reserve(address);
+    taken.put(key(network, subnet), address);
+    return free;
   }
 
   void forget(String networkId) {
@@ -89,6 +107,7 @@ final class AddressPools {
             block, range == null ? null : Cidr.parse(range), nextHost.getOrDefault(key, 0L));
     pool.reserve(Ipv4.parse(subnet.gateway()));
     pairOfIpv6Gateway(network).ifPresent(pool::reserve);
+    taken.get(key).forEach(pool::reserve);
     if (network.auxiliaryAddresses() != null) {
       network.auxiliaryAddresses().values().forEach(a -> reserve(pool, block, Ipv4.parse(a)));
     }

@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.PMap;
 
@@ -221,8 +222,9 @@ final class Draft implements Revision {
   }
 
   /** Oldest first; equal ages by ID. */
-  List<NodeRecord> nodesByAge() {
+  List<NodeRecord> nodesByAge(Predicate<NodeRecord> which) {
     return nodes.values().stream()
+        .filter(which)
         .sorted(Comparator.comparing(NodeRecord::createdAt).thenComparing(NodeRecord::id))
         .toList();
   }

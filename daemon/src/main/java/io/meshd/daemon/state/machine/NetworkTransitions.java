@@ -298,7 +298,11 @@ public final class NetworkTransitions {
     }
     for (EndpointRecord endpoint : Draft.sorted(draft.endpoints)) {
       if (endpoint.attachment().networkId().equals(id)) {
-        if (network.swarm() == null || !AdoptionTransitions.nodeIsDown(draft, endpoint)) {
+        boolean lost =
+            network.swarm() == null
+                ? AbandonedNodes.has(draft, endpoint.nodeId())
+                : AdoptionTransitions.nodeIsDown(draft, endpoint);
+        if (!lost) {
           throw inUse(id, "endpoint " + endpoint.id() + containerOf(draft, endpoint));
         }
         draft.endpoints = draft.endpoints.minus(endpoint.id());

@@ -9,15 +9,18 @@ import io.meshd.daemon.state.PublishNetwork;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * Allocates the nodes' own addresses. Each node has one on {@code ingress}, and one on every
  * network whose tasks are targets of a port published in ingress mode. An address stays until its
- * network or node is removed, so that open connections keep their source.
+ * network or node is removed, so that open connections keep their source. A node that is {@link
+ * NodeRecord#gone} gets none until it returns; see also {@link AbandonedNodes}.
  */
 final class NodeAddresses {
   private NodeAddresses() {}
@@ -34,16 +37,22 @@ final class NodeAddresses {
   /** {@code mayTake}: whether nodes may take free addresses of a network, by its ID. */
   private static Set<String> complete(Draft draft, Predicate<String> mayTake) {
     Set<String> full = new HashSet<>();
+    boolean skipsGone = draft.means(CommandFormat.GONE_NODES);
+    List<NodeRecord> nodes = draft.nodesByAge(node -> !(skipsGone && node.gone()));
+    Set<String> ids = nodes.stream().map(NodeRecord::id).collect(Collectors.toSet());
     for (String networkId : needed(draft)) {
       NetworkRecord network = draft.networks.get(networkId);
       if (network == null) {
         continue;
       }
-      if (draft.groups.nodesOn(draft, networkId).size() == draft.nodes.size()
-          || !mayTake.test(networkId)) {
+      long served =
+          draft.groups.nodesOn(draft, networkId).stream()
+              .filter(address -> ids.contains(address.nodeId()))
+              .count();
+      if (served == nodes.size() || !mayTake.test(networkId)) {
         continue;
       }
-      for (NodeRecord node : draft.nodesByAge()) {
+      for (NodeRecord node : nodes) {
         String key = NodeAddress.key(networkId, node.id());
         if (draft.nodeAddresses.containsKey(key)
             || RuleSupport.unenforced(draft, node.description()) != null) {

@@ -39,6 +39,8 @@ final class NodeTransitions {
               NodeRecord.NodeState.UNKNOWN,
               null,
               null,
+              null,
+              null,
               null));
     } else if (!old.description().equals(command.description())
         || !old.vtep().equals(command.vtep())
@@ -84,7 +86,11 @@ final class NodeTransitions {
     NodeRecord.Edit edit = old.new Edit();
     edit.status = command.status();
     edit.statusMessage = command.message();
+    edit.abandonedAt = null;
     put(draft, edit.build(draft));
+    if (old.gone() && draft.means(CommandFormat.GONE_NODES)) {
+      NodeAddresses.complete(draft);
+    }
     return old.id();
   }
 

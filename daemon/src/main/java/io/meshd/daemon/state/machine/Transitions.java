@@ -1,5 +1,6 @@
 package io.meshd.daemon.state.machine;
 
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.format.Command;
 
 /** Dispatches each command to the method that applies it. */
@@ -18,11 +19,21 @@ final class Transitions {
       draft.requireCluster();
     }
     RuleSupport.check(draft, command);
+    abandonNodes(draft);
     String id = change(draft, command);
+    if (command instanceof Command.SetNodeStatus) {
+      abandonNodes(draft);
+    }
     NodeNumbers.complete(draft);
     ServiceAddresses.freeUnreached(draft);
     HistoryTransitions.noteUserChange(draft, command);
     return id;
+  }
+
+  private static void abandonNodes(Draft draft) {
+    if (draft.means(CommandFormat.GONE_NODES) && AbandonedNodes.mark(draft)) {
+      NodeAddresses.takeFreed(draft);
+    }
   }
 
   private static String change(Draft draft, Command command) {

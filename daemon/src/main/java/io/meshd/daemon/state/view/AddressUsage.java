@@ -8,6 +8,7 @@ import io.meshd.daemon.state.ChosenAddresses;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Ipv4Subnet;
 import io.meshd.daemon.state.NetworkRecord;
+import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.ipam.Cidr;
 import io.meshd.ipam.Ipv4;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /** Counts an overlay's used and free addresses, as Docker's IPAM driver does. */
 public final class AddressUsage {
@@ -91,14 +93,28 @@ public final class AddressUsage {
     return range.size() - used.stream().filter(range::contains).count();
   }
 
-  /** The addresses of tasks, endpoints, nodes, services and their slots, by network ID. */
+  /**
+   * The addresses of tasks, endpoints, nodes, services and their slots, by network ID. Those on
+   * abandoned nodes are as good as free.
+   */
   private static SetMultimap<String, Integer> allocated(
       ClusterState state, Predicate<String> networks) {
     SetMultimap<String, Integer> all = HashMultimap.create();
     List<Attachment> attachments = new ArrayList<>();
-    state.tasks().values().forEach(task -> attachments.addAll(task.attachments()));
-    state.endpoints().values().forEach(endpoint -> attachments.add(endpoint.attachment()));
-    state.nodeAddresses().values().forEach(address -> attachments.add(address.attachment()));
+    Set<String> abandoned =
+        state.nodes().values().stream()
+            .filter(NodeRecord::abandoned)
+            .map(NodeRecord::id)
+            .collect(Collectors.toSet());
+    state.tasks().values().stream()
+        .filter(task -> !abandoned.contains(task.nodeId()))
+        .forEach(task -> attachments.addAll(task.attachments()));
+    state.endpoints().values().stream()
+        .filter(endpoint -> !abandoned.contains(endpoint.nodeId()))
+        .forEach(endpoint -> attachments.add(endpoint.attachment()));
+    state.nodeAddresses().values().stream()
+        .filter(address -> !abandoned.contains(address.nodeId()))
+        .forEach(address -> attachments.add(address.attachment()));
     attachments.stream()
         .filter(one -> networks.test(one.networkId()))
         .forEach(one -> all.put(one.networkId(), Ipv4.parse(one.address())));

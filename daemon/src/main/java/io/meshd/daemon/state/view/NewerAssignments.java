@@ -52,7 +52,11 @@ public final class NewerAssignments {
         task != null
             ? isPlaced(task, assignment)
             : address != null && assignment.attachments().contains(address.attachment());
-    return !known || node == null || node.status() == NodeState.DISCONNECTED;
+    return !known || node == null || isAway(node);
+  }
+
+  private static boolean isAway(NodeRecord node) {
+    return node.status() == NodeState.DISCONNECTED || node.abandoned();
   }
 
   private static boolean isPlaced(TaskRecord task, Assignment assignment) {
@@ -175,7 +179,7 @@ public final class NewerAssignments {
       NodeRecord node = nodes.get(nodeId);
       if (node == null) {
         nodes = nodes.plus(nodeId, assignment.nodeRecord());
-      } else if (node.status() == NodeState.DISCONNECTED) {
+      } else if (isAway(node)) {
         // The daemon that the state still waits for has called a manager.
         nodes = nodes.plus(nodeId, node.withStatus(NodeState.READY));
       }

@@ -188,6 +188,8 @@ class SpecGatesTest {
         NodeRecord.NodeState.READY,
         null,
         0,
+        null,
+        null,
         null);
   }
 }

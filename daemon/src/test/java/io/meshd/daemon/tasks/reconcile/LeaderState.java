@@ -130,6 +130,8 @@ public final class LeaderState {
             NodeRecord.NodeState.READY,
             null,
             state.nodes().size(),
+            null,
+            null,
             null);
     change(s -> s.with(s.nodes().plus(id, node), s.tasks(), s.endpoints()));
   }

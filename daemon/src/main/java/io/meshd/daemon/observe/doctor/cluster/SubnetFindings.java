@@ -1,16 +1,19 @@
 package io.meshd.daemon.observe.doctor.cluster;
 
 import io.meshd.api.Checkups.Finding;
+import io.meshd.api.Checkups.Result;
 import io.meshd.api.FindingCode;
+import io.meshd.api.Services;
 import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeAddress;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.view.AddressUsage;
 import java.util.List;
 
-/** Reports overlays that have few or no free addresses. */
+/** Reports overlays that have few or no free addresses, and nodes without a slice. */
 public final class SubnetFindings {
   private SubnetFindings() {}
 
@@ -22,7 +25,33 @@ public final class SubnetFindings {
         report(capacity, state, notes.about(capacity.network()));
       }
     }
+    reportSlices(state, notes);
     return notes.findings();
+  }
+
+  private static void reportSlices(ClusterState state, Notes notes) {
+    List<Services.PortConfig> ports =
+        state.services().values().stream()
+            .flatMap(service -> service.ports().stream())
+            .filter(ServiceSpecs::preserves)
+            .toList();
+    boolean strict = ports.stream().anyMatch(ServiceSpecs::preservesStrictly);
+    for (NodeRecord node : state.nodes().values()) {
+      if (node.lacksSlice() && !ports.isEmpty()) {
+        notes
+            .on(node)
+            .add(
+                strict ? Result.ERROR : Result.WARNING,
+                FindingCode.NO_SLICE,
+                "the node cannot preserve clients' addresses, because %d other nodes hold all ranges of source ports: %s"
+                    .formatted(
+                        NodeRecord.SLICES,
+                        strict
+                            ? "its preserve-strict ports refuse external clients"
+                            : "tasks see a stand-in address"),
+                "remove nodes that are gone with `meshctl node rm`, or send clients to other nodes");
+      }
+    }
   }
 
   private static void report(AddressUsage.Capacity capacity, ClusterState state, Notes notes) {
@@ -39,8 +68,9 @@ public final class SubnetFindings {
       notes.warning(FindingCode.SUBNET_NEARLY_FULL, text, fix);
       return;
     }
+    List<NodeRecord> nodes = state.nodes().values().stream().filter(node -> !node.gone()).toList();
     List<String> without =
-        state.nodes().values().stream()
+        nodes.stream()
             .filter(
                 node ->
                     !state.nodeAddresses().containsKey(NodeAddress.key(network.id(), node.id())))
@@ -48,7 +78,7 @@ public final class SubnetFindings {
             .sorted()
             .toList();
     // Nodes have addresses only on the networks that published ports lead to.
-    if (without.isEmpty() || without.size() == state.nodes().size()) {
+    if (without.isEmpty() || without.size() == nodes.size()) {
       notes.warning(FindingCode.SUBNET_FULL, text + ": further tasks stay pending", fix);
     } else {
       notes.error(

@@ -51,6 +51,8 @@ class ControlCheckTest {
         node.status(),
         null,
         null,
+        null,
+        null,
         null);
   }
 
