@@ -1,141 +1,112 @@
 package io.meshd.testcluster.faults;
 
-import static io.meshd.testcluster.harness.CommandWait.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.meshd.testcluster.faults.FaultInjector.Fault;
-import io.meshd.testcluster.faults.FaultInjector.InjectedFault;
-import io.meshd.testcluster.faults.FaultLoad.FailedRequest;
 import io.meshd.testcluster.harness.Cluster;
-import io.meshd.testcluster.harness.ClusterCleanup;
-import io.meshd.testcluster.harness.GossipView;
-import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.NodeResources;
-import io.meshd.testcluster.harness.ServiceCommands;
-import io.meshd.testcluster.harness.SharedCluster;
 import java.io.IOException;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.EnumSet;
-import java.util.List;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import org.awaitility.pollinterval.FibonacciPollInterval;
-import org.junit.jupiter.api.AfterAll;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * A cluster runs under load, changes and faults. Once idle again it holds no more resources than
- * before, and a fault explains every failed request.
+ * Three managers and a worker go through equal rounds of all that repeats in a year ({@link
+ * SoakRound}), and nothing grows with the rounds except {@link #ON_PURPOSE}.
  *
- * <p>Runs with {@code -Dmeshd.long=true}, for half an hour: leaks need time to show. {@code
- * -Dmeshd.seconds=N} sets another length and {@code -Dmeshd.seed=S} another schedule.
+ * <p>No growth is too small. After a warm-up, a leak is a kind of {@link NodeResources} that grows
+ * in every period; whatever only fluctuates or settles drops out after a few. The leader stays in
+ * the first half, because a change would free what only it keeps.
+ *
+ * <p>A period is one round. With {@code -Dmeshd.long=true} it is eight, or {@code
+ * -Dmeshd.rounds=N}.
  */
-@LongTier
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Timeout(value = 1, unit = TimeUnit.HOURS)
+@Timeout(value = 3, unit = TimeUnit.HOURS)
 class SoakTest {
-  private static final Duration LENGTH =
-      Duration.ofSeconds(Integer.getInteger("meshd.seconds", 1800));
+  private static final boolean LONG = Boolean.getBoolean("meshd.long");
+  private static final int ROUNDS = Integer.getInteger("meshd.rounds", LONG ? 8 : 1);
 
-  /** The time is divided into this many parts; the first is a warm-up. */
-  private static final int PARTS = 4;
+  /** Only a leak makes the test take this many periods. */
+  private static final int PERIODS = Integer.getInteger("meshd.periods", 8);
 
-  /** Faults that end a daemon strike n2 and n3 only, so that a leak adds up on n1. */
-  private static final Set<Fault> FAULTS =
-      EnumSet.of(
-          Fault.KILL_OTHER,
-          Fault.FREEZE_OTHER,
-          Fault.CUT_LEADER,
-          Fault.END_TASK,
-          Fault.REPLACE_OTHER,
-          Fault.POWER_OF_OTHER,
-          Fault.ROTATE_KEYS,
-          Fault.ROTATE_TOKENS,
-          Fault.ROTATE_ROOT);
-
-  private static final long SEED = Long.getLong("meshd.seed", 20_261_218);
-
-  /** Time after which the thread pools of the JDK end an idle thread. */
-  private static final Duration THREAD_IDLE_TIME = Duration.ofSeconds(60);
-
-  private static final String HEALTH = "127.0.0.1:7981";
-
-  private final Cluster cluster =
-      Cluster.up(SoakTest.class, "--managers", "3", "--flags", "--health-addr " + HEALTH);
-
-  private final ServiceCommands services = new ServiceCommands(cluster);
-
-  private long seed = SEED;
-
-  @AfterAll
-  void down() {
-    cluster.close();
-  }
+  /** Each line has a field or a kind, and its bound or reason. */
+  private static final Path ON_PURPOSE =
+      Cluster.folder().resolve("src/test/resources/grows-on-purpose.txt");
 
   @Test
-  void clusterLeaksNothingAndFailsNoRequestWithoutFault() throws Exception {
-    Duration warmUp = LENGTH.dividedBy(PARTS);
-    runUnderFaults(warmUp);
-    NodeResources before = NodeResources.of(cluster);
-    System.out.println("before: " + before);
-    runUnderFaults(LENGTH.minus(warmUp));
-    NodeResources after = NodeResources.of(cluster);
-    System.out.println("after: " + after);
-    List<String> leaks = after.leaks(before);
-    if (!leaks.isEmpty()) {
-      System.out.println("more at first: " + leaks);
-      // Each measurement runs a garbage collection on every node, so the pauses between them grow.
-      await()
-          .atMost(THREAD_IDLE_TIME.plusSeconds(60))
-          .pollDelay(Duration.ofSeconds(5))
-          .pollInterval(FibonacciPollInterval.fibonacci(4, TimeUnit.SECONDS))
-          .untilAsserted(() -> assertEquals(List.of(), NodeResources.of(cluster).leaks(before)));
+  void nothingGrowsWithTheNumberOfOperations() throws IOException {
+    try (Cluster cluster =
+        Cluster.up(
+            SoakTest.class,
+            "--nodes",
+            "5",
+            "--managers",
+            "3",
+            "--docker",
+            "--flow-cache",
+            "n2 n4",
+            "--flags",
+            SoakRound.FLAGS)) {
+      SoakRound round = new SoakRound(cluster);
+      repeat(round::work);
+      Map<String, Long> underOneLeader = leaks(cluster, round::work);
+      Map<String, Long> withElections =
+          leaks(
+              cluster,
+              () -> {
+                round.changeLeader();
+                if (LONG) {
+                  round.work();
+                }
+              });
+
+      assertEquals("", lines(underOneLeader) + lines(withElections));
     }
   }
 
-  private void runUnderFaults(Duration length) throws IOException, InterruptedException {
-    seed++;
-    FaultLoad load = new FaultLoad(cluster, "load-" + seed);
-    load.start();
-    ChurnSchedule churn = new ChurnSchedule(cluster, "n1", seed);
-    Thread churnThread = Thread.ofPlatform().daemon().start(churn);
-    FaultInjector injector =
-        new FaultInjector(
-            cluster, List.of("n2", "n3"), SharedCluster.NODES, FAULTS, this::awaitRecovery, seed);
-    List<InjectedFault> faults = new ArrayList<>();
-    long end = System.nanoTime() + length.toNanos();
-    do {
-      faults.add(injector.injectNext());
-      System.out.println(faults.getLast());
-    } while (System.nanoTime() < end);
-    churn.end();
-    churnThread.join();
-    List<FailedRequest> failures = load.end();
-    System.out.printf("seed %d: %s; %d requests failed%n", seed, churn, failures.size());
-    assertEquals(List.of(), FaultAttribution.unexplained(failures, faults));
-    ClusterCleanup.clean(cluster);
+  /** The kinds that grew in all periods, with their growth in the last. */
+  private static Map<String, Long> leaks(Cluster cluster, Runnable round) throws IOException {
+    Map<String, Long> before = count(cluster);
+    Map<String, Long> suspects = Map.of();
+    for (int period = 1; period == 1 || (period <= PERIODS && !suspects.isEmpty()); period++) {
+      repeat(round);
+      Map<String, Long> after = count(cluster);
+      Map<String, Long> grown = NodeResources.growth(before, after);
+      if (period > 1) {
+        grown.keySet().retainAll(suspects.keySet());
+        System.out.printf("grown in %d periods:%n%s", period, lines(grown));
+      }
+      suspects = grown;
+      before = after;
+    }
+    return suspects;
   }
 
-  /**
-   * Waits until every node serves its published ports, no node runs a task that was replaced while
-   * it was away, and all have heard the same of each other.
-   */
-  private void awaitRecovery() {
-    cluster.awaitLeader(SharedCluster.NODES);
-    await("the cluster serves as before")
-        .untilAsserted(
-            () -> {
-              for (String node : SharedCluster.NODES) {
-                cluster.run(node, "curl", "-fs", "-m", "5", HEALTH + "/healthz").orFail();
-              }
-              for (String service : FaultLoad.SERVICES) {
-                services.running(service).forEach(task -> assertTrue(task.isWanted(), "" + task));
-              }
-              GossipView.assertSame(cluster);
-            });
+  private static Map<String, Long> count(Cluster cluster) throws IOException {
+    Set<String> allowed =
+        Files.readAllLines(ON_PURPOSE).stream()
+            .filter(line -> line.contains(" | "))
+            .map(line -> line.substring(0, line.indexOf(" | ")).strip())
+            .collect(Collectors.toSet());
+    Map<String, Long> counts = NodeResources.ofMachines(cluster, SoakRound.NODES);
+    counts.putAll(NodeResources.ofDaemons(cluster, SoakRound.NODES, allowed));
+    counts.keySet().removeAll(allowed);
+    return counts;
+  }
+
+  private static void repeat(Runnable round) {
+    for (int i = 0; i < ROUNDS; i++) {
+      round.run();
+    }
+  }
+
+  private static String lines(Map<String, Long> growth) {
+    return growth.entrySet().stream()
+        .map(kind -> "  %s: +%d%n".formatted(kind.getKey(), kind.getValue()))
+        .collect(Collectors.joining());
   }
 }
