@@ -438,6 +438,7 @@ final class LivenessRule {
       }
       if (record.is(NodeCondition.FAILED)
           && alive
+          && !hasStopped(node)
           && !mayBeLocked(record, state)
           && now - node.gossipSince > 2 * limit) {
         return Verdict.of(id, NodeCondition.NO_CONTROL); // it is not gone, and may serve
