@@ -133,6 +133,11 @@ public final class Gossip implements AutoCloseable {
     return run(() -> records.withdraw(topic, key));
   }
 
+  /** Forgets a dead member before its time, because it will not return. */
+  public CompletableFuture<@Nullable Void> forget(String member) {
+    return run(() -> node.members().forget(member));
+  }
+
   /** Replaces the tags of this node. */
   public CompletableFuture<@Nullable Void> retag(Map<String, String> tags) {
     return run(() -> node.retag(tags));

@@ -39,6 +39,7 @@ public final class TlsContexts {
     SSLContext context = of(credentials, null);
     // A resumed session checks no certificate, so it must not outlive an expired one for long.
     context.getServerSessionContext().setSessionTimeout(RESUMED_SECONDS);
+    context.getServerSessionContext().setSessionCacheSize(1024);
     List<String> all = new ArrayList<>(protocols);
     all.add(HTTP);
     return () -> {

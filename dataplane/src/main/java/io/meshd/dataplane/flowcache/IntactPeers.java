@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,7 +44,11 @@ final class IntactPeers {
   }
 
   void use(Map<IpAddress, OffloadCheck.Result> results) {
-    boolean changed = false;
+    // A new daemon has no results at first.
+    boolean changed =
+        !results.isEmpty()
+            && addresses.retainAll(
+                results.keySet().stream().map(IpAddress::toString).collect(Collectors.toSet()));
     for (Map.Entry<IpAddress, OffloadCheck.Result> peer : results.entrySet()) {
       changed |=
           switch (peer.getValue()) {

@@ -311,7 +311,13 @@ public final class MemberTable {
         gone.add(peer);
       }
     }
-    for (GossipPeer peer : gone) {
+    gone.forEach(peer -> forget(peer.name));
+  }
+
+  /** Removes a member now, unless it lives. */
+  public void forget(String name) {
+    GossipPeer peer = peers.get(name);
+    if (peer != null && peer != self && !peer.lives()) {
       peers.remove(peer.name);
       sampler.remove(peer);
       listener.forgotten(peer);

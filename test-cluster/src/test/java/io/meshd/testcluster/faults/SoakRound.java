@@ -221,6 +221,6 @@ final class SoakRound {
   }
 
   private String numbered(String text) {
-    return text.replace("@", Integer.toString(number));
+    return text.replaceAll("(?<![$])@", Integer.toString(number));
   }
 }

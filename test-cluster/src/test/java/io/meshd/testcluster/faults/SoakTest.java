@@ -72,7 +72,9 @@ class SoakTest {
   private static Map<String, Long> leaks(Cluster cluster, Runnable round) throws IOException {
     Map<String, Long> before = count(cluster);
     Map<String, Long> suspects = Map.of();
-    for (int period = 1; period == 1 || (period <= PERIODS && !suspects.isEmpty()); period++) {
+    for (int period = 1;
+        period <= (LONG ? 3 : 1) || (period <= PERIODS && !suspects.isEmpty());
+        period++) {
       repeat(round);
       Map<String, Long> after = count(cluster);
       Map<String, Long> grown = NodeResources.growth(before, after);

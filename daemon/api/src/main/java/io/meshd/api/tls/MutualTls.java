@@ -47,6 +47,7 @@ public final class MutualTls {
       throw new IOException("cannot set up TLS: " + e.getMessage(), e);
     }
     context.getServerSessionContext().setSessionTimeout(RESUMED_SECONDS);
+    context.getServerSessionContext().setSessionCacheSize(1024);
     cipherSuites =
         Arrays.stream(context.getDefaultSSLParameters().getCipherSuites())
             .filter(suite -> suite.matches(CIPHER_SUITES))

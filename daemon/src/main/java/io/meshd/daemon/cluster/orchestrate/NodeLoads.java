@@ -19,6 +19,7 @@ final class NodeLoads {
   private final Map<String, Load> byNode = new HashMap<>();
 
   private static final class Load {
+    int unfinished;
     int tasks;
     ServiceSpecs.Reserved reserved = NOTHING;
     final Map<String, Integer> tasksOfService = new HashMap<>();
@@ -40,6 +41,10 @@ final class NodeLoads {
       Load load = reserve(task.nodeId(), task.spec(), sign);
       if (task.desiredState().compareTo(TaskState.RUNNING) <= 0) {
         count(load, task.serviceId(), sign);
+      }
+      load.unfinished += sign;
+      if (load.unfinished == 0) {
+        byNode.remove(task.nodeId());
       }
     }
   }

@@ -36,9 +36,15 @@ final class IngressCounters {
     return adder;
   }
 
-  /** The counters of a published port; they outlive its publication. */
+  /** The counters of a published port; they outlive it until another port is published. */
   Preservation preservation(IngressPort port) {
-    return preservations.computeIfAbsent(BindError.portLabel(port), name -> new Preservation());
+    String label = BindError.portLabel(port);
+    preservations
+        .entrySet()
+        .removeIf(old -> old.getValue().hasEnded() && !old.getKey().equals(label));
+    Preservation counters = preservations.computeIfAbsent(label, _ -> new Preservation());
+    counters.apply(port);
+    return counters;
   }
 
   /**

@@ -41,6 +41,10 @@ final class Preservation {
     ended = true;
   }
 
+  boolean hasEnded() {
+    return ended;
+  }
+
   /** Whether the port preserves clients' addresses, or did earlier. */
   boolean wasEverEnabled() {
     return everEnabled;

@@ -153,6 +153,23 @@ final class PeerTable implements GossipListener {
     }
   }
 
+  /** Forgets the nodes that are not listed and have been gone for a while, and returns them. */
+  synchronized List<String> forgetUnlisted(Set<String> listed) {
+    List<String> unlisted =
+        nodes.keySet().stream()
+            .filter(
+                id ->
+                    !listed.contains(id)
+                        && nodes.get(id) == Life.GONE
+                        && !recentlyDead.containsKey(id))
+            .toList();
+    if (!unlisted.isEmpty()) {
+      nodes = nodes.minusAll(unlisted);
+      publish();
+    }
+    return unlisted;
+  }
+
   /** Forgets a network that this node no longer follows. */
   synchronized void forgetNetwork(String network) {
     forget(announcer -> announcer.network().equals(network));

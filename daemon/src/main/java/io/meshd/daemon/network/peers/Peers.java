@@ -326,6 +326,11 @@ public final class Peers implements StateListener, AutoCloseable {
       given = states.given();
     }
     if (newest != null) {
+      if (followsLeader) { // or an unlisted node may have joined after this state
+        for (String removed : table.forgetUnlisted(newest.nodes().keySet())) {
+          var _ = gossip.forget(removed);
+        }
+      }
       long now = System.nanoTime();
       PeerFacts facts = table.facts().with(disconnected.overdue(newest, now), unreachable(newest));
       disconnected.untilNext(now).ifPresent(rounds::repeatIn);

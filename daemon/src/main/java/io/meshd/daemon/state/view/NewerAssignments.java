@@ -52,11 +52,7 @@ public final class NewerAssignments {
         task != null
             ? isPlaced(task, assignment)
             : address != null && assignment.attachments().contains(address.attachment());
-    return !known || node == null || isAway(node);
-  }
-
-  private static boolean isAway(NodeRecord node) {
-    return node.status() == NodeState.DISCONNECTED || node.abandoned();
+    return !known || node == null || node.status() == NodeState.DISCONNECTED;
   }
 
   private static boolean isPlaced(TaskRecord task, Assignment assignment) {
@@ -179,7 +175,7 @@ public final class NewerAssignments {
       NodeRecord node = nodes.get(nodeId);
       if (node == null) {
         nodes = nodes.plus(nodeId, assignment.nodeRecord());
-      } else if (isAway(node)) {
+      } else if (node.status() == NodeState.DISCONNECTED) {
         // The daemon that the state still waits for has called a manager.
         nodes = nodes.plus(nodeId, node.withStatus(NodeState.READY));
       }
