@@ -282,4 +282,18 @@ public final class ServiceSpecs {
         task.forceUpdate(),
         task.runtime());
   }
+
+  /** Whether two such tasks could corrupt the same files. */
+  public static boolean writesToMounts(Services.TaskSpec task) {
+    return mounts(task).stream()
+        .anyMatch(
+            mount ->
+                !Boolean.TRUE.equals(mount.readOnly())
+                    && !"tmpfs".equalsIgnoreCase(mount.type())
+                    && !"image".equalsIgnoreCase(mount.type()));
+  }
+
+  public static boolean startsFirst(Services.ServiceSpec spec) {
+    return spec.updateConfig() != null && "start-first".equals(spec.updateConfig().order());
+  }
 }

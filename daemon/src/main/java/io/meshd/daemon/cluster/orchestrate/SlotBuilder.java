@@ -246,15 +246,8 @@ final class SlotBuilder {
   }
 
   private static boolean mayWriteToMounts(TaskRecord task) {
-    List<Containers.Mount> mounts = task.spec().containerSpec().mounts();
     return task.status().state().compareTo(TaskState.STARTING) >= 0
-        && mounts != null
-        && mounts.stream()
-            .anyMatch(
-                mount ->
-                    !Boolean.TRUE.equals(mount.readOnly())
-                        && !"tmpfs".equalsIgnoreCase(mount.type())
-                        && !"image".equalsIgnoreCase(mount.type()));
+        && ServiceSpecs.writesToMounts(task.spec());
   }
 
   /** Whether the slot has got another task since this one was told to end. */

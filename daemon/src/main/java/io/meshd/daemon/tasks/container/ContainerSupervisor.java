@@ -144,12 +144,9 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
     return event.path("Actor").path("Attributes").path(CreateRequest.LABEL).asText();
   }
 
-  /**
-   * Looks at all containers when the Engine answers again, as any may differ, and when it goes: a
-   * dockerd that stops closes its API first, and then ends its containers without events.
-   */
+  /** Looks at all containers when the Engine answers again, as any may differ, and when it goes. */
   private void lookAtAll(boolean answers) {
-    all().forEach(ContainerTask::look);
+    all().forEach(ContainerTask::onEngineChange);
     if (answers) {
       orphans.soon();
     }
@@ -244,6 +241,13 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
       runs.add(stored.containerId());
     }
     read(runs, Boolean.TRUE.equals(container.spec().containerSpec().tty()), selection, sink);
+    ContainerTask task = find(taskId);
+    if (task != null && task.stored().isUnhealthy() && !runs.isEmpty()) {
+      EngineContainers.ContainerState last = containers.inspect(runs.getLast());
+      if (last != null && last.failedCheck() != null) {
+        last.failedCheck().writeTo(sink, selection);
+      }
+    }
   }
 
   /** Reads the logs of these containers, the oldest first, as if they were one. */

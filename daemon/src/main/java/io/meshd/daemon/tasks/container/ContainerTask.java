@@ -80,6 +80,8 @@ final class ContainerTask extends ManagedTask {
     STOP,
     /** The Engine has sent the container a signal. */
     SIGNAL,
+    /** The Engine has gone or returned. */
+    ENGINE,
     STOP_FAILED
   }
 
@@ -91,6 +93,7 @@ final class ContainerTask extends ManagedTask {
   private final Thread thread;
 
   private volatile boolean closed;
+  private volatile boolean healthCheck;
 
   // The rest is for the task's thread only. Times are those of System.nanoTime.
   private @Nullable Readiness readiness;
@@ -111,6 +114,13 @@ final class ContainerTask extends ManagedTask {
   private boolean stopPending;
 
   private boolean stopSent;
+
+  /** Whether this daemon has started the container or seen it run. */
+  private boolean watched;
+
+  // What has happened since the container was last seen to run.
+  private boolean hadSignal;
+  private boolean engineWasAway;
 
   ContainerTask(
       StoredTask stored,
@@ -154,6 +164,15 @@ final class ContainerTask extends ManagedTask {
     post(Event.SIGNAL);
   }
 
+  void onEngineChange() {
+    post(Event.ENGINE);
+  }
+
+  @Override
+  protected boolean hasHealthCheck() {
+    return healthCheck;
+  }
+
   /** Wakes the task's thread if another one has rejected the task. */
   @Override
   protected void beforeEndIsReported() {
@@ -171,7 +190,12 @@ final class ContainerTask extends ManagedTask {
       case LAUNCH -> launched = true;
       case CHANGE -> hasChanged = true;
       case STOP -> stopAfter(Duration.ZERO);
+      case ENGINE -> {
+        engineWasAway = true;
+        hasChanged = true;
+      }
       case SIGNAL -> {
+        hadSignal = true;
         if (stopSent && !closed) {
           signalled();
         }
@@ -245,7 +269,9 @@ final class ContainerTask extends ManagedTask {
 
   private void prepare() throws InterruptedException {
     // A restarted daemon prepares the task again, and replaces its container.
-    advance(stored().to(Phase.PREPARING, "preparing", null));
+    synchronized (this) {
+      advance(stored().to(Phase.PREPARING, "preparing", stored().err()));
+    }
     LongAdder pulling = new LongAdder();
     Long failing = null;
     while (isActive()) {
@@ -303,6 +329,10 @@ final class ContainerTask extends ManagedTask {
         start(id);
         return;
       }
+      if (container != null && !container.fresh() && !container.runs()) {
+        ended(container);
+        return;
+      }
     } catch (IOException e) {
       LOG.debug("task {}: {}", task().id(), e.toString());
       findLost();
@@ -313,9 +343,17 @@ final class ContainerTask extends ManagedTask {
       end(Phase.FAILED, "No such container: " + task().name(), null);
     } else if (container.fresh()) {
       end(Phase.SHUTDOWN, null, null);
-    } else if (!container.runs()) {
-      ended(container);
-    } else if (stored().phase() == Phase.STARTING) {
+    } else {
+      followRunning(container);
+    }
+  }
+
+  private void followRunning(ContainerState container) throws InterruptedException {
+    watched = true;
+    hadSignal = false;
+    engineWasAway = false;
+    healthCheck = !container.health().isEmpty();
+    if (stored().phase() == Phase.STARTING) {
       onProcess(container);
       if (stored().phase() == Phase.RUNNING || isStopping()) {
         awaitNews();
@@ -343,6 +381,7 @@ final class ContainerTask extends ManagedTask {
   private void start(String id) throws IOException {
     try {
       engine.start(id);
+      watched = true;
     } catch (RefusedException e) {
       end(Phase.FAILED, NOT_STARTED + EngineErrors.withFix(messageOf(e)), null);
     }
@@ -433,12 +472,23 @@ final class ContainerTask extends ManagedTask {
     }
   }
 
-  private void ended(ContainerState container) {
+  private boolean wasStoppedByEngine(String id) throws IOException, InterruptedException {
+    catchUp(); // a request to a socket-activated Engine outlasts its restart
+    return !isStopping()
+        && (engineWasAway || !watched)
+        && (hadSignal || engine.wasStoppedByEngine(id, watched));
+  }
+
+  private void ended(ContainerState container) throws IOException, InterruptedException {
     int code = container.exitCode();
     if (stored().isUnhealthy()) {
-      end(Phase.FAILED, "task: non-zero exit (" + code + "): " + UNHEALTHY, code);
+      FailedCheck check = container.failedCheck();
+      String result = check == null ? "" : ": " + check.summary();
+      end(Phase.FAILED, "task: non-zero exit (" + code + "): " + UNHEALTHY + result, code);
     } else if (!container.error().isEmpty()) {
       end(Phase.FAILED, NOT_STARTED + EngineErrors.withFix(container.error()), code);
+    } else if (code == 0 && wasStoppedByEngine(container.id())) {
+      end(Phase.FAILED, "task: stopped by the Docker Engine's shutdown", code);
     } else if (code == 0) {
       end(Phase.COMPLETE, null, code);
     } else {

@@ -97,6 +97,7 @@ final class EngineContainers {
       int exitCode,
       String error,
       String health,
+      @Nullable FailedCheck failedCheck,
       List<HostPort> ports) {
     boolean runs() {
       return pid > 0
@@ -255,6 +256,7 @@ final class EngineContainers {
         state.path("ExitCode").asInt(),
         EngineErrors.withoutSecrets(state.path("Error").asText("")),
         health.equals("none") ? "" : health,
+        FailedCheck.last(state.path("Health")),
         ports(found.path("NetworkSettings").path("Ports")));
   }
 
@@ -286,5 +288,10 @@ final class EngineContainers {
 
   EngineNetworks networks() {
     return networks;
+  }
+
+  /** See {@link EngineStop#hasStopped}. */
+  boolean wasStoppedByEngine(String id, boolean watched) throws IOException {
+    return EngineStop.hasStopped(calls, id, watched);
   }
 }

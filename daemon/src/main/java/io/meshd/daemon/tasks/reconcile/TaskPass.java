@@ -304,7 +304,13 @@ final class TaskPass {
           && record.desiredState() == TaskState.RUNNING
           && connected.contains(id)
           && mayStart.test(id)) {
-        tasks.launch(id);
+        String writer = EarlierWriters.find(record, tasks, state);
+        if (writer == null) {
+          tasks.launch(id);
+        } else {
+          tasks.explainWait(
+              id, "waiting for " + writer + " to stop, which may write to the same mounts");
+        }
       }
     }
   }

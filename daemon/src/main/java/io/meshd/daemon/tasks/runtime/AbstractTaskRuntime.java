@@ -127,6 +127,17 @@ public abstract class AbstractTaskRuntime<T extends ManagedTask>
   }
 
   @Override
+  public final void explainWait(String taskId, String why) {
+    with(taskId, task -> task.explainWait(why));
+  }
+
+  @Override
+  public final boolean hasHealthCheck(String taskId) {
+    T task = find(taskId);
+    return task != null && task.hasHealthCheck();
+  }
+
+  @Override
   public final void drain(String taskId, Duration limit) {
     with(taskId, task -> task.drain(limit));
   }

@@ -86,6 +86,16 @@ public final class CombinedRuntime implements TaskRuntime {
   }
 
   @Override
+  public void explainWait(String taskId, String why) {
+    runtimeOf(taskId).explainWait(taskId, why);
+  }
+
+  @Override
+  public boolean hasHealthCheck(String taskId) {
+    return runtimeOf(taskId).hasHealthCheck(taskId);
+  }
+
+  @Override
   public void drain(String taskId, Duration limit) {
     runtimeOf(taskId).drain(taskId, limit);
   }

@@ -66,6 +66,16 @@ public abstract class ManagedTask {
   /** Stops the task: stop signal, grace period, SIGKILL. Ends as SHUTDOWN. */
   public abstract void stop();
 
+  protected boolean hasHealthCheck() {
+    return false;
+  }
+
+  final synchronized void explainWait(String why) {
+    if (stored.phase().compareTo(Phase.STARTING) < 0 && !why.equals(stored.err())) {
+      advance(stored.to(stored.phase(), stored.message(), why));
+    }
+  }
+
   /** Rejects the task if it has not started yet; for a started one it only logs the reason. */
   public final synchronized void reject(IOException e) {
     if (stored.phase().compareTo(Phase.STARTING) < 0) {

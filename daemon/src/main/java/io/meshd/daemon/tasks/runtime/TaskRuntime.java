@@ -52,6 +52,12 @@ public interface TaskRuntime extends TaskLogs {
 
   void launch(String taskId);
 
+  /** Reports why a task is not launched yet. */
+  void explainWait(String taskId, String why);
+
+  /** Whether a health check has decided that the task runs. */
+  boolean hasHealthCheck(String taskId);
+
   /**
    * Keeps new connections away from the task, and stops it when its open ones have ended, at the
    * latest {@code limit} after the first call. They are forwarded until the task exits.
