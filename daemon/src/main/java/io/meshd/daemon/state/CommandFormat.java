@@ -122,6 +122,9 @@ public final class CommandFormat {
   /** Nodes that are gone get no addresses, and abandoned ones give theirs back. */
   public static final int GONE_NODES = 14;
 
+  /** Tasks that report their listening ports while one replaces the other. */
+  public static final int LISTENERS = 14;
+
   /** The highest format that this meshd knows. */
   public static final int CURRENT = GONE_NODES;
 

@@ -53,6 +53,8 @@ public record TaskRecord(
    * @param imageId image of that container, sha256:...; may differ between nodes
    * @param openPorts of a starting task whose process runs: published ports on which it listens
    *     already, such as 80/tcp; null for any other task
+   * @param listeners the number of its listening TCP ports when it last shared its slot with
+   *     another task, or {@link #UNCOUNTED}; null before
    */
   public record Status(
       TaskState state,
@@ -64,8 +66,38 @@ public record TaskRecord(
       @Nullable List<Services.PortConfig> hostPorts,
       @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String containerId,
       @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String imageId,
-      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<String> openPorts) {
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<String> openPorts,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Integer listeners) {
+    /** A health check says that the task is ready, or its ports cannot be told from its node's. */
+    public static final int UNCOUNTED = -1;
+
     private static final int MAX_ERROR_CHARS = 2000;
+
+    /** A status without a count of listeners. */
+    public Status(
+        TaskState state,
+        String timestamp,
+        @Nullable String message,
+        @Nullable String err,
+        @Nullable Integer pid,
+        @Nullable Integer exitCode,
+        @Nullable List<Services.PortConfig> hostPorts,
+        @Nullable String containerId,
+        @Nullable String imageId,
+        @Nullable List<String> openPorts) {
+      this(
+          state,
+          timestamp,
+          message,
+          err,
+          pid,
+          exitCode,
+          hostPorts,
+          containerId,
+          imageId,
+          openPorts,
+          null);
+    }
 
     /** The status of a task without host-mode ports and container. */
     public Status(
@@ -128,12 +160,38 @@ public record TaskRecord(
           hostPorts,
           containerId == null ? null : cut.apply(containerId),
           imageId == null ? null : cut.apply(imageId),
-          openPorts);
+          openPorts,
+          listeners);
+    }
+
+    public Status withListeners(@Nullable Integer count) {
+      return new Status(
+          state,
+          timestamp,
+          message,
+          err,
+          pid,
+          exitCode,
+          hostPorts,
+          containerId,
+          imageId,
+          openPorts,
+          count);
     }
 
     public Status withoutPorts() {
       return new Status(
-          state, timestamp, message, err, pid, exitCode, null, containerId, imageId, null);
+          state,
+          timestamp,
+          message,
+          err,
+          pid,
+          exitCode,
+          null,
+          containerId,
+          imageId,
+          null,
+          listeners);
     }
 
     public Status withError(@Nullable String other) {

@@ -102,7 +102,8 @@ public final class NodeInput {
             : ports.stream().filter(NodeInput::isPort).map(NodeInput::hostPort).toList(),
         text(sent.containerId(), MAX_NAME),
         text(sent.imageId(), MAX_NAME),
-        open == null ? null : open.stream().filter(OPEN_PORT.asMatchPredicate()).toList());
+        open == null ? null : open.stream().filter(OPEN_PORT.asMatchPredicate()).toList(),
+        sent.listeners());
   }
 
   private static @Nullable String text(@Nullable String text, int max) {

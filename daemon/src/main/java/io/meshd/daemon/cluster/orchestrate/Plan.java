@@ -265,6 +265,15 @@ final class Plan {
     }
   }
 
+  /** Whether the time has come; otherwise asks for a decision then. */
+  boolean hasPassed(Instant time) {
+    if (time.isAfter(now)) {
+      wakeAt(time);
+      return false;
+    }
+    return true;
+  }
+
   /** The earliest time that was asked for; null for none. */
   @Nullable Instant nextWake() {
     return wakeAt;

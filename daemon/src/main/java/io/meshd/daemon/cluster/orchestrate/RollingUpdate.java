@@ -41,6 +41,7 @@ final class RollingUpdate {
   private final Services.UpdateConfig config;
   private final String status;
   private final UpdatedTasks updated;
+  private final Succession succession;
 
   /**
    * @param create creates a task for a slot
@@ -50,12 +51,14 @@ final class RollingUpdate {
       Plan plan,
       TaskStarts starts,
       UpdatedTasks updated,
+      Succession succession,
       Consumer<Slot> create) {
     this.service = service;
     this.plan = plan;
     this.starts = starts;
     this.create = create;
     this.updated = updated;
+    this.succession = succession;
     status = status(service);
     Services.UpdateConfig chosen =
         rollingBack() ? service.spec().rollbackConfig() : service.spec().updateConfig();
@@ -192,15 +195,24 @@ final class RollingUpdate {
   }
 
   /**
-   * Ends the old task beside a new one: with start-first once the new one runs, otherwise at once.
-   * An update that began with start-first may leave both, with the new task waiting for ports of
-   * the old one.
+   * Ends the old task beside a new one: with start-first once the new one is ready, otherwise at
+   * once. An update that began with start-first may leave both, with the new task waiting for ports
+   * of the old one.
    */
   private void endReplaced(Slot slot) {
+    if (isMove(slot)) {
+      TaskRecord next = slot.live.getFirst();
+      if (next.nodeId().isEmpty()) {
+        plan.end(slot.live.removeFirst(), TaskState.REMOVE);
+      } else if (canTakeOver(slot, next)) {
+        plan.end(slot.live.removeLast(), TaskState.SHUTDOWN);
+      }
+      return;
+    }
     Optional<TaskRecord> keep =
         slot.live.stream()
             .filter(updated::isCurrent)
-            .filter(task -> !startFirst() || task.status().state() == TaskState.RUNNING)
+            .filter(task -> !startFirst() || canTakeOver(slot, task))
             .min(Comparator.comparing(task -> task.status().state() != TaskState.RUNNING));
     if (keep.isEmpty()) {
       return;
@@ -213,6 +225,22 @@ final class RollingUpdate {
     }
   }
 
+  /** Whether a task of the same version has started beside a serving one, on another node. */
+  private boolean isMove(Slot slot) {
+    return slot.live.size() == 2
+        && slot.live.stream().allMatch(updated::isCurrent)
+        && slot.live.getLast().status().answers()
+        && ServiceSpecs.startsFirst(service.spec());
+  }
+
+  /** After a rollback the current task is the older one, and has nothing to catch up with. */
+  private boolean canTakeOver(Slot slot, TaskRecord task) {
+    return task.status().state() == TaskState.RUNNING
+        && slot.live.stream()
+            .skip(slot.live.indexOf(task) + 1L)
+            .allMatch(old -> succession.isReady(task, old));
+  }
+
   private boolean busy(Slot slot) {
     if (updated.lacksNode(slot)) {
       return false;
@@ -221,6 +249,9 @@ final class RollingUpdate {
       return slot.created || (slot.live.isEmpty() && !slot.stopping.isEmpty());
     }
     TaskRecord first = updated.first(slot);
+    if (slot.live.size() > 1) {
+      return true;
+    }
     TaskRecord latest = first == null ? updated.successor(slot) : first;
     return latest != null && !elapsed(latest, duration(config.delay(), Duration.ZERO));
   }
@@ -233,15 +264,7 @@ final class RollingUpdate {
     }
     // Not updatedAt for an ended task: its record changes again when a successor is created.
     Instant since = plan.time(ended ? task.status().timestamp() : task.updatedAt());
-    return hasPassed(since.plus(time));
-  }
-
-  private boolean hasPassed(Instant until) {
-    if (until.isAfter(plan.now())) {
-      plan.wakeAt(until);
-      return false;
-    }
-    return true;
+    return plan.hasPassed(since.plus(time));
   }
 
   private static Duration duration(@Nullable Long nanos, Duration otherwise) {
@@ -288,10 +311,10 @@ final class RollingUpdate {
     String started = update == null ? null : update.startedAt();
     // Clients stop waiting at "completed", so the nodes get the monitor time to open new ports.
     boolean elapsed =
-        started == null || !changesEndpoint() || hasPassed(plan.time(started).plus(monitor()));
+        started == null || !changesEndpoint() || plan.hasPassed(plan.time(started).plus(monitor()));
     for (Slot slot : slots) {
       TaskRecord first = updated.first(slot);
-      elapsed &= first == null || elapsed(first, lastMonitor());
+      elapsed &= first == null || (elapsed(first, lastMonitor()) && slot.live.size() < 2);
     }
     if (elapsed) {
       plan.updateStatus(

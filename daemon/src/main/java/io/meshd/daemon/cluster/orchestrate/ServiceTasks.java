@@ -47,6 +47,7 @@ final class ServiceTasks {
   private final UpdatedTasks updated;
   private final TaskHistory history;
   private final JobRun job;
+  private final Succession succession;
 
   /** What the first attempt to create a task for a global service's update has shown. */
   private @Nullable String progress;
@@ -64,6 +65,7 @@ final class ServiceTasks {
     this.slotBuilder = new SlotBuilder(state, service, plan);
     this.updated = new UpdatedTasks(state, service, plan);
     this.history = new TaskHistory(state, service, plan);
+    this.succession = new Succession(state, plan);
     this.job = new JobRun(state, service, plan);
   }
 
@@ -107,8 +109,21 @@ final class ServiceTasks {
       }
     }
     schedule(bySlot.values());
-    new RollingUpdate(service, plan, starts, updated, this::create).advance(bySlot.values());
+    new RollingUpdate(service, plan, starts, updated, succession, this::create)
+        .advance(bySlot.values());
+    bySlot.values().forEach(this::endLeaving);
     return bySlot.values();
+  }
+
+  /** Ends the tasks on drained nodes whose replacement is ready, finds no node or has given up. */
+  private void endLeaving(Slot slot) {
+    for (TaskRecord old : slot.leaving) {
+      if ((slot.finished() && !slot.created)
+          || slot.live.stream()
+              .anyMatch(next -> next.nodeId().isEmpty() || succession.isReady(next, old))) {
+        plan.end(old, TaskState.SHUTDOWN);
+      }
+    }
   }
 
   private void create(Slot slot) {
@@ -227,6 +242,7 @@ final class ServiceTasks {
             plan,
             starts,
             updated,
+            succession,
             slot -> createGlobal(slot, takePending(pending, slot.nodeId)))
         .advance(inUse);
     // Tasks are left if their node is not eligible any more, or no update waits for it.

@@ -20,6 +20,9 @@ final class Slot {
   /** Tasks that are to run and have not ended. */
   final List<TaskRecord> live = new ArrayList<>();
 
+  /** Tasks on drained nodes that serve until a live one is ready. */
+  final List<TaskRecord> leaving = new ArrayList<>();
+
   /** Tasks that were to run but have ended, newest first. */
   final List<TaskRecord> ended = new ArrayList<>();
 

@@ -32,6 +32,9 @@ final class SlotBuilder {
   /** Time for an impaired node to recover before its unstarted tasks go elsewhere. */
   private static final Duration IMPAIRED_WAIT = Duration.ofSeconds(5);
 
+  /** Time for the replacement of a task on a drained node to become ready, its pull included. */
+  static final Duration DRAIN_WAIT = Duration.ofMinutes(5);
+
   private final ClusterState state;
   private final ServiceRecord service;
   private final Plan plan;
@@ -89,12 +92,7 @@ final class SlotBuilder {
         || RestartTiming.neverRestarts(task.spec())) {
       return false;
     }
-    Instant until = plan.time(node.updatedAt()).plus(IMPAIRED_WAIT);
-    if (until.isAfter(plan.now())) {
-      plan.wakeAt(until);
-      return false;
-    }
-    return true;
+    return plan.hasPassed(plan.time(node.updatedAt()).plus(IMPAIRED_WAIT));
   }
 
   private void keepOrEvict(Slot slot, TaskRecord task) {
@@ -106,10 +104,30 @@ final class SlotBuilder {
       slot.live.add(task);
       return;
     }
+    if (servesUntilReplaced(task)) {
+      slot.leaving.add(task);
+      return;
+    }
     end(slot, task);
     if (reachable(task)) {
       slot.stopping.add(task);
     }
+  }
+
+  /** Whether the task is on a drained node, and its replacement starts first. */
+  private boolean servesUntilReplaced(TaskRecord task) {
+    NodeRecord node = state.nodes().get(task.nodeId());
+    return node != null
+        && reachable(task)
+        && node.spec().availability().equals("drain")
+        && node.knows(CommandFormat.TERMS) // an older one may be drained because it ignores a rule
+        && HostAccessCheck.allows(node, task.spec())
+        && task.status().answers()
+        && ServiceSpecs.startsFirst(service.spec())
+        && ServiceSpecs.mode(service.spec()).equals("replicated")
+        && !RestartTiming.neverRestarts(task.spec())
+        && !ServiceSpecs.writesToMounts(task.spec())
+        && !plan.hasPassed(plan.time(node.updatedAt()).plus(DRAIN_WAIT));
   }
 
   /** Whether the task is a job's on a drained node. It runs to its end there, as in Swarm. */
@@ -140,12 +158,7 @@ final class SlotBuilder {
     if (node == null || reachable(task) || !RestartTiming.neverRestarts(task.spec())) {
       return false;
     }
-    Instant until = lostAt(node);
-    if (until.isAfter(plan.now())) {
-      plan.wakeAt(until);
-      return true;
-    }
-    return false;
+    return !plan.hasPassed(lostAt(node));
   }
 
   private Instant lostAt(NodeRecord node) {
@@ -292,7 +305,10 @@ final class SlotBuilder {
   private void restartEnded(Slot slot) {
     for (TaskRecord task : slot.ended) {
       TaskRecord newest = slot.newest();
-      if (newest == null || !task.id().equals(newest.id())) {
+      boolean failedMove =
+          slot.live.stream().anyMatch(old -> old.specVersion() == task.specVersion())
+              && !RollingUpdate.active(service);
+      if (newest == null || !task.id().equals(newest.id()) || failedMove) {
         plan.end(task, TaskState.SHUTDOWN);
       } else if (!RestartTiming.allowed(slot.tasks, plan.now())) {
         plan.end(task, TaskState.COMPLETE);

@@ -409,6 +409,9 @@ public sealed interface Command {
   record ReportTasks(String at, List<Report> reports) implements Command {
     @Override
     public int format() {
+      if (reports.stream().anyMatch(report -> report.status().listeners() != null)) {
+        return CommandFormat.LISTENERS;
+      }
       return reports.stream().anyMatch(report -> report.status().openPorts() != null)
           ? CommandFormat.OPEN_PORTS
           : CommandFormat.FIRST;
@@ -419,6 +422,9 @@ public sealed interface Command {
 
     /** Leaves out what some managers of the state do not know: for them the task only starts. */
     public Report knownTo(ClusterState state) {
+      if (status.listeners() != null && CommandFormat.agreed(state) < CommandFormat.LISTENERS) {
+        return new Report(taskId, status.withListeners(null)).knownTo(state);
+      }
       return status.openPorts() == null || CommandFormat.agreed(state) >= CommandFormat.OPEN_PORTS
           ? this
           : new Report(taskId, status.withOpenPorts(null));

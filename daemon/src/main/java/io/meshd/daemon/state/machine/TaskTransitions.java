@@ -254,7 +254,8 @@ final class TaskTransitions {
         || !Objects.equals(status.hostPorts(), old.hostPorts())
         || !Objects.equals(status.containerId(), old.containerId())
         || !Objects.equals(status.imageId(), old.imageId())
-        || !Objects.equals(status.openPorts(), old.openPorts());
+        || !Objects.equals(status.openPorts(), old.openPorts())
+        || !Objects.equals(status.listeners(), old.listeners());
   }
 
   static String remove(Draft draft, Command.RemoveTasks command) {

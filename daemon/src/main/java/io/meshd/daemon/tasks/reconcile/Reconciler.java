@@ -53,6 +53,7 @@ public final class Reconciler implements StateListener, AutoCloseable {
   private final NodePlumbing plumbing;
   private final TaskRuntime tasks;
   private final TaskPass taskPass;
+  private final ListenerReports listeners;
   private final EndpointTaps endpointTaps;
   private final SeenVersion seen;
   private final ControlLoop passes =
@@ -102,6 +103,7 @@ public final class Reconciler implements StateListener, AutoCloseable {
     this.plumbing = plumbing;
     this.tasks = tasks;
     ReplyPaths replyPaths = new ReplyPaths(preservedPorts);
+    this.listeners = new ListenerReports(tasks, reports);
     this.taskPass =
         new TaskPass(nodeId, dataplane, tasks, reports, replyPaths, forwarding.taskFacts());
     this.endpointTaps = new EndpointTaps(dataplane, dataDir.resolve("endpoints.json"), replyPaths);
@@ -240,6 +242,9 @@ public final class Reconciler implements StateListener, AutoCloseable {
     problems.attempt(() -> taskPass.removeEnded(state, stale));
     problems.attempt(this::restoreHost);
     taskPass.repeatReports(state, stale);
+    if (listeners.report(taskPass.own(state), state)) {
+      passes.repeatIn(ListenerReports.POLL_INTERVAL);
+    }
     problems.attempt(() -> taskPass.restartUnheard(state, stale, passes::wake));
 
     problems.throwIfAny();

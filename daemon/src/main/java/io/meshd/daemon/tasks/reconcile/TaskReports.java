@@ -106,8 +106,12 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
   }
 
   /** Reports a status again, unless a report of the task is waiting. */
-  synchronized void repeat(String taskId, TaskStatus status) {
-    if (waiting.putIfAbsent(taskId, stateOf(status)) == null) {
+  void repeat(String taskId, TaskStatus status) {
+    repeat(taskId, stateOf(status));
+  }
+
+  synchronized void repeat(String taskId, TaskRecord.Status status) {
+    if (waiting.putIfAbsent(taskId, status) == null) {
       wake();
     }
   }

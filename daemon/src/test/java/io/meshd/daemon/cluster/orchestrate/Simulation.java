@@ -173,8 +173,10 @@ final class Simulation {
             ports.isEmpty() ? null : ports,
             null,
             null,
-            null);
-    return new Command.ReportTasks(at(), List.of(new Command.Report(task.id(), running)));
+            null,
+            0);
+    return new Command.ReportTasks(
+        at(), List.of(new Command.Report(task.id(), running).knownTo(cluster.state())));
   }
 
   List<TaskRecord> tasks(Predicate<TaskRecord> which) {
