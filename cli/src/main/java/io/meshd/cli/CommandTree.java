@@ -20,6 +20,7 @@ import io.meshd.cli.network.NetworkPrune;
 import io.meshd.cli.network.NetworkRemove;
 import io.meshd.cli.network.NetworkUpdate;
 import io.meshd.cli.node.NodeDemote;
+import io.meshd.cli.node.NodeDrain;
 import io.meshd.cli.node.NodeInspect;
 import io.meshd.cli.node.NodeList;
 import io.meshd.cli.node.NodePromote;
@@ -43,6 +44,7 @@ import io.meshd.cli.service.ServiceList;
 import io.meshd.cli.service.ServiceLogs;
 import io.meshd.cli.service.ServicePs;
 import io.meshd.cli.service.ServicePublish;
+import io.meshd.cli.service.ServiceRebalance;
 import io.meshd.cli.service.ServiceRemove;
 import io.meshd.cli.service.ServiceRollback;
 import io.meshd.cli.service.ServiceScale;
@@ -102,6 +104,7 @@ final class CommandTree {
       case "node rm" -> new NodeRemove();
       case "node promote" -> new NodePromote();
       case "node demote" -> new NodeDemote();
+      case "node drain" -> new NodeDrain();
       case "node update" -> new NodeUpdate();
       case "network create" -> new NetworkCreate();
       case "network ls" -> new NetworkList();
@@ -120,6 +123,7 @@ final class CommandTree {
       case "service publish" -> new ServicePublish();
       case "service rm" -> new ServiceRemove();
       case "service rollback" -> new ServiceRollback();
+      case "service rebalance" -> new ServiceRebalance();
       case "service scale" -> new ServiceScale();
       case "service unpublish" -> new ServiceUnpublish();
       case "service update" -> new ServiceUpdate();
@@ -208,10 +212,10 @@ final class CommandTree {
           case "swarm" ->
               "backup ca import init join join-token leave restore rotate-keys unlock unlock-key"
                   + " update";
-          case "node" -> "demote inspect ls promote ps rm update";
+          case "node" -> "demote drain inspect ls promote ps rm update";
           case "network" -> "connect create disconnect inspect ls prune rm update";
           case "service" ->
-              "access create inspect logs ls ps publish rm rollback scale unpublish update";
+              "access create inspect logs ls ps publish rebalance rm rollback scale unpublish update";
           case "secret", "config" -> "create inspect ls rm";
           case "container" -> "exec ls";
           case "gossip" -> "keys members status";

@@ -141,7 +141,7 @@ final class Convergence {
     }
   }
 
-  private static Duration monitor(Services.Service service) {
+  static Duration monitor(Services.Service service) {
     Services.UpdateConfig config = service.spec().updateConfig();
     Long monitor = config == null ? null : config.monitor();
     return monitor == null || monitor == 0 ? MONITOR : Duration.ofNanos(monitor);

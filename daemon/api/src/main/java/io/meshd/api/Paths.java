@@ -62,6 +62,8 @@ public final class Paths {
   /** {@code GET} on a manager: {@link Access.Report} of all services, or of {@code ?service=}. */
   public static final String ACCESS = MESH + "/access";
 
+  public static final String REBALANCE = MESH + "/rebalance";
+
   /** {@code GET} on a manager: {@link Checkups.Checkup} of all nodes. */
   public static final String DOCTOR = MESH + "/doctor";
 

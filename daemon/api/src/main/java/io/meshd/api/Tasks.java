@@ -10,6 +10,9 @@ import org.jspecify.annotations.Nullable;
 public final class Tasks {
   private Tasks() {}
 
+  /** The message of a task that is shown as running, and is not ready. */
+  public static final String OPENING = "started, not listening on all published ports yet";
+
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Task(
       @JsonProperty("ID") String id,
@@ -34,7 +37,13 @@ public final class Tasks {
       @JsonProperty("Message") @Nullable String message,
       @JsonProperty("Err") @Nullable String err,
       @JsonProperty("ContainerStatus") @Nullable ContainerStatus containerStatus,
-      @JsonProperty("PortStatus") @Nullable PortStatus portStatus) {}
+      @JsonProperty("PortStatus") @Nullable PortStatus portStatus) {
+    /** Whether the task has ended for good. */
+    public boolean hasEnded() {
+      return List.of("complete", "shutdown", "failed", "rejected", "remove", "orphaned")
+          .contains(state);
+    }
+  }
 
   /**
    * {@code imageId}: meshd's own field; ID of the image that the node found under the image's name.

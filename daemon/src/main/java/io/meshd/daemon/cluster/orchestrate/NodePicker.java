@@ -287,18 +287,60 @@ final class NodePicker {
       unplaced = new Unplaced(service.id(), task, none);
       return none;
     }
-    RecentFailures.Counts failed =
-        failures.computeIfAbsent(service.id(), _ -> recentFailures.of(service, now));
+    return place(demand, best(demand, candidates, staying).id());
+  }
+
+  private RecentFailures.Counts failuresOf(ServiceRecord service) {
+    return failures.computeIfAbsent(service.id(), _ -> recentFailures.of(service, now));
+  }
+
+  private NodeRecord best(
+      Demand demand, List<NodeRecord> candidates, ToIntFunction<NodeRecord> staying) {
+    RecentFailures.Counts failed = failuresOf(demand.service);
+    return Collections.min(
+        candidates,
+        new SpreadOrder(demand.placement(), nodes(), staying)
+            .comparator()
+            .thenComparing(node -> failed.avoids(node.id()))
+            .thenComparingInt(staying)
+            .thenComparingInt(node -> failed.suspicious(node.id()))
+            .thenComparingInt(node -> loads.tasks(node.id()) + placed.tasks(node.id())));
+  }
+
+  private Comparator<NodeRecord> crowding(ServiceRecord service, ToIntFunction<NodeRecord> tasks) {
+    return new SpreadOrder(service.spec().taskTemplate().placement(), nodes(), tasks)
+        .comparator()
+        .thenComparingInt(tasks);
+  }
+
+  /** The ready and active nodes, those with most tasks of the service first. */
+  List<NodeRecord> mostCrowded(ServiceRecord service) {
+    return nodes().stream()
+        .filter(NodePicker::available)
+        .sorted(crowding(service, node -> tasksOf(service, node)).reversed())
+        .toList();
+  }
+
+  /**
+   * The node that a task of {@code from} would get now, and counts it there; null unless that
+   * spreads the service more evenly.
+   */
+  @Nullable NodeRecord pickBetter(ServiceRecord service, NodeRecord from) {
+    Demand demand = demand(service, service.spec().taskTemplate());
+    ToIntFunction<NodeRecord> staying =
+        node -> tasksOf(service, node) - (node.id().equals(from.id()) ? 1 : 0);
     NodeRecord best =
-        Collections.min(
-            candidates,
-            new SpreadOrder(demand.placement(), nodes(), staying)
-                .comparator()
-                .thenComparing(node -> failed.avoids(node.id()))
-                .thenComparingInt(staying)
-                .thenComparingInt(node -> failed.suspicious(node.id()))
-                .thenComparingInt(node -> loads.tasks(node.id()) + placed.tasks(node.id())));
-    return place(demand, best.id());
+        best(
+            demand,
+            nodes().stream()
+                .filter(node -> node.id().equals(from.id()) || obstacle(demand, node).isEmpty())
+                .toList(),
+            staying);
+    if (crowding(service, staying).compare(best, from) >= 0) {
+      return null;
+    }
+    var _ = place(demand, best.id());
+    return best;
   }
 
   /** Checks the given node for a task of a global service; explains if it is unsuitable. */

@@ -2,6 +2,7 @@ package io.meshd.daemon.tasks.runtime;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.meshd.api.Tasks;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -49,7 +50,6 @@ public record StoredTask(
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String signalledAt) {
   private static final int MOST_RUNS = 100;
   private static final String STARTED = "started";
-  private static final String OPENING = "started, not listening on all published ports yet";
   private static final String ENDED_UNSEEN =
       "exited, waiting for the exit status from the Docker Engine";
 
@@ -144,7 +144,7 @@ public record StoredTask(
 
   /** The task runs, and listens on these of its published ports so far. */
   public StoredTask opening(int processId, List<String> ports) {
-    Copy copy = withPhase(TaskStatus.Phase.STARTING, OPENING, null, processId, null, start());
+    Copy copy = withPhase(TaskStatus.Phase.STARTING, Tasks.OPENING, null, processId, null, start());
     copy.openPorts = ports;
     return copy.build();
   }

@@ -1,0 +1,185 @@
+package io.meshd.cli.node;
+
+import io.meshd.api.Nodes;
+import io.meshd.api.Paths;
+import io.meshd.api.Services;
+import io.meshd.api.Tasks;
+import io.meshd.cli.command.CliCommand;
+import io.meshd.cli.command.Polling;
+import io.meshd.cli.grammar.Arguments;
+import io.meshd.cli.grammar.Failure;
+import io.meshd.cli.grammar.FilterSpec;
+import io.meshd.cli.grammar.GoDuration;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+@Command(description = "Drain a node, and wait until its tasks have stopped")
+public final class NodeDrain extends CliCommand {
+  @Option(
+      names = "--timeout",
+      paramLabel = "duration",
+      description = "Fail if tasks still run after this time (ns|us|ms|s|m|h) (default no limit)")
+  GoDuration timeout = new GoDuration(0);
+
+  /** The tasks that have not ended, by ID. */
+  private final Map<String, Shown> waiting = new LinkedHashMap<>();
+
+  private final Map<String, String> serviceNames = new HashMap<>();
+
+  private record Shown(String name, String step) {}
+
+  @Override
+  public Arguments rule() {
+    return Arguments.exactly(1, "[OPTIONS] NODE");
+  }
+
+  @Override
+  public int run() {
+    if (timeout.nanos() < 0) {
+      throw new Failure("--timeout must not be negative");
+    }
+    Nodes.Node node = api().get(NodeReference.path(api(), argument(0)), Nodes.Node.class);
+    String name = node.description().hostname();
+    services().forEach(service -> serviceNames.put(service.id(), service.spec().name()));
+    NodeEditor.edit(
+        api(),
+        node.id(),
+        spec -> {
+          boolean changes = !spec.path("Availability").asText().equals("drain");
+          spec.put("Availability", "drain");
+          return changes;
+        });
+    boolean drained = Polling.until(Duration.ofNanos(timeout.nanos()), () -> isDrained(node.id()));
+    warnOfMissingReplicas();
+    warnOfQuorum(node);
+    if (!drained) {
+      String rest =
+          waiting.isEmpty()
+              ? "it is not ready"
+              : "still there: "
+                  + waiting.values().stream().map(Shown::name).collect(Collectors.joining(", "));
+      throw new Failure(
+          "%s is not drained after %s, and the drain continues; %s".formatted(name, timeout, rest));
+    }
+    out().println(name + " is drained");
+    return 0;
+  }
+
+  private boolean isDrained(String id) {
+    Map<String, Shown> now = new LinkedHashMap<>();
+    for (Tasks.Task task :
+        api().list(Paths.TASKS, List.of(new FilterSpec("node", id)), Tasks.Task[].class)) {
+      if (!task.status().hasEnded()) {
+        now.put(task.id(), describe(task));
+      }
+    }
+    // After the tasks: the leader forgets some of those on a node that is down.
+    Nodes.Node node = api().get(Paths.NODES + "/" + id, Nodes.Node.class);
+    String name = node.description().hostname();
+    if (!node.spec().availability().equals("drain")) {
+      throw new Failure(
+          "the availability of %s was set to %s meanwhile"
+              .formatted(name, node.spec().availability()));
+    }
+    if (node.status().state().equals("down")) {
+      throw new Failure(
+          name + " is set to drain, but it is down and cannot confirm that its tasks have stopped");
+    }
+    show(now);
+    return now.isEmpty() && node.status().state().equals("ready");
+  }
+
+  private Shown describe(Tasks.Task task) {
+    String name =
+        serviceNames.getOrDefault(task.serviceId(), task.serviceId())
+            + (task.slot() == null || task.slot() == 0 ? "" : "." + task.slot());
+    if (task.jobIteration() != null && task.desiredState().equals("complete")) {
+      return new Shown(name, "waiting for the job to finish");
+    }
+    return new Shown(
+        name, task.desiredState().equals("running") ? "running until it is replaced" : "stopping");
+  }
+
+  private void show(Map<String, Shown> now) {
+    waiting.forEach(
+        (id, task) -> {
+          if (!now.containsKey(id)) {
+            out().println(task.name + ": stopped");
+          }
+        });
+    now.forEach(
+        (id, task) -> {
+          if (!task.equals(waiting.get(id))) {
+            out().println(task.name + ": " + task.step);
+          }
+        });
+    out().flush();
+    waiting.clear();
+    waiting.putAll(now);
+  }
+
+  private List<Services.Service> services() {
+    return List.of(api().get(Paths.SERVICES + "?status=true", Services.Service[].class));
+  }
+
+  private void warnOfMissingReplicas() {
+    for (Services.Service service : services()) {
+      Services.ServiceStatus status = service.serviceStatus();
+      if (service.jobStatus() == null
+          && status != null
+          && status.runningTasks() < status.desiredTasks()) {
+        String cause =
+            api()
+                .list(
+                    Paths.TASKS,
+                    List.of(
+                        new FilterSpec("service", service.id()),
+                        new FilterSpec("desired-state", "running")),
+                    Tasks.Task[].class)
+                .stream()
+                .filter(task -> !task.status().state().equals("running"))
+                .map(
+                    task ->
+                        ": "
+                            + Objects.requireNonNullElse(
+                                task.status().err(), "a replacement is starting"))
+                .findFirst()
+                .orElse("");
+        session()
+            .err()
+            .printf(
+                "WARNING: %s has %d of %d replicas%s%n",
+                service.spec().name(), status.runningTasks(), status.desiredTasks(), cause);
+      }
+    }
+  }
+
+  private void warnOfQuorum(Nodes.Node drained) {
+    int managers = 0;
+    int others = 0;
+    for (Nodes.Node node : api().get(Paths.NODES, Nodes.Node[].class)) {
+      Nodes.ManagerStatus status = node.managerStatus();
+      managers += status == null ? 0 : 1;
+      others +=
+          status != null
+                  && status.reachability().equals("reachable")
+                  && !node.id().equals(drained.id())
+              ? 1
+              : 0;
+    }
+    if (drained.managerStatus() != null && 2 * others <= managers) {
+      session()
+          .err()
+          .printf(
+              "WARNING: without %s, %d of %d managers are reachable, which is no quorum. While it reboots, tasks keep running but nothing can be changed or rescheduled.%n",
+              drained.description().hostname(), others, managers);
+    }
+  }
+}

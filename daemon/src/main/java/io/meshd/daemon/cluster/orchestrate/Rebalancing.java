@@ -1,0 +1,135 @@
+package io.meshd.daemon.cluster.orchestrate;
+
+import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.ListMultimap;
+import io.meshd.api.Services;
+import io.meshd.daemon.cluster.command.Ids;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.RestartTiming;
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.TaskState;
+import io.meshd.daemon.state.format.Command;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** The fewest moves that spread a service's tasks as the scheduler would spread new ones. */
+public final class Rebalancing {
+  /** So many fit into one command. */
+  private static final int MAX_BATCH = 100;
+
+  private final ClusterState state;
+  private final ServiceRecord service;
+  private final List<TaskRecord> tasks;
+
+  /** A running task, and the nodes of it and of its replacement. */
+  public record Move(TaskRecord task, NodeRecord from, NodeRecord to) {}
+
+  public Rebalancing(ClusterState state, ServiceRecord service) {
+    this.state = state;
+    this.service = service;
+    tasks =
+        state.tasks().values().stream()
+            .filter(task -> task.serviceId().equals(service.id()))
+            .toList();
+  }
+
+  /** Why no task of the service may move, or null. {@code force} allows writable mounts. */
+  public @Nullable String obstacle(boolean force) {
+    Services.ServiceSpec spec = service.spec();
+    Services.UpdateStatus update = service.updateStatus();
+    if (!ServiceSpecs.mode(spec).equals("replicated")) {
+      return ServiceSpecs.job(spec) ? "it is a job" : "it is global";
+    }
+    if (RestartTiming.neverRestarts(spec.taskTemplate())) {
+      return "its tasks may not restart";
+    }
+    if (update != null && String.valueOf(update.state()).endsWith("paused")) {
+      return "its update is paused";
+    }
+    if (RollingUpdate.active(service)
+        || tasks.stream().anyMatch(task -> task.reachable() && !service.isUpToDate(task))) {
+      return "it is being updated";
+    }
+    List<Long> slots = tasks.stream().filter(TaskRecord::running).map(TaskRecord::slot).toList();
+    if (tasks.stream().anyMatch(this::isChanging) || Set.copyOf(slots).size() < slots.size()) {
+      return "some of its tasks are starting or stopping";
+    }
+    if (slots.size() < 2) {
+      return "it has fewer than two running tasks";
+    }
+    return ServiceSpecs.writesToMounts(spec.taskTemplate()) && !force
+        ? "it has a writable mount, whose data would stay behind (to move it anyway, name it and add --force)"
+        : null;
+  }
+
+  private boolean isChanging(TaskRecord task) {
+    if (task.nodeId().isEmpty() || task.isOnLostNode(state.nodes())) {
+      return false;
+    }
+    return task.desiredState() == TaskState.RUNNING
+        ? task.status().state() != TaskState.RUNNING
+        : !task.status().state().terminal();
+  }
+
+  /** In the order in which to make them. */
+  public List<Move> moves(Instant now) {
+    NodeLoads loads = new NodeLoads();
+    state.tasks().values().forEach(task -> loads.change(null, task));
+    RecentFailures failures = new RecentFailures();
+    failures.follow(state);
+    NodePicker picker = new NodePicker(state, now, loads, new RemovedPorts(), failures);
+    ListMultimap<String, TaskRecord> unmoved = ArrayListMultimap.create();
+    tasks.stream()
+        .filter(TaskRecord::running)
+        .sorted(Comparator.comparingLong(TaskRecord::slot))
+        .forEach(task -> unmoved.put(task.nodeId(), task));
+    List<Move> moves = new ArrayList<>();
+    for (Move move = next(picker, unmoved); move != null; move = next(picker, unmoved)) {
+      loads.change(move.task, null);
+      moves.add(move);
+    }
+    return moves;
+  }
+
+  private @Nullable Move next(NodePicker picker, ListMultimap<String, TaskRecord> unmoved) {
+    for (NodeRecord from : picker.mostCrowded(service)) {
+      NodeRecord to = unmoved.containsKey(from.id()) ? picker.pickBetter(service, from) : null;
+      if (to != null) {
+        return new Move(unmoved.get(from.id()).removeLast(), from, to);
+      }
+    }
+    return null;
+  }
+
+  /** The first moves, as many as the service updates at a time. */
+  public List<Move> batch(List<Move> moves) {
+    Services.UpdateConfig config = service.spec().updateConfig();
+    long parallelism = config == null || config.parallelism() == null ? 1 : config.parallelism();
+    return moves.stream()
+        .limit(parallelism == 0 ? MAX_BATCH : Math.min(parallelism, MAX_BATCH))
+        .toList();
+  }
+
+  /** The first half of these moves. The orchestrator then ends the old tasks, or replaces them. */
+  public Command begin(List<Move> moves, String at, Ids ids) {
+    return ServiceSpecs.startsFirst(service.spec())
+        ? new Command.CreateTasks(
+            at,
+            service.id(),
+            moves.stream()
+                .map(
+                    move ->
+                        new Command.NewTask(
+                            ids.next(), move.task.slot(), move.to.id(), TaskState.RUNNING, null))
+                .toList())
+        : new Command.SetDesiredState(
+            at, moves.stream().map(move -> move.task.id()).toList(), TaskState.SHUTDOWN);
+  }
+}
