@@ -12,8 +12,8 @@ import java.util.regex.Pattern;
 
 /**
  * Counts a heap's strongly reachable objects by class and holder. The holder is the last field
- * outside the JDK's collections on the shortest path to an object, so that the ups and downs of all
- * other strings hide no leak of strings.
+ * outside collections and the state's records on the shortest path to an object, so that the ups
+ * and downs of all other strings hide no leak of strings.
  */
 final class HeapCensus {
   private HeapCensus() {}
@@ -24,7 +24,8 @@ final class HeapCensus {
 
   private static final Pattern NO_HOLDER =
       Pattern.compile(
-          "|java\\.(util|lang|time|math|net)\\..*|(org\\.pcollections|com\\.google)\\..*");
+          "|java\\.(util|lang|time|math|net)\\..*|(org\\.pcollections|com\\.google)\\..*"
+              + "|io\\.meshd\\.(api\\.|daemon\\.state\\.[A-Z]).*");
 
   /** Shorter arrays are mostly strings, which grow with the numbers in them. */
   private static final int LONG_ARRAY = 4096;

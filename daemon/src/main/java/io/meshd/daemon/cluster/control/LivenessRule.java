@@ -239,10 +239,14 @@ final class LivenessRule {
     of(nodeId).pause = new Pause(now, now + (successorFollows ? REPLACEMENT : grace), false);
   }
 
+  synchronized void forgetRemoved(ClusterState state) {
+    signs.keySet().retainAll(state.nodes().keySet());
+  }
+
   /** Returns the changes of status that are due. */
   synchronized List<Verdict> check(
       ClusterState state, Function<String, GossipStatus> gossip, long now) {
-    signs.keySet().retainAll(state.nodes().keySet());
+    forgetRemoved(state);
     Map<String, Long> calling = new HashMap<>();
     signs.forEach(
         (id, node) -> {

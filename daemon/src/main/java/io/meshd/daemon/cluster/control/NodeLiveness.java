@@ -205,6 +205,7 @@ public final class NodeLiveness implements AutoCloseable {
   private void tick() {
     Proposer leading = proposer.find();
     if (leading == null) {
+      rule.forgetRemoved(proposer.state());
       wasLeading = false;
       calm = true;
     } else {

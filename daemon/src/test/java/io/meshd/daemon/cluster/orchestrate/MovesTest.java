@@ -133,7 +133,7 @@ class MovesTest {
     sim.run(SlotBuilder.DRAIN_WAIT.minusSeconds(2));
     assertTrue(cluster.task(old).running());
     sim.run(Duration.ofSeconds(2));
-    assertFalse(cluster.task(old).running());
+    assertEquals("{}", sim.spread());
   }
 
   @ParameterizedTest
