@@ -4,13 +4,14 @@ import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
 import io.meshd.dataplane.sys.netlink.NetlinkAttributes;
 import io.meshd.dataplane.sys.netlink.NetlinkSocket;
+import io.meshd.ipam.Ipv4;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param socket in the flows' namespace
  */
-record ConntrackTable(NetlinkSocket socket) {
+public record ConntrackTable(NetlinkSocket socket) {
   private static final byte[] HEADER = {Libc.AF_INET, 0, 0, 0};
 
   // Message types; the high byte is the subsystem, 1 for ctnetlink.
@@ -31,6 +32,11 @@ record ConntrackTable(NetlinkSocket socket) {
   private static final int DELETE = 0x102;
 
   private static final int TUPLE_ORIG = 1;
+  private static final int TUPLE_REPLY = 2;
+  private static final int TUPLE_IP = 1;
+  private static final int IP_SOURCE = 1;
+  private static final int IP_DESTINATION = 2;
+  private static final int PROTO_SRC_PORT = 2;
   private static final int TUPLE_PROTO = 2;
   private static final int PROTO_NUM = 1;
   private static final int PROTO_DST_PORT = 3;
@@ -43,13 +49,21 @@ record ConntrackTable(NetlinkSocket socket) {
    * @param ports destination ports before any translation
    */
   static void forgetUdp(@Nullable Path netns, Set<Integer> ports) throws IOException {
+    forgetUdp(netns, flow -> ports.contains(flow.port()));
+  }
+
+  /** A flow as its client sends it, and the port that it is translated to. */
+  public record UdpFlow(String source, String destination, int port, int translatedPort) {}
+
+  /** Deletes the chosen IPv4 UDP flows. */
+  public static void forgetUdp(@Nullable Path netns, Predicate<UdpFlow> which) throws IOException {
     NetlinkSocket.call(
         netns,
         NetlinkSocket.NETFILTER,
         "cannot delete conntrack entries",
         socket -> {
           ConntrackTable table = new ConntrackTable(socket);
-          List<byte[]> flows = table.udpFlows(ports);
+          List<byte[]> flows = table.udpFlows(which);
           for (byte[] flow : flows) {
             table.delete(flow);
           }
@@ -57,14 +71,15 @@ record ConntrackTable(NetlinkSocket socket) {
         });
   }
 
-  /** The original tuple of each UDP flow to one of the ports. */
-  private List<byte[]> udpFlows(Set<Integer> ports) throws IOException {
+  /** The original tuple of each chosen UDP flow. */
+  private List<byte[]> udpFlows(Predicate<UdpFlow> which) throws IOException {
     List<byte[]> found = new ArrayList<>();
     socket.list(
         GET,
         flow -> {
           NetlinkAttributes all = NetlinkAttributes.after(HEADER.length, flow);
-          if (asks(all.in(TUPLE_ORIG), ports)) {
+          ByteBuffer protocol = all.in(TUPLE_ORIG).in(TUPLE_PROTO).find(PROTO_NUM);
+          if (protocol != null && protocol.get(0) == UDP && which.test(read(all))) {
             found.add(all.bytes(TUPLE_ORIG));
           }
         },
@@ -72,14 +87,21 @@ record ConntrackTable(NetlinkSocket socket) {
     return found;
   }
 
-  private static boolean asks(NetlinkAttributes tuple, Set<Integer> ports) {
-    NetlinkAttributes protocol = tuple.in(TUPLE_PROTO);
-    ByteBuffer number = protocol.find(PROTO_NUM);
-    ByteBuffer port = protocol.find(PROTO_DST_PORT);
-    return number != null
-        && port != null
-        && number.get(0) == UDP
-        && ports.contains(port.order(ByteOrder.BIG_ENDIAN).getShort(0) & 0xffff);
+  private static UdpFlow read(NetlinkAttributes flow) {
+    NetlinkAttributes sent = flow.in(TUPLE_ORIG);
+    return new UdpFlow(
+        address(sent, IP_SOURCE),
+        address(sent, IP_DESTINATION),
+        port(sent, PROTO_DST_PORT),
+        port(flow.in(TUPLE_REPLY), PROTO_SRC_PORT));
+  }
+
+  private static String address(NetlinkAttributes tuple, int type) {
+    return Ipv4.format(ByteBuffer.wrap(tuple.in(TUPLE_IP).bytes(type)).getInt());
+  }
+
+  private static int port(NetlinkAttributes tuple, int type) {
+    return ByteBuffer.wrap(tuple.in(TUPLE_PROTO).bytes(type)).getChar();
   }
 
   private void delete(byte[] tuple) throws IOException {

@@ -1,5 +1,6 @@
 package io.meshd.daemon.network.dns;
 
+import io.meshd.daemon.host.firewall.ConntrackTable;
 import io.meshd.daemon.host.linux.NetworkNamespaces;
 import io.meshd.dataplane.sys.Libc;
 import io.meshd.dataplane.sys.netlink.NftTable;
@@ -8,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.OptionalInt;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -139,6 +141,36 @@ final class ContainerResolver {
       LOG.debug("using a table without an owner, as before Linux 5.12: {}", e.getMessage());
       table.apply(sandbox);
     }
+    int port = to.udpPort();
+    forgetFlows(translated -> translated != port);
+  }
+
+  /**
+   * A long-lived socket, such as HAProxy's, keeps the translation of its first query. In the
+   * background, because the kernel searches the flows of all namespaces.
+   */
+  private void forgetFlows(IntPredicate byTranslatedPort) {
+    Thread.ofVirtual()
+        .name("names-flows")
+        .start(
+            () -> {
+              try {
+                ConntrackTable.forgetUdp(
+                    sandbox,
+                    flow ->
+                        flow.destination().equals(EngineForwarder.ADDRESS)
+                            && flow.port() == EngineForwarder.PORT
+                            && !flow.source().equals(EngineForwarder.SOURCE)
+                            && byTranslatedPort.test(flow.translatedPort()));
+              } catch (IOException e) {
+                if (Files.exists(sandbox)) {
+                  LOG.warn(
+                      "open DNS sockets of container {} may get no responses: {}",
+                      client.name(),
+                      e.getMessage());
+                }
+              }
+            });
   }
 
   private static byte[][] rule(int protocol, int port) {
@@ -174,7 +206,11 @@ final class ContainerResolver {
     } catch (IOException e) {
       LOG.warn("cannot remove the DNS rules of container {}: {}", client.name(), e.getMessage());
     }
+    int port = listener.udpPort();
     listener.close();
+    if (client.taskNetns() == null) {
+      forgetFlows(translated -> translated == port);
+    }
   }
 
   /** Ends this process's part; the keeper has the sockets for the next one. */

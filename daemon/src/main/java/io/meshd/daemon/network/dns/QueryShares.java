@@ -18,8 +18,10 @@ import org.jspecify.annotations.Nullable;
  * @param <Q> a query, compared by identity
  */
 final class QueryShares<Q> {
-  static final int MAX_PER_CLIENT = 256;
-  static final int MAX_TOTAL = 1024;
+  /** As in Docker (libnetwork/resolver.go, maxConcurrent). */
+  static final int MAX_PER_CLIENT = 1024;
+
+  static final int MAX_TOTAL = 4096;
 
   /** Waiting queries by client, the oldest first; has no empty sets. */
   private final Map<String, SequencedSet<Q>> waiting = new HashMap<>();

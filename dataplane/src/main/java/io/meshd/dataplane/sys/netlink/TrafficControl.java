@@ -105,17 +105,24 @@ public record TrafficControl(Path netns) {
     }
   }
 
-  /** Has a device send without a qdisc. */
+  /** Has a device send without a qdisc, unless it has one that is not the default. */
   public void removeQdisc(String device) throws IOException {
     NetlinkSocket.run(
         netns,
         "cannot set the qdisc of " + device,
-        socket ->
+        socket -> {
+          try {
             socket.change(
                 NEW_QDISC,
-                NetlinkSocket.CREATE | NetlinkSocket.REPLACE,
+                NetlinkSocket.CREATE | NetlinkSocket.EXCLUSIVE,
                 header(new LinkMessages(socket).index(device), 0, ROOT, 0),
-                attribute(KIND, "noqueue")));
+                attribute(KIND, "noqueue"));
+          } catch (NetlinkSocket.Refusal e) {
+            if (e.errno() != Errno.EEXIST) {
+              throw e;
+            }
+          }
+        });
   }
 
   private static byte[] clsact(int device) {
