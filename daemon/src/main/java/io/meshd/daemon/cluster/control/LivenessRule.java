@@ -239,14 +239,20 @@ final class LivenessRule {
     of(nodeId).pause = new Pause(now, now + (successorFollows ? REPLACEMENT : grace), false);
   }
 
-  synchronized void forgetRemoved(ClusterState state) {
-    signs.keySet().retainAll(state.nodes().keySet());
+  /** For a follower, which runs no {@link #check} that would drop the removed nodes. */
+  synchronized void forgetSilent(long now) {
+    signs
+        .values()
+        .removeIf(
+            node ->
+                !calledWithin(node, REPLACEMENT, now)
+                    && (node.pause == null || now - node.pause.until > 0));
   }
 
   /** Returns the changes of status that are due. */
   synchronized List<Verdict> check(
       ClusterState state, Function<String, GossipStatus> gossip, long now) {
-    forgetRemoved(state);
+    signs.keySet().retainAll(state.nodes().keySet());
     Map<String, Long> calling = new HashMap<>();
     signs.forEach(
         (id, node) -> {

@@ -205,7 +205,7 @@ public final class NodeLiveness implements AutoCloseable {
   private void tick() {
     Proposer leading = proposer.find();
     if (leading == null) {
-      rule.forgetRemoved(proposer.state());
+      rule.forgetSilent(System.nanoTime());
       wasLeading = false;
       calm = true;
     } else {
