@@ -41,6 +41,8 @@ public final class Meshd {
     Logging.prepare();
     // Only the cluster's own root is trusted; the JDK's would be read at every start.
     System.setProperty("javax.net.ssl.trustStore", "NONE");
+    // No listener needs the name, and the JDK refuses one with an underscore, such as a service's.
+    System.setProperty("jdk.tls.server.disableExtensions", "server_name");
   }
 
   private static final Logger LOG = LoggerFactory.getLogger(Meshd.class);

@@ -41,9 +41,12 @@ import java.util.concurrent.CompletableFuture;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The API over TCP on a real socket. The tests run the passes of its loop themselves. */
 @Timeout(300)
@@ -365,5 +368,52 @@ class TcpApiTest {
         socket.close();
       }
     }
+  }
+
+  /** dockerd 28.5 gives the same results. */
+  @Tag("root")
+  @ParameterizedTest
+  @CsvSource({
+    "DNS:x.good.test, true",
+    "DNS:a_b.good.test, true",
+    "DNS:x.bad.test, false",
+    "IP:127.0.0.1, true",
+    "IP:10.0.0.1, false",
+    "email:a@bad.test, true"
+  })
+  void enforcesNameConstraintsOfTheCa(String name, boolean admitted, @TempDir Path directory)
+      throws Exception {
+    String script =
+        """
+        set -e
+        new() { openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes "$@"; }
+        new -keyout ca-key -out ca -subj /CN=limited -addext \\
+          'nameConstraints=critical,permitted;DNS:good.test,permitted;IP:127.0.0.0/255.0.0.0'
+        new -keyout key -out cert -subj /CN=ci -CA ca -CAkey ca-key -addext "subjectAltName=$0"
+        """;
+    assertEquals(
+        0,
+        new ProcessBuilder("sh", "-c", script, name)
+            .directory(directory.toFile())
+            .start()
+            .waitFor());
+    Files.writeString(files.ca(), Files.readString(directory.resolve("ca")));
+    api.update(Instant.now());
+
+    Process client =
+        new ProcessBuilder(
+                "curl",
+                "-fsk",
+                "--noproxy",
+                "*",
+                "--cert",
+                "cert",
+                "--key",
+                "key",
+                "https://%s:%d/who".formatted(HOST, address.getPort()))
+            .directory(directory.toFile())
+            .start();
+
+    assertEquals(admitted, client.waitFor() == 0);
   }
 }

@@ -6,9 +6,11 @@ import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.Principal;
 import java.security.PrivateKey;
+import java.security.cert.PKIXBuilderParameters;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.List;
+import javax.net.ssl.CertPathTrustManagerParameters;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -40,7 +42,10 @@ public final class MutualTls {
         store.setCertificateEntry("ca" + store.size(), authority);
       }
       TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
-      trust.init(store);
+      PKIXBuilderParameters paths = new PKIXBuilderParameters(store, null);
+      paths.setRevocationEnabled(false);
+      paths.addCertPathChecker(new RootNameConstraints(authorities));
+      trust.init(new CertPathTrustManagerParameters(paths));
       context = SSLContext.getInstance("TLS");
       context.init(new KeyManager[] {new OnlyKey(own)}, trust.getTrustManagers(), null);
     } catch (GeneralSecurityException e) {
