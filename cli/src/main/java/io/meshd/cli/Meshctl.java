@@ -5,6 +5,7 @@ import io.meshd.api.Version;
 import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.command.Session;
 import io.meshd.cli.command.Terminals;
+import io.meshd.cli.format.Template;
 import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.FlagGrammar;
@@ -153,7 +154,7 @@ public final class Meshctl {
     String path = "meshctl " + words;
     Arguments rule = command.rule();
     String usage = (path + " " + rule.usage()).strip();
-    boolean hasFormat = false;
+    String format = null;
     if (args.stream().noneMatch(arg -> arg.startsWith("-"))) {
       // Building picocli's model from the annotations would add half to the CPU time of `service
       // ls` (about 320 instead of 210 ms). StartupCostTest checks that it is skipped.
@@ -163,7 +164,8 @@ public final class Meshctl {
       boolean asksHelp = args.size() == 1 && (args.contains("--help") || args.contains("-h"));
       if (!asksHelp) {
         read(line, args, rule.interspersed(), command, path, usage);
-        hasFormat = line.getParseResult().hasMatchedOption("--format");
+        var option = line.getParseResult().matchedOption("--format");
+        format = option == null ? null : option.stringValues().getLast();
       }
       if (asksHelp || command.wantsHelp()) {
         out.print(HelpText.command(usage, line.getCommandSpec()));
@@ -172,9 +174,10 @@ public final class Meshctl {
     }
     checkArguments(rule, command.arguments().size(), path, usage);
     // A script gets the values that it asks for as they are.
-    boolean raw = !terminal && (hasFormat || command.printsFiles());
+    boolean coloured = terminal && format != null && Template.hasControls(format);
+    boolean raw = coloured || (!terminal && (format != null || command.printsFiles()));
     command.bind(new Session(new ApiClient(host(globals)), in, raw ? rawOut : out, err, terminal));
-    return command.run();
+    return coloured ? Template.escapingValues(command::run) : command.run();
   }
 
   private static CommandLine line(Object command) {

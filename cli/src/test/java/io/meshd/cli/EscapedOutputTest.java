@@ -17,6 +17,7 @@ import io.meshd.api.Networks;
 import io.meshd.api.Nodes;
 import io.meshd.api.Overviews;
 import io.meshd.api.Paths;
+import io.meshd.api.PlainText;
 import io.meshd.api.Secrets;
 import io.meshd.api.Services;
 import io.meshd.api.Swarm;
@@ -207,5 +208,17 @@ final class EscapedOutputTest {
       out.writeBytes(new byte[] {0x1b});
     }
     assertEquals("\\u0000\n[\\u0000]\n[\\u0000]\\u0000\n\\u0000\u001b", bytes.toString(UTF_8));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "\033[31m{{.Hostname}}",
+        "{{\"\\x1b[31m\"}}{{.Hostname}}",
+        "{{printf\t\"\\033[31m%s\"\t.Hostname}}"
+      })
+  void templateKeepsItsOwnColours(String format) {
+    assertEquals(
+        "\033[31m" + PlainText.lines(TEXT) + "\n", run(true, "node ls --format " + format));
   }
 }

@@ -1,7 +1,10 @@
 package io.meshd.cli.format;
 
 import io.meshd.api.template.GoTemplate;
+import io.meshd.api.template.TemplateDialect;
 import io.meshd.api.template.TemplateException;
+import java.util.function.IntSupplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -9,6 +12,12 @@ import org.jspecify.annotations.Nullable;
  * or plain JSON (maps, lists, strings, numbers).
  */
 public final class Template {
+  /** A control character other than tab and line feed, or Go's escape for one. */
+  private static final Pattern CONTROL = Pattern.compile("[\\p{Cntrl}&&[^\t\n]]|\\\\[0xuabfrv]");
+
+  private static final ScopedValue<Boolean> ESCAPES_VALUES = ScopedValue.newInstance();
+
+  private final boolean escapesValues = ESCAPES_VALUES.isBound();
   private final GoTemplate parsed;
   private final FormatDialect dialect;
 
@@ -28,6 +37,16 @@ public final class Template {
     }
   }
 
+  /** Whether the template may control a terminal on purpose. */
+  public static boolean hasControls(String source) {
+    return CONTROL.matcher(source).find();
+  }
+
+  /** Runs a command whose output is not escaped, so that its templates must escape their values. */
+  public static int escapingValues(IntSupplier command) {
+    return ScopedValue.where(ESCAPES_VALUES, true).call(command::getAsInt);
+  }
+
   /** Returns this template for plain JSON, whose maps stand for structs: no key may be missing. */
   public Template strict() {
     return new Template(parsed, FormatDialect.STRICT);
@@ -37,9 +56,15 @@ public final class Template {
    * @throws TemplateFailure if a field is missing, or an argument does not fit its function
    */
   public String execute(@Nullable Object data) {
+    return escapesValues
+        ? new OwnControls(dialect).escapeValues(with -> execute(data, with))
+        : execute(data, dialect);
+  }
+
+  private String execute(@Nullable Object data, TemplateDialect with) {
     StringBuilder out = new StringBuilder();
     try {
-      parsed.execute(RecordValue.wrap(data), dialect, out);
+      parsed.execute(RecordValue.wrap(data), with, out);
     } catch (TemplateException e) {
       throw new TemplateFailure(e);
     }

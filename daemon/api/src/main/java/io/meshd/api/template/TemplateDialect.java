@@ -22,6 +22,11 @@ public interface TemplateDialect {
   /** Returns the value or {@link Method} at a path of fields, such as {@code .Task.Slot}. */
   @Nullable Object field(@Nullable Object of, List<String> path);
 
+  /** What a text or a string constant of the template stands for. */
+  default String literal(String text) {
+    return text;
+  }
+
   /**
    * Whether to keep the meaning that stored task specs rely on where it differs from Go's:
    *

@@ -79,7 +79,7 @@ sealed class TemplateRun permits TemplateCheck {
       int before = variables.size();
       TemplateNode node = nodes.get(i);
       switch (node) {
-        case TemplateNode.Text(String text) -> out.append(text);
+        case TemplateNode.Text(String text) -> out.append(dialect.literal(text));
         case TemplateNode.Action(Term term) -> print(term, dot);
         case Choice choice -> jump = choose(choice, dot);
         case Range range -> jump = range(range, dot);
@@ -198,6 +198,7 @@ sealed class TemplateRun permits TemplateCheck {
   final @Nullable Object value(Term term, @Nullable Object dot) {
     place = term.place();
     return switch (term) {
+      case Constant(_, String text) -> dialect.literal(text);
       case Constant constant -> constant.value();
       case Variable(_, String name) -> name.isEmpty() ? dot : variable(name).getValue();
       case Fields fields -> fields(fields, dot);
