@@ -128,7 +128,7 @@ class PackageArrowsTest {
                           observe.service raft state state.check state.format state.view
       observe.doctor.engine: cluster.control host.firewall host.link observe.doctor.check state
                           state.view tasks.engine
-      observe.doctor.firewall: cluster.control host.firewall host.link host.socket http
+      observe.doctor.firewall: network.floating cluster.control host.firewall host.link host.socket http
                           network.ingress observe.doctor.check observe.doctor.peers state
       observe.doctor.host: host.link host.linux host.log observe.doctor.check state
       observe.doctor.peers: cluster.control network.forwarding observe.doctor.check state

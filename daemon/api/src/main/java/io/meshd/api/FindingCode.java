@@ -49,6 +49,9 @@ public enum FindingCode {
   SERVICE_STARTING("A service has no ready task yet, for an ordinary reason"),
   REPLICAS_MISSING("A service has fewer ready tasks than it should"),
   CRASH_LOOP("Tasks of a service keep failing soon after their start"),
+  KEEPS_RESTARTING(
+      "The tasks of a replica keep ending, after running for a while or with exit code 0"),
+  JOB_FAILED("A job has failed, and its restart policy allows no further attempt"),
   UPDATE_PAUSED("An update or rollback of a service is paused"),
   SUBNET_NEARLY_FULL("An overlay has few free addresses"),
   SUBNET_FULL("An overlay has no free address"),

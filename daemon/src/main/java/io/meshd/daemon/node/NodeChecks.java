@@ -22,7 +22,9 @@ import io.meshd.daemon.observe.doctor.engine.OldTaskDnsCheck;
 import io.meshd.daemon.observe.doctor.engine.OverlayDefaultsCheck;
 import io.meshd.daemon.observe.doctor.firewall.FirewallCheck;
 import io.meshd.daemon.observe.doctor.firewall.FirewallRulesCheck;
+import io.meshd.daemon.observe.doctor.firewall.FloatingPortCheck;
 import io.meshd.daemon.observe.doctor.firewall.RestrictedPortCheck;
+import io.meshd.daemon.observe.doctor.firewall.SkippedPortsCheck;
 import io.meshd.daemon.observe.doctor.firewall.TaskHost;
 import io.meshd.daemon.observe.doctor.firewall.TaskPathCheck;
 import io.meshd.daemon.observe.doctor.host.DescriptorCheck;
@@ -119,6 +121,8 @@ record NodeChecks(NodeInspection node, @Nullable TcpApiStatus tcpApi) implements
     doctor.add("engine", new OverlayDefaultsCheck(state));
     doctor.add("connections", new ConnectionCheck(node::counters));
     doctor.add("firewall", new FirewallCheck(here, ports));
+    doctor.add("firewall", new FloatingPortCheck(here, forwarding.floating().statuses(), host));
+    doctor.add("firewall", new SkippedPortsCheck(here));
     doctor.add("firewall", new RestrictedPortCheck(here, ports, host, firewall));
     doctor.add("firewall", notes -> FirewallRulesCheck.report(firewall.review(), notes));
     doctor.add("egress", new TaskPathCheck(here, ports, host));

@@ -205,7 +205,8 @@ public record TaskRecord(
           hostPorts,
           containerId,
           imageId,
-          openPorts);
+          openPorts,
+          listeners);
     }
 
     public Status in(TaskState other, String since) {

@@ -90,6 +90,20 @@ public final class PacketFilterReview {
     return causes.stream().min(Comparator.comparing(cause -> !cause.certain)).orElse(null);
   }
 
+  /** Whether a rule of the administrator has this address, in nftables or iptables-nft. */
+  public boolean names(String address) {
+    Pattern word = Pattern.compile("(?<![\\w.:])" + Pattern.quote(address) + "(?![\\w.:])");
+    return TABLE
+        .matcher(ruleset)
+        .results()
+        .filter(table -> !table.group(1).contains(" meshd"))
+        .flatMap(table -> CHAIN.matcher(table.group()).results())
+        .anyMatch(
+            chain ->
+                !chain.group(1).startsWith(OwnedRules.CHAIN_PREFIX)
+                    && word.matcher(chain.group(2)).find());
+  }
+
   private void addSettings(Packet packet, List<Cause> causes) throws IOException {
     for (String setting : List.of("ip_forward", "conf/" + packet.device + "/forwarding")) {
       Path file = Sysctls.NET.resolve("ipv4/" + setting);

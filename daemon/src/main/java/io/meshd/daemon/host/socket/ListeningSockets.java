@@ -8,6 +8,7 @@ import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Listening TCP and unconnected UDP sockets of a namespace. */
@@ -81,5 +82,17 @@ public record ListeningSockets(List<Server> servers) {
                 String.join(
                     ", ",
                     onPort.stream().map(one -> Ipv6.textOf(one.address())).distinct().toList()));
+  }
+
+  /** Some of the ports that clients can reach, such as "80, 443"; empty if there are none. */
+  public String ports(String protocol) {
+    return servers.stream()
+        .filter(one -> one.protocol().equals(protocol) && one.accepts(null))
+        .map(Server::port)
+        .distinct()
+        .sorted()
+        .limit(10)
+        .map(String::valueOf)
+        .collect(Collectors.joining(", "));
   }
 }

@@ -28,6 +28,10 @@ final class Replicas {
   private static final int CRASHES_OF_A_LOOP = 3;
   private static final int ERROR_CHARS = 300;
 
+  // Intervals between restarts: longer ones are no series, and shorter ones are a fault.
+  private static final Duration RARE = Duration.ofDays(2);
+  private static final Duration FREQUENT = Duration.ofHours(6);
+
   /** The leader creates a service's tasks within this time of its change. */
   private static final Duration CREATION = Duration.ofSeconds(30);
 
@@ -100,7 +104,47 @@ final class Replicas {
         crashes.stream()
             .max(Comparator.comparing(task -> time(task.updatedAt())))
             .map(this::describe)
+            .orElse(null),
+        all.stream()
+            .flatMap(replica -> restarts(replica).stream())
+            .max(Comparator.comparing(ServiceCondition.Restarts::faulty))
+            .orElse(null),
+        all.stream()
+            .filter(this::hasGivenUp)
+            .map(replica -> describe(replica.getFirst()))
+            .findFirst()
             .orElse(null));
+  }
+
+  private boolean hasGivenUp(List<TaskRecord> replica) {
+    return job
+        && replica.getFirst().desiredState() == TaskState.COMPLETE
+        && hasFailed(replica.getFirst())
+        && replica.stream().noneMatch(Replicas::hasCompleted);
+  }
+
+  /** A series is over once a task has lasted twice as long as those before it. */
+  private Optional<ServiceCondition.Restarts> restarts(List<TaskRecord> replica) {
+    List<TaskRecord> ended =
+        replica.stream()
+            .dropWhile(task -> !task.status().state().terminal())
+            .takeWhile(task -> RestartTiming.endedByItself(task) && service.isUpToDate(task))
+            .limit(CRASHES_OF_A_LOOP)
+            .toList();
+    if (ended.size() < CRASHES_OF_A_LOOP || !isWanted(replica.getFirst())) {
+      return Optional.empty();
+    }
+    Instant last = time(ended.getFirst().updatedAt());
+    Duration interval =
+        Duration.between(time(ended.getLast().createdAt()), last).dividedBy(ended.size());
+    if (interval.compareTo(RARE) > 0 || last.plus(interval.multipliedBy(2)).isBefore(now)) {
+      return Optional.empty();
+    }
+    boolean crashes =
+        ended.stream().allMatch(task -> hasFailed(task) && task.status().exitCode() != null);
+    return Optional.of(
+        new ServiceCondition.Restarts(
+            interval, crashes && interval.compareTo(FREQUENT) < 0, describe(ended.getFirst())));
   }
 
   private long desired(long wanted, long finished) {
@@ -164,7 +208,7 @@ final class Replicas {
     if (stops(task)) {
       // The leader sets the error of a task that its node does not stop.
       return task.status().err() == null
-          ? new Gap(Gap.Kind.STOPPING, changed, "task " + task.name() + " is stopping")
+          ? new Gap(Gap.Kind.STOPPING, missedSince(task), "task " + task.name() + " is stopping")
           : new Gap(Gap.Kind.STOPPING, changed, describe(task));
     }
     TaskRecord before = replica.size() > 1 ? replica.get(1) : null;
@@ -183,6 +227,15 @@ final class Replicas {
     return firstStart
         ? new Gap(Gap.Kind.FIRST_START, changed, describe(task))
         : new Gap(Gap.Kind.STARTING, time(task.createdAt()), describe(task));
+  }
+
+  /** Nobody misses a task without servers, such as a queue's worker, within its grace period. */
+  private Instant missedSince(TaskRecord stopping) {
+    Instant told = time(stopping.updatedAt());
+    Long grace = stopping.spec().containerSpec().stopGracePeriod();
+    return Objects.equals(stopping.status().listeners(), 0) && service.ports().isEmpty()
+        ? Comparators.min(now, grace == null ? told.plusSeconds(10) : told.plusNanos(grace))
+        : told;
   }
 
   /** For replicas of which the state has no task that is to run. */

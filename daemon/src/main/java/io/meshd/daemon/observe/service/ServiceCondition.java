@@ -7,6 +7,7 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -23,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  * @param reason why a replica is not ready, preferably a missing one; null if all are ready
  * @param crashLooping replicas whose tasks keep failing soon after their start
  * @param lastCrash the latest of those failures; null for none
+ * @param restarts of a replica whose tasks keep ending, however long they run; null for none
+ * @param jobFailure why a job has given up, or null
  */
 public record ServiceCondition(
     ServiceRecord service,
@@ -31,7 +34,12 @@ public record ServiceCondition(
     long missing,
     @Nullable String reason,
     long crashLooping,
-    @Nullable String lastCrash) {
+    @Nullable String lastCrash,
+    @Nullable Restarts restarts,
+    @Nullable String jobFailure) {
+
+  /** {@code faulty}: false for what may be periodic work, or daily reboots. */
+  public record Restarts(Duration interval, boolean faulty, String last) {}
 
   /** Judges all services, sorted by name. */
   public static List<ServiceCondition> all(ClusterState state, Instant now) {

@@ -6,6 +6,7 @@ import io.meshd.api.Traces.End;
 import io.meshd.api.Traces.Hop;
 import io.meshd.api.Traces.Outcome;
 import io.meshd.daemon.cluster.control.NodeCall;
+import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
@@ -89,8 +90,9 @@ final class TraceRun {
                   node(nodeId),
                   new Traces.Listen(taskId, protocol == UDP ? "udp" : "tcp", port, destination))
               .server();
-    } catch (IOException _) {
-      return; // an earlier version, which does not support the question
+    } catch (IOException e) {
+      endUnlessRefused(nodeId, "server", e);
+      return;
     }
     String missing = server == null ? null : server.missing();
     if (missing != null) {
@@ -101,11 +103,20 @@ final class TraceRun {
 
   /** A task's source address towards a destination; null without a route, or if it is unknown. */
   @Nullable String egressAddress(NodeRecord node, String taskId, String destination)
-      throws InterruptedException {
+      throws Stop, InterruptedException {
     try {
       return nodes.ask(node, new Traces.Egress(taskId, destination)).egress();
-    } catch (IOException _) {
-      return null; // an earlier version, which does not support the question
+    } catch (IOException e) {
+      endUnlessRefused(node.id(), "egress", e);
+      return null;
+    }
+  }
+
+  /** An earlier version responds with 400 to a request that it does not know. */
+  private void endUnlessRefused(String nodeId, String step, IOException error) throws Stop {
+    if (!(error.getCause() instanceof ApiException response && response.status() == 400)) {
+      hop(nodeId, step, String.valueOf(error.getMessage()));
+      throw end(End.NODE_SILENT);
     }
   }
 

@@ -230,6 +230,9 @@ public final class Reconciler implements StateListener, AutoCloseable {
     long lost = dataplane.lostPorts();
     boolean checkDevices = lost != lostPorts || began - devicesCheckedNanos >= HOST_CHECK_NANOS;
 
+    if (listeners.report(taskPass.own(state), state)) {
+      passes.repeatIn(ListenerReports.POLL_INTERVAL);
+    }
     if (!shuttingDown) { // or the draining tasks would end as shut down, not as failed
       taskPass.stop(state, stale);
     }
@@ -242,9 +245,7 @@ public final class Reconciler implements StateListener, AutoCloseable {
     problems.attempt(() -> taskPass.removeEnded(state, stale));
     problems.attempt(this::restoreHost);
     taskPass.repeatReports(state, stale);
-    if (listeners.report(taskPass.own(state), state)) {
-      passes.repeatIn(ListenerReports.POLL_INTERVAL);
-    }
+
     problems.attempt(() -> taskPass.restartUnheard(state, stale, passes::wake));
 
     problems.throwIfAny();

@@ -70,7 +70,7 @@ public record TaskSockets(
   }
 
   /** Whether the task has no socket that a client could use. */
-  boolean servesNobody() {
+  public boolean servesNobody() {
     return listening.isEmpty() && datagrams.isEmpty();
   }
 }

@@ -9,8 +9,10 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
+import io.meshd.daemon.observe.doctor.cluster.ServiceCheck;
 import io.meshd.daemon.observe.service.ServiceCondition;
 import io.meshd.daemon.state.NodeRecord.NodeState;
+import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.Times;
@@ -18,8 +20,10 @@ import io.meshd.daemon.state.format.Command;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -278,5 +282,78 @@ class ServiceConditionTest {
 
     assertEquals("0/1 missing 1", after(6));
     assertFalse(condition().down());
+  }
+
+  private String findings() {
+    return ServiceCheck.of("host1", sim.cluster.state(), sim.now).stream()
+        .map(finding -> finding.result() + " " + finding.text() + "; " + finding.mend())
+        .collect(Collectors.joining("\n"));
+  }
+
+  private void report(TaskRecord task, TaskRecord.Status status) {
+    sim.cluster.done(
+        new Command.ReportTasks(sim.at(), List.of(new Command.Report(task.id(), status))));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"FAILED, 137, WARNING", "COMPLETE, 0, NOTE"})
+  void slowRestartsAreNamedUntilOneTaskLasts(TaskState end, int exitCode, String result) {
+    create(TestCluster.spec("web", 1));
+    for (int i = 0; i < 3; i++) {
+      sim.run(Duration.ofSeconds(95));
+      report(
+          sim.running().getFirst(),
+          new TaskRecord.Status(end, sim.at(), null, null, null, exitCode));
+      sim.run(Duration.ofSeconds(5));
+    }
+    assertTrue(
+        findings().startsWith(result + " service web restarts about every 100 s"), findings());
+
+    sim.run(Duration.ofSeconds(201));
+    assertTrue(findings().startsWith("OK"), findings());
+  }
+
+  @Test
+  void jobThatHasGivenUpIsNamed() {
+    sim.crashing = _ -> true;
+    create(
+        with(
+            in("{'GlobalJob': {}}", TestCluster.spec("web", 1)),
+            "/TaskTemplate/RestartPolicy",
+            "{'Condition': 'none'}"));
+
+    assertTrue(findings().startsWith("WARNING job web has failed"), findings());
+  }
+
+  @Test
+  void fixNamesTheUnmetConstraint() {
+    create(
+        with(
+            published(1),
+            "/TaskTemplate/Placement",
+            "{'Constraints': ['node.role==worker', 'node.labels.disk==ssd']}"));
+    sim.run(Duration.ofSeconds(10));
+
+    assertTrue(
+        findings().contains("no ready and active node has `node.labels.disk==ssd`:"), findings());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 0/1", "1, 0/1 down"})
+  void gracePeriodIsAnOutageOnlyForServers(int listeners, String expected) {
+    sim.cluster.done(TestCluster.createNetwork("net", "net"));
+    Services.ServiceSpec spec =
+        with(
+            TestCluster.spec("web", 1, "net"),
+            "/TaskTemplate/ContainerSpec/StopGracePeriod",
+            "3600000000000");
+    create(spec);
+    TaskRecord task = sim.running().getFirst();
+    report(task, task.status().withListeners(listeners));
+    sim.stuck = _ -> true;
+
+    update(changed(spec));
+
+    assertEquals(expected, after(1800));
   }
 }

@@ -1,6 +1,7 @@
 package io.meshd.daemon.observe.doctor.cluster;
 
 import io.meshd.api.Checkups.Finding;
+import io.meshd.api.Checkups.Result;
 import io.meshd.api.FindingCode;
 import io.meshd.api.Services;
 import io.meshd.daemon.observe.doctor.check.Check;
@@ -8,9 +9,11 @@ import io.meshd.daemon.observe.doctor.check.ExaminedNode;
 import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.observe.service.ServiceCondition;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.Constraint;
 import io.meshd.daemon.state.ServiceSpecs;
 import java.time.Instant;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * Reports the {@link ServiceCondition}s. The leader does that once for the cluster, and any node
@@ -39,7 +42,7 @@ public record ServiceCheck(ExaminedNode here, ClusterState live, QuorumCheck quo
 
   private static void judge(ClusterState state, Instant now, Notes notes) {
     List<ServiceCondition> all = ServiceCondition.all(state, now);
-    all.forEach(condition -> report(condition, notes.about(condition.service())));
+    all.forEach(condition -> report(condition, state, notes.about(condition.service())));
     if (notes.isEmpty()) {
       notes.ok("no service is missing tasks (%d)".formatted(all.size()));
     }
@@ -64,10 +67,10 @@ public record ServiceCheck(ExaminedNode here, ClusterState live, QuorumCheck quo
     }
   }
 
-  private static void report(ServiceCondition condition, Notes notes) {
+  private static void report(ServiceCondition condition, ClusterState state, Notes notes) {
     String name = condition.service().name();
     String tasks = "`meshctl service ps --no-trunc %s`".formatted(name);
-    String fix = "remove the cause; on a manager, " + tasks + " shows each task's error";
+    String fix = remedy(condition, state) + "; on a manager, " + tasks + " shows each task's error";
     if (condition.down()) {
       notes.error(FindingCode.SERVICE_DOWN, shortage(condition), fix);
     } else if (condition.missing() > 0) {
@@ -75,13 +78,33 @@ public record ServiceCheck(ExaminedNode here, ClusterState live, QuorumCheck quo
     } else if (lacksAllTasks(condition)) {
       notes.note(FindingCode.SERVICE_STARTING, shortage(condition), null);
     }
+    String logs = "see `meshctl service logs %s` and %s".formatted(name, tasks);
+    ServiceCondition.Restarts restarts = condition.restarts();
     if (condition.crashLooping() > 0) {
       notes.warning(
           FindingCode.CRASH_LOOP,
           "service %s: tasks keep failing soon after their start, in %d of %d replicas: %s"
               .formatted(
                   name, condition.crashLooping(), condition.desired(), condition.lastCrash()),
-          "see `meshctl service logs %s` and %s".formatted(name, tasks));
+          logs);
+    } else if (restarts != null) {
+      long seconds = restarts.interval().toSeconds();
+      notes.add(
+          restarts.faulty() ? Result.WARNING : Result.NOTE,
+          FindingCode.KEEPS_RESTARTING,
+          "service %s restarts about every %s: %s"
+              .formatted(
+                  name,
+                  seconds < 180 ? seconds + " s" : seconds / 60 + " minutes",
+                  restarts.last()),
+          restarts.faulty() ? logs : "unless that is intended, " + logs);
+    }
+    if (condition.jobFailure() != null) {
+      notes.warning(
+          FindingCode.JOB_FAILED,
+          "job %s has failed, and is not tried again: %s".formatted(name, condition.jobFailure()),
+          "%s; then run it again with `meshctl service update --force %s`, or remove it"
+              .formatted(logs, name));
     }
     Services.UpdateStatus update = condition.service().updateStatus();
     if (condition.paused() && update != null) {
@@ -94,6 +117,22 @@ public record ServiceCheck(ExaminedNode here, ClusterState live, QuorumCheck quo
               .formatted(
                   tasks, rollback ? "" : ", or run `meshctl service rollback " + name + "`"));
     }
+  }
+
+  /** Names the constraints if they leave no node. */
+  private static String remedy(ServiceCondition condition, ClusterState state) {
+    List<String> all = Constraint.of(condition.service().spec().taskTemplate());
+    Predicate<List<String>> unmet =
+        some ->
+            state.nodes().values().stream()
+                .filter(node -> node.up() && node.spec().availability().equals("active"))
+                .noneMatch(node -> Constraint.allMatch(some, node));
+    if (condition.missing() == 0 || all.isEmpty() || !unmet.test(all)) {
+      return "remove the cause";
+    }
+    List<String> alone = all.stream().filter(one -> unmet.test(List.of(one))).toList();
+    return "no ready and active node has `%s`: change a node, or the service's constraints"
+        .formatted(String.join("` and `", alone.isEmpty() ? all : alone));
   }
 
   private static boolean lacksAllTasks(ServiceCondition condition) {

@@ -13,8 +13,10 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.ipam.AddressSet;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -22,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Connects to the published TCP ports of the next node by name, so that all nodes together check
@@ -31,7 +34,7 @@ import java.util.stream.Stream;
  */
 public record FirewallCheck(ExaminedNode here, List<PortStatus> ports) implements Check {
   private static final int PAUSE_MILLIS = 500;
-  private static final int MOST_PORTS = 256;
+  static final int MOST_PORTS = 256;
   private static final String TCP = "/tcp";
   private static final String REFUSED = NamespaceClient.REFUSED;
   static final String HOST_MODE_FIX =
@@ -45,8 +48,8 @@ public record FirewallCheck(ExaminedNode here, List<PortStatus> ports) implement
       return; // TaskPathCheck connects to this node's own ports
     }
     NodeRecord next = peers.getFirst();
-    List<String> published = published(here.state(), ports, next);
-    var answers = NodeRequests.ask(tcp(published), LIMIT, port -> connect(next, port));
+    List<String> published = published(here.state(), ports, next, here.self());
+    var answers = NodeRequests.ask(tcp(published), LIMIT, port -> connect(next.address(), port));
     if (!answers.isEmpty()
         && answers.stream().allMatch(answer -> answer.answer() == null)
         && TcpProbe.accepting(List.of(next), ControlCheck::portOf).isEmpty()) {
@@ -75,14 +78,15 @@ public record FirewallCheck(ExaminedNode here, List<PortStatus> ports) implement
   }
 
   /**
-   * The ports that should answer on all addresses of a node, such as 8080/tcp. Those with an
-   * allow-list are left out: it need not include the nodes.
+   * The ports that should answer on all addresses of a node, such as 8080/tcp. Those whose
+   * allow-list lacks the prober are left out; null stands for a test namespace.
    */
-  static List<String> published(ClusterState state, List<PortStatus> ports, NodeRecord node) {
+  static List<String> published(
+      ClusterState state, List<PortStatus> ports, NodeRecord node, @Nullable NodeRecord prober) {
     Set<String> restricted = new HashSet<>();
     state.services().values().stream()
         .flatMap(service -> service.ports().stream())
-        .filter(port -> port.allow() != null)
+        .filter(port -> !admits(port, prober))
         .forEach(
             port ->
                 restricted.add(
@@ -96,6 +100,12 @@ public record FirewallCheck(ExaminedNode here, List<PortStatus> ports) implement
             hostMode(state, node).keySet().stream())
         .filter(port -> !restricted.contains(port))
         .toList();
+  }
+
+  static boolean admits(PortConfig port, @Nullable NodeRecord client) {
+    return port.allow() == null
+        || (client != null
+            && AddressSet.parse(port.allow()).contains(InetAddress.ofLiteral(client.address())));
   }
 
   /** The numbers of the TCP ports to check. */
@@ -207,15 +217,14 @@ public record FirewallCheck(ExaminedNode here, List<PortStatus> ports) implement
    * Whether the port accepts the connection, or refuses it. Tries twice, because the port may just
    * pass from one task to another.
    */
-  private static boolean connect(NodeRecord node, int port)
-      throws IOException, InterruptedException {
+  static boolean connect(String address, int port) throws IOException, InterruptedException {
     try {
-      return TcpProbe.connect(node.address(), port);
+      return TcpProbe.connect(address, port);
     } catch (IOException e) {
       Thread.sleep(PAUSE_MILLIS);
     }
     try {
-      return TcpProbe.connect(node.address(), port);
+      return TcpProbe.connect(address, port);
     } catch (ConnectException e) {
       return false;
     }

@@ -52,7 +52,8 @@ public record RestrictedPortCheck(
     Map<String, String> hostMode = FirewallCheck.hostMode(here.state(), self);
     List<ListeningPort> ingress = new ArrayList<>();
     Map<ListeningPort, InetSocketAddress> targets = new LinkedHashMap<>();
-    for (int number : FirewallCheck.tcp(FirewallCheck.published(here.state(), ports, self))) {
+    for (int number :
+        FirewallCheck.tcp(FirewallCheck.published(here.state(), ports, self, prober))) {
       ListeningPort port = new ListeningPort("tcp", null, number);
       String taskId = hostMode.get(port.toString());
       if (taskId == null) {

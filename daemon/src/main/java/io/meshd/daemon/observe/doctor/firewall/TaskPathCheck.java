@@ -40,7 +40,7 @@ public record TaskPathCheck(ExaminedNode here, List<PortStatus> ports, TaskHost 
             ? null
             : new TaskPaths.Ports(
                 isIpv4(self.address()) && isLocal(self.address()) ? self.address() : null,
-                FirewallCheck.tcp(FirewallCheck.published(here.state(), ports, self)),
+                FirewallCheck.tcp(FirewallCheck.published(here.state(), ports, self, null)),
                 FirewallCheck.hostMode(here.state(), self));
     new TaskPaths(host, tasks(), peer, own, LIMIT).examine(notes);
   }

@@ -95,7 +95,9 @@ public record PortHealthCheck(List<PortStatus> ports, ClusterState state, Instan
   private static String fix(PortProblem.Cause cause, String nodes) {
     return switch (cause) {
       case NO_SERVER ->
-          "see `meshctl service logs`; the server must listen on 0.0.0.0 at the target port";
+          "see `meshctl service logs`; the server must listen on 0.0.0.0 at the target port. If it"
+              + " listens only now and then, add the label io.meshd.endpoint-eject=false, which"
+              + " keeps the port open";
       case EXHAUSTED ->
           "list the clients with `meshctl flows`, and spread them over more nodes; more replicas"
               + " give more source ports, and LimitNOFILE= in meshd.service more descriptors";

@@ -70,6 +70,7 @@ public record ServerCheck(
             closed.add(label);
             return;
           }
+          String others = sockets.ports(ServiceSpecs.protocol(port));
           notes
               .about(service)
               .port(ServiceSpecs.publishedPort(port), ServiceSpecs.protocol(port))
@@ -78,7 +79,8 @@ public record ServerCheck(
                   "task %s: %s, but published port %s forwards to it"
                       .formatted(task.name(), reason, label),
                   "configure the server to listen on 0.0.0.0 at the target port, or publish the"
-                      + " port that it listens on");
+                      + " port that it listens on"
+                      + (others.isEmpty() ? "" : ": " + others));
         });
     if (!closed.isEmpty()) {
       notes
