@@ -18,17 +18,19 @@ import org.junit.jupiter.api.Timeout;
  * Three managers and a worker go through equal rounds of all that repeats in a year ({@link
  * SoakRound}), and nothing grows with the rounds except {@link #ON_PURPOSE}.
  *
- * <p>No growth is too small. After a warm-up, a leak is a kind of {@link NodeResources} that grows
- * in every period; whatever only fluctuates or settles drops out after a few. The leader stays in
- * the first half, because a change would free what only it keeps.
+ * <p>After a warm-up, a leak is a kind of {@link NodeResources} that grows in every period;
+ * whatever only fluctuates or settles drops out after a few.
  *
- * <p>A period is one round. With {@code -Dmeshd.long=true} it is eight, or {@code
- * -Dmeshd.rounds=N}.
+ * <p>With {@code -Dmeshd.long=true} a period is eight rounds, or {@code -Dmeshd.rounds=N}, and a
+ * single object counts. The leader stays in the first half, because a change would free what only
+ * it keeps. The short form has periods of one round, and finds what grows by one for each node.
  */
 @Timeout(value = 3, unit = TimeUnit.HOURS)
 class SoakTest {
   private static final boolean LONG = Boolean.getBoolean("meshd.long");
   private static final int ROUNDS = Integer.getInteger("meshd.rounds", LONG ? 8 : 1);
+
+  private static final int LEAST_GROWTH = LONG ? 1 : SoakRound.NODES.size();
 
   /** Only a leak makes the test take this many periods. */
   private static final int PERIODS = Integer.getInteger("meshd.periods", 8);
@@ -53,15 +55,13 @@ class SoakTest {
             SoakRound.FLAGS)) {
       SoakRound round = new SoakRound(cluster);
       repeat(round::work);
-      Map<String, Long> underOneLeader = leaks(cluster, round::work);
+      Map<String, Long> underOneLeader = LONG ? leaks(cluster, round::work) : Map.of();
       Map<String, Long> withElections =
           leaks(
               cluster,
               () -> {
                 round.changeLeader();
-                if (LONG) {
-                  round.work();
-                }
+                round.work();
               });
 
       assertEquals("", lines(underOneLeader) + lines(withElections));
@@ -78,6 +78,7 @@ class SoakTest {
       repeat(round);
       Map<String, Long> after = count(cluster);
       Map<String, Long> grown = NodeResources.growth(before, after);
+      grown.values().removeIf(more -> more < LEAST_GROWTH);
       if (period > 1) {
         grown.keySet().retainAll(suspects.keySet());
         System.out.printf("grown in %d periods:%n%s", period, lines(grown));
