@@ -588,7 +588,12 @@ class ContainerTasksTest {
     }
     // It ignores the stop signal, so it would run on for its grace period.
     docker(task.node(), "kill", containerName(task)).orFail();
-    awaitError("health", "Failed", "dockerexec: unhealthy container");
+    awaitError("health", "Failed", "dockerexec: unhealthy container: health check exited with 1");
+    assertTrue(
+        cluster
+            .meshctl("n1", "service", "logs", "health")
+            .err()
+            .contains("meshd: health check exited with 1"));
     removeServices("health");
   }
 
