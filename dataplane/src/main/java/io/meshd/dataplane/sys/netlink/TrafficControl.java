@@ -28,6 +28,10 @@ public record TrafficControl(Path netns) {
   private static final int GET_FILTER = 46;
 
   private static final int ROOT = 0xffff_ffff;
+
+  /** Without a handle, the kernel would replace a qdisc of another kind. */
+  private static final int ROOT_HANDLE = 0x4789_0000;
+
   private static final int CLSACT = 0xffff_fff1;
   private static final int CLSACT_HANDLE = 0xffff_0000;
   private static final int INGRESS = 0xffff_fff2;
@@ -115,7 +119,7 @@ public record TrafficControl(Path netns) {
             socket.change(
                 NEW_QDISC,
                 NetlinkSocket.CREATE | NetlinkSocket.EXCLUSIVE,
-                header(new LinkMessages(socket).index(device), 0, ROOT, 0),
+                header(new LinkMessages(socket).index(device), ROOT_HANDLE, ROOT, 0),
                 attribute(KIND, "noqueue"));
           } catch (NetlinkSocket.Refusal e) {
             if (e.errno() != Errno.EEXIST) {
