@@ -11,6 +11,7 @@ import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.FilterSpec;
 import io.meshd.cli.grammar.GoDuration;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -22,6 +23,8 @@ import picocli.CommandLine.Option;
 
 @Command(description = "Drain a node, and wait until its tasks have stopped")
 public final class NodeDrain extends CliCommand {
+  private static final Duration SLOW_STOP = Duration.ofSeconds(25);
+
   @Option(
       names = "--timeout",
       paramLabel = "duration",
@@ -32,6 +35,9 @@ public final class NodeDrain extends CliCommand {
   private final Map<String, Shown> waiting = new LinkedHashMap<>();
 
   private final Map<String, String> serviceNames = new HashMap<>();
+
+  /** The tasks that this poll has read, by service ID. */
+  private final Map<String, List<Tasks.Task>> ofService = new HashMap<>();
 
   private record Shown(String name, String step) {}
 
@@ -73,6 +79,7 @@ public final class NodeDrain extends CliCommand {
   }
 
   private boolean isDrained(String id) {
+    ofService.clear();
     Map<String, Shown> now = new LinkedHashMap<>();
     for (Tasks.Task task :
         api().list(Paths.TASKS, List.of(new FilterSpec("node", id)), Tasks.Task[].class)) {
@@ -103,15 +110,38 @@ public final class NodeDrain extends CliCommand {
     if (task.jobIteration() != null && task.desiredState().equals("complete")) {
       return new Shown(name, "waiting for the job to finish");
     }
+    if (task.desiredState().equals("running")) {
+      return new Shown(name, "running until it is replaced" + troubleOfReplacement(task));
+    }
+    boolean slow = Instant.parse(task.updatedAt()).plus(SLOW_STOP).isBefore(Instant.now());
     return new Shown(
-        name, task.desiredState().equals("running") ? "running until it is replaced" : "stopping");
+        name,
+        slow ? "still stopping; if its grace period is over, run `meshctl doctor`" : "stopping");
+  }
+
+  private String troubleOfReplacement(Tasks.Task old) {
+    return ofService
+        .computeIfAbsent(
+            old.serviceId(),
+            id ->
+                api().list(Paths.TASKS, List.of(new FilterSpec("service", id)), Tasks.Task[].class))
+        .stream()
+        .filter(
+            task ->
+                Objects.equals(task.slot(), old.slot())
+                    && task.status().err() != null
+                    && task.createdAt().compareTo(old.createdAt()) > 0)
+        .map(
+            task ->
+                ", for five minutes at most; a replacement has the error: " + task.status().err())
+        .reduce("", (_, last) -> last);
   }
 
   private void show(Map<String, Shown> now) {
     waiting.forEach(
         (id, task) -> {
           if (!now.containsKey(id)) {
-            out().println(task.name + ": stopped");
+            out().println(task.name + ": ended");
           }
         });
     now.forEach(

@@ -109,7 +109,7 @@ final class Convergence {
         return;
       }
       boolean before = converged;
-      converged = update(service);
+      converged = update(service) && !oldTasksServe(service);
       if (converged && service.jobStatus() != null) {
         progress.show("", "job complete");
         return;
@@ -131,6 +131,29 @@ final class Convergence {
         return;
       }
     }
+  }
+
+  /** With start-first a new task is shown as running before it listens, and takes over. */
+  private boolean oldTasksServe(Services.Service service) {
+    Services.UpdateConfig config =
+        rollback ? service.spec().rollbackConfig() : service.spec().updateConfig();
+    Services.UpdateStatus status = service.updateStatus();
+    if (config == null
+        || !"start-first".equals(config.order())
+        || status == null
+        || status.completedAt() != null) {
+      return false;
+    }
+    List<FilterSpec> old =
+        List.of(
+            new FilterSpec("service", service.id()),
+            new FilterSpec("desired-state", "running"),
+            new FilterSpec("_up-to-date", "false"));
+    boolean any = !api.list(Paths.TASKS, old, Tasks.Task[].class).isEmpty();
+    if (any) {
+      progress.show("verify", "Waiting for the new tasks to listen...");
+    }
+    return any;
   }
 
   /** The leader keeps trying, so the wait continues, as it does for a task without a node. */

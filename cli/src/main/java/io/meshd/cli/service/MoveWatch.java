@@ -127,9 +127,11 @@ final class MoveWatch {
         throw stopped(
             slot,
             "its new task on %s does not run: %s"
-                .formatted(
-                    hostnames.getOrDefault(task.nodeId(), "another node"),
-                    Objects.requireNonNullElse(status.err(), "it has ended or lost its node")));
+                    .formatted(
+                        hostnames.getOrDefault(task.nodeId(), "another node"),
+                        Objects.requireNonNullElse(status.err(), "it has ended or lost its node"))
+                + "\nThe service may lack this replica now: see `meshctl service ps %s`"
+                    .formatted(service.spec().name()));
       }
       present.add(task.id());
     }

@@ -67,9 +67,6 @@ public final class LeaderForwarder {
   /** The server accepts more in a request than the client can send, such as plain JSON filters. */
   private static final Escaper URI_CHARACTERS = new PercentEscaper("-._~!$&'()*+,;=:@/?%", false);
 
-  private static final String SILENT_LEADER =
-      "The leader at %s does not respond, so nothing was changed. It may be overloaded, or its port may be blocked.";
-
   private static final Duration CHECK_LIMIT = Duration.ofSeconds(2);
   private static final int NO_RESPONSE = 0;
   private static final Duration SILENCE_PAUSE = Duration.ofMillis(700);
@@ -142,7 +139,13 @@ public final class LeaderForwarder {
       if (System.nanoTime() > end) {
         String known = leader.get();
         throw new ApiException(
-            503, known == null ? RaftProposer.NO_LEADER : SILENT_LEADER.formatted(known));
+            503,
+            known == null
+                ? RaftProposer.NO_LEADER
+                : "The leader at "
+                    + known
+                    + " does not respond, so nothing was changed. It may be"
+                    + " overloaded, or its port may be blocked.");
       }
       Thread.sleep(pauses.next());
     }

@@ -298,9 +298,12 @@ final class RollingUpdate {
     return last;
   }
 
-  private boolean hasFailed(TaskRecord first, Instant allReplacedAt) {
+  private boolean hasFailed(Slot slot, TaskRecord first, Instant allReplacedAt) {
     if (!RestartTiming.endedByItself(first)) {
       return false;
+    }
+    if (!slot.live.stream().allMatch(updated::isCurrent)) {
+      return true; // it never took over from the old task, however long it ran
     }
     boolean earlier = plan.time(first.status().timestamp()).isBefore(allReplacedAt);
     return starts.endedWithin(first, earlier ? monitor() : lastMonitor());
@@ -338,7 +341,7 @@ final class RollingUpdate {
       if (first != null || needsUpdate(slot)) {
         all++;
       }
-      if (first != null && hasFailed(first, allReplacedAt)) {
+      if (first != null && hasFailed(slot, first, allReplacedAt)) {
         failed.add(first);
       }
     }

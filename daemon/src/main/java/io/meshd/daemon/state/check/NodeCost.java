@@ -54,7 +54,6 @@ final class NodeCost {
     }
   }
 
-  private final ClusterState state;
   private final int nodes;
   private final List<Item> items = new ArrayList<>();
   private final Map<String, RuleMatches> networks = new HashMap<>();
@@ -63,7 +62,7 @@ final class NodeCost {
    * @param specs valid ones with IDs as networks, in place of the state's services
    */
   NodeCost(ClusterState state, Collection<ServiceSpec> specs) {
-    this.state = state;
+
     nodes = state.presentNodes().size();
     for (ServiceSpec spec : specs) {
       ServiceSpecs.networks(spec)

@@ -189,4 +189,20 @@ class MovesTest {
     assertTrue(String.valueOf(plan().obstacle(false)).contains("writable mount"));
     assertNull(plan().obstacle(true));
   }
+
+  @Test
+  void taskThatCrashesLateButBeforeItListensFailsTheUpdate() {
+    Services.ServiceSpec spec = web(1, "start-first");
+    String old = create(spec);
+    listen(old, 1);
+    cluster.done(
+        cluster.update("web", spec.withTaskTemplate(spec.taskTemplate().withForceUpdate(1))));
+    sim.run(Duration.ofSeconds(30));
+
+    sim.crashing = task -> !task.id().equals(old);
+    sim.run(Duration.ofSeconds(30));
+
+    assertEquals("paused", Objects.requireNonNull(cluster.service("web").updateStatus()).state());
+    assertTrue(cluster.task(old).running());
+  }
 }
