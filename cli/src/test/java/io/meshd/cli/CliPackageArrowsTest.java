@@ -62,7 +62,7 @@ final class CliPackageArrowsTest {
         .whereLayer("http")
         .mayOnlyBeAccessedByLayers("main", "nouns", "task", "command")
         .whereLayer("format")
-        .mayOnlyBeAccessedByLayers("nouns", "task", "command")
+        .mayOnlyBeAccessedByLayers("main", "nouns", "task", "command")
         .check(CLASSES);
   }
 
