@@ -30,7 +30,10 @@ final class HeapCensus {
   /** Shorter arrays are mostly strings, which grow with the numbers in them. */
   private static final int LONG_ARRAY = 4096;
 
-  /** {@code skippedFields}: as {@code Class.field}; what only they hold is not counted. */
+  /**
+   * {@code skippedFields}: as {@code Class.field}, or a package; what only they hold is not
+   * counted.
+   */
   static Map<String, Long> count(Path file, Set<String> skippedFields) throws IOException {
     HeapDump dump = new HeapDump(file);
     Map<String, Long> counts = new HashMap<>();
@@ -44,7 +47,10 @@ final class HeapCensus {
                     field ->
                         !NOT_FOLLOWED.matcher(field).matches()
                             && skippedFields.stream()
-                                .noneMatch(skipped -> field.endsWith("." + skipped)));
+                                .noneMatch(
+                                    skipped ->
+                                        field.endsWith("." + skipped)
+                                            || field.startsWith(skipped + ".")));
     Deque<HeapDump.Edge> queue = new ArrayDeque<>(dump.roots.stream().filter(follows).toList());
     for (HeapDump.Edge next = queue.poll(); next != null; next = queue.poll()) {
       HeapDump.Item item = dump.take(next.target());
