@@ -23,14 +23,15 @@ import org.junit.jupiter.api.Timeout;
  *
  * <p>With {@code -Dmeshd.long=true} a period is eight rounds, or {@code -Dmeshd.rounds=N}, and a
  * single object counts. The leader stays in the first half, because a change would free what only
- * it keeps. The short form has periods of one round, and finds what grows by one for each node.
+ * it keeps. The short form is that half with periods of one round. Caches still fill then, so it
+ * finds only what grows with each connection or request.
  */
 @Timeout(value = 3, unit = TimeUnit.HOURS)
 class SoakTest {
   private static final boolean LONG = Boolean.getBoolean("meshd.long");
   private static final int ROUNDS = Integer.getInteger("meshd.rounds", LONG ? 8 : 1);
 
-  private static final int LEAST_GROWTH = LONG ? 1 : SoakRound.NODES.size();
+  private static final int LEAST_GROWTH = LONG ? 1 : 25;
 
   /** Only a leak makes the test take this many periods. */
   private static final int PERIODS = Integer.getInteger("meshd.periods", 8);
@@ -54,15 +55,15 @@ class SoakTest {
             "--flags",
             SoakRound.FLAGS)) {
       SoakRound round = new SoakRound(cluster);
+      round.changeLeader();
       repeat(round::work);
-      Map<String, Long> underOneLeader = LONG ? leaks(cluster, round::work) : Map.of();
-      Map<String, Long> withElections =
-          leaks(
-              cluster,
-              () -> {
-                round.changeLeader();
-                round.work();
-              });
+      Map<String, Long> underOneLeader = leaks(cluster, round::work);
+      Runnable withElection =
+          () -> {
+            round.changeLeader();
+            round.work();
+          };
+      Map<String, Long> withElections = LONG ? leaks(cluster, withElection) : Map.of();
 
       assertEquals("", lines(underOneLeader) + lines(withElections));
     }
