@@ -24,7 +24,7 @@ import java.util.function.Predicate;
  * Checks the next node's firewall for the TCP ports of floating addresses. The holder is probed at
  * the floating address, and a standby at its own, where its kernel refuses what its firewall
  * admits. A rule that rejects looks the same from outside, and one for the floating address does
- * not apply, so a standby also reads its own rules.
+ * not apply, so each node also reads its own rules.
  */
 public record FloatingPortCheck(ExaminedNode here, List<FloatingStatus> addresses, TaskHost host)
     implements Check {
@@ -43,8 +43,7 @@ public record FloatingPortCheck(ExaminedNode here, List<FloatingStatus> addresse
     if (self == null) {
       return;
     }
-    readRules(
-        targets(self, _ -> true).stream().filter(target -> !holds(self, target)).toList(), notes);
+    readRules(self, notes);
     if (!here.peers().isEmpty()) {
       NodeRecord next = here.peers().getFirst();
       probe(next, targets(next, port -> FirewallCheck.admits(port, self)), notes);
@@ -71,7 +70,8 @@ public record FloatingPortCheck(ExaminedNode here, List<FloatingStatus> addresse
         .toList();
   }
 
-  private void readRules(List<Target> targets, Notes notes) throws IOException {
+  private void readRules(NodeRecord self, Notes notes) throws IOException {
+    List<Target> targets = targets(self, _ -> true);
     if (targets.isEmpty()) {
       return;
     }
@@ -81,7 +81,7 @@ public record FloatingPortCheck(ExaminedNode here, List<FloatingStatus> addresse
           target.address.contains(":")
               ? null
               : rules.causeOf(PacketFilterReview.Packet.toIngressPort("", target.port));
-      if (rules.names(target.address)) { // replaces the prober's warning
+      if (!holds(self, target) && rules.names(target.address)) { // replaces the prober's warning
         notes
             .port(target.port, "tcp")
             .note(
@@ -94,7 +94,7 @@ public record FloatingPortCheck(ExaminedNode here, List<FloatingStatus> addresse
             .port(target.port, "tcp")
             .note(
                 FindingCode.PORT_MAYBE_RESTRICTED,
-                "%s may fail when it moves here: %s".formatted(target, cause.text()),
+                "%s may be closed on this node: %s".formatted(target, cause.text()),
                 cause.fix());
       }
     }
