@@ -121,7 +121,8 @@ record NodeChecks(NodeInspection node, @Nullable TcpApiStatus tcpApi) implements
     doctor.add("engine", new OverlayDefaultsCheck(state));
     doctor.add("connections", new ConnectionCheck(node::counters));
     doctor.add("firewall", new FirewallCheck(here, ports));
-    doctor.add("firewall", new FloatingPortCheck(here, forwarding.floating().statuses(), host));
+    doctor.add(
+        "firewall", new FloatingPortCheck(here, forwarding.floating().statuses(), ports, host));
     doctor.add("firewall", new SkippedPortsCheck(here));
     doctor.add("firewall", new RestrictedPortCheck(here, ports, host, firewall));
     doctor.add("firewall", notes -> FirewallRulesCheck.report(firewall.review(), notes));

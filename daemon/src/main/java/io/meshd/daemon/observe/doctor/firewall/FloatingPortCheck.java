@@ -6,6 +6,7 @@ import io.meshd.api.settings.FloatingConstraints;
 import io.meshd.daemon.cluster.control.NodeRequests;
 import io.meshd.daemon.host.firewall.PacketFilterReview;
 import io.meshd.daemon.network.floating.FloatingStatus;
+import io.meshd.daemon.network.ingress.PortStatus;
 import io.meshd.daemon.observe.doctor.check.Check;
 import io.meshd.daemon.observe.doctor.check.ExaminedNode;
 import io.meshd.daemon.observe.doctor.check.Notes;
@@ -18,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Predicate;
 
 /**
@@ -26,7 +28,8 @@ import java.util.function.Predicate;
  * admits. A rule that rejects looks the same from outside, and one for the floating address does
  * not apply, so each node also reads its own rules.
  */
-public record FloatingPortCheck(ExaminedNode here, List<FloatingStatus> addresses, TaskHost host)
+public record FloatingPortCheck(
+    ExaminedNode here, List<FloatingStatus> addresses, List<PortStatus> ports, TaskHost host)
     implements Check {
   private static final Duration LIMIT = Duration.ofSeconds(6);
 
@@ -102,7 +105,7 @@ public record FloatingPortCheck(ExaminedNode here, List<FloatingStatus> addresse
 
   private void probe(NodeRecord node, List<Target> targets, Notes notes)
       throws InterruptedException {
-    // A refusal is left to the checks of the port's tasks.
+
     var failed =
         NodeRequests.ask(
                 targets,
@@ -111,7 +114,12 @@ public record FloatingPortCheck(ExaminedNode here, List<FloatingStatus> addresse
                     FirewallCheck.connect(
                         holds(node, target) ? target.address : node.address(), target.port))
             .stream()
-            .filter(answer -> answer.answer() == null)
+            .filter(
+                answer ->
+                    answer.answer() == null
+                        || (!answer.answer()
+                            && holds(node, answer.target())
+                            && hasServer(answer.target())))
             .toList();
     for (var answer : failed) {
       Target target = answer.target();
@@ -122,7 +130,11 @@ public record FloatingPortCheck(ExaminedNode here, List<FloatingStatus> addresse
       if (holds(node, target)) {
         about.error(
             FindingCode.PORT_UNREACHABLE,
-            "%s is not reachable from %s (%s)".formatted(target, here.hostname(), answer.failure()),
+            "%s is not reachable from %s (%s)"
+                .formatted(
+                    target,
+                    here.hostname(),
+                    Objects.requireNonNullElse(answer.failure(), NamespaceClient.REFUSED)),
             fix);
       } else {
         about.warning(
@@ -132,6 +144,16 @@ public record FloatingPortCheck(ExaminedNode here, List<FloatingStatus> addresse
             fix);
       }
     }
+  }
+
+  /** Without one the holder refuses by itself, which the checks of the port's tasks report. */
+  private boolean hasServer(Target target) {
+    return ports.stream()
+        .anyMatch(
+            port ->
+                port.port().contains(target.address)
+                    && port.port().endsWith(":" + target.port + "/tcp")
+                    && port.problem() == null);
   }
 
   private boolean holds(NodeRecord node, Target target) {
