@@ -32,8 +32,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>All methods but {@link #wakeup} are for the loop's thread. A {@link Ready} gets a slot, under
  * which any number of descriptors may report. An event is a hint: it may be late, or meant for a
- * descriptor that was closed meanwhile. It is never meant for a slot's former owner, because slots
- * are reused only between two batches.
+ * descriptor that was closed meanwhile. It is never meant for a slot's former owner, whose
+ * descriptors go on reporting while another process has a copy: each event has its slot's
+ * generation.
  */
 public final class Poller implements IoHandler {
   private static final int BATCH = 64;
@@ -70,10 +71,10 @@ public final class Poller implements IoHandler {
   private final AtomicBoolean sleeping = new AtomicBoolean();
 
   private @Nullable Ready[] slots = new Ready[64];
+  private int[] generations = new int[64];
   private int[] free = new int[64];
   private int freeCount;
-  private int[] freed = new int[64];
-  private int freedCount;
+
   private int used;
   private final ConcurrencyCounter concurrency = new ConcurrencyCounter();
   private @Nullable LoopScheduler scheduler;
@@ -120,6 +121,8 @@ public final class Poller implements IoHandler {
     int slot = freeCount > 0 ? free[--freeCount] : used++;
     if (slot == slots.length) {
       slots = Arrays.copyOf(slots, 2 * slot);
+      generations = Arrays.copyOf(generations, 2 * slot);
+      free = Arrays.copyOf(free, 2 * slot);
     }
     slots[slot] = ready;
     return slot;
@@ -128,10 +131,8 @@ public final class Poller implements IoHandler {
   /** Frees a slot; its owner gets no further event. */
   public void release(int slot) {
     slots[slot] = null;
-    if (freedCount == freed.length) {
-      freed = Arrays.copyOf(freed, 2 * freedCount);
-    }
-    freed[freedCount++] = slot;
+    generations[slot]++;
+    free[freeCount++] = slot;
   }
 
   /**
@@ -155,7 +156,8 @@ public final class Poller implements IoHandler {
   }
 
   private int control(int operation, int fd, int mask, int slot, int side) {
-    change.set(0, mask, ((long) slot << SIDE_BITS) | side);
+    change.set(
+        0, mask, ((long) generations[slot] << Integer.SIZE) | ((long) slot << SIDE_BITS) | side);
     return Libc.epollCtl(epoll, operation, fd, change.address());
   }
 
@@ -169,13 +171,7 @@ public final class Poller implements IoHandler {
 
   @Override
   public int run(IoHandlerContext context) {
-    for (int i = 0; i < freedCount; i++) {
-      if (freeCount == free.length) {
-        free = Arrays.copyOf(free, 2 * freeCount);
-      }
-      free[freeCount++] = freed[i];
-    }
-    freedCount = 0;
+
     int timeout = 0;
     if (again.isEmpty()) {
       sleeping.set(true);
@@ -189,9 +185,10 @@ public final class Poller implements IoHandler {
     long from = System.nanoTime();
     for (int i = 0; i < count; i++) {
       long data = events.data(i);
-      Ready ready = data == WAKEUP ? null : slots[(int) (data >>> SIDE_BITS)];
-      if (ready != null) {
-        concurrency.add((int) (data >>> SIDE_BITS));
+      int slot = (int) data >>> SIDE_BITS;
+      Ready ready = data == WAKEUP ? null : slots[slot];
+      if (ready != null && generations[slot] == (int) (data >>> Integer.SIZE)) {
+        concurrency.add(slot);
         tell(ready, (int) data & ((1 << SIDE_BITS) - 1), events.mask(i));
       }
     }

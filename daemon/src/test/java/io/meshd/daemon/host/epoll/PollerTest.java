@@ -91,6 +91,38 @@ class PollerTest {
     }
   }
 
+  /** A closed descriptor stays in epoll while a child process has a copy of it. */
+  @Test
+  void newOwnerOfSlotGetsNoEventOfTheFormer() throws Exception {
+    CompletableFuture<Poller> made = new CompletableFuture<>();
+    try (MultiThreadIoEventLoopGroup group =
+        new MultiThreadIoEventLoopGroup(
+            1,
+            executor -> {
+              made.complete(new Poller(executor));
+              return made.join();
+            })) {
+      Poller poller = made.join();
+      int former = Errno.check(Libc.eventfd(1, Libc.EFD_NONBLOCK), "eventfd");
+      int own = Errno.check(Libc.eventfd(1, Libc.EFD_NONBLOCK), "eventfd");
+      CompletableFuture<Integer> firstSide = new CompletableFuture<>();
+      group
+          .submit(
+              () -> {
+                int slot = poller.slot((_, _) -> {});
+                poller.add(former, EpollEvents.IN | EpollEvents.ET, slot, 0);
+                poller.release(slot);
+                assertEquals(slot, poller.slot((side, _) -> firstSide.complete(side)));
+                poller.add(own, EpollEvents.IN | EpollEvents.ET, slot, 1);
+              })
+          .sync();
+
+      assertEquals(1, firstSide.get());
+      Libc.close(former);
+      Libc.close(own);
+    }
+  }
+
   private static void work(AtomicInteger calls) {
     calls.incrementAndGet();
     for (long from = System.nanoTime(); System.nanoTime() - from < 100_000; ) {
