@@ -126,6 +126,7 @@ final class NodeForwarding implements AutoCloseable {
     nodeId = identity.nodeId();
     gossipPortNumber = config.gossipPort();
     keeper = SocketKeeper.open(config.runDir().resolve("sockets.json"));
+    SocketKeeper connectionKeeper = SocketKeeper.openIn(config.runDir().resolve("connections"));
     boolean successor = keeper.isSuccessor(ManagerRole.NODE_GRACE);
     StoredView stored;
     try {
@@ -174,6 +175,7 @@ final class NodeForwarding implements AutoCloseable {
                   Netns.threadFactory(plumbing.node().path()),
                   config.ingressLoops(),
                   keeper,
+                  connectionKeeper,
                   InetAddress.ofLiteral(identity.advertiseAddress())));
       ingress.reportPortsTo(firewall::filter);
       gossipPort.close();

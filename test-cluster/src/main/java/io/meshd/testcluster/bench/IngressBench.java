@@ -36,6 +36,7 @@ public final class IngressBench {
             Netns.threadFactory(Path.of(arguments[0])),
             Integer.parseInt(arguments[1]),
             SocketKeeper.none(),
+            SocketKeeper.none(),
             InetAddress.getLoopbackAddress())) {
       ingress.apply(ports);
       if (!ingress.bindErrors().isEmpty()) {

@@ -247,6 +247,25 @@ class PackageTest {
 
   @Test
   @Order(5)
+  void publishedConnectionSurvivesCrash() {
+    String response =
+        run(
+            """
+            timeout 120 bash -ec 'exec 3<>/dev/tcp/192.0.2.10/8080
+              until [ -e /run/meshd/connections/sockets.json ]; do sleep 0.1; done
+              old=$(systemctl show meshd --value -p MainPID)
+              kill -KILL $old
+              while [ -e /proc/$old ]; do sleep 0.1; done
+              printf "GET / HTTP/1.0\\r\\n\\r\\n" >&3
+              cat <&3
+              systemctl start meshd'
+            """);
+
+    assertTrue(response.endsWith("here"), response);
+  }
+
+  @Test
+  @Order(5)
   void invalidConfigFailsReloadButKeepsDaemon() {
     String meshd = mainPid();
     run("cp /etc/meshd/meshd.yaml /root && echo 'data-dri: /x' >> /etc/meshd/meshd.yaml");

@@ -73,6 +73,12 @@ final class SoakRound {
       done
       """;
 
+  private static final String HELD_CONNECTION =
+      """
+      timeout 60 bash -c 'exec 3<>/dev/tcp/10.99.0.2/8080
+        until [ -e /run/meshd/connections/sockets.json ]; do sleep 0.2; done'
+      """;
+
   private static final String FROM_TASK =
       """
       curl -fsS -m 60 -H 'Connection: close' 'http://{web,stack@_web@}/hostname?[1-20]'
@@ -156,6 +162,9 @@ final class SoakRound {
     meshctl("n1", "service rm job@");
     sh("n2", "docker -H unix:///run/meshd/meshd.sock stack rm stack@");
     meshctl("n1", "swarm rotate-keys");
+    for (String node : NODES) {
+      await().until(() -> !cluster.run(node, "pgrep", "-f", "^/run/meshd/[c]onnections/").ok());
+    }
     await().until(() -> api.get("/tasks").size() == NODES.size());
     await()
         .until(
@@ -169,6 +178,7 @@ final class SoakRound {
         "client",
         "SOURCE=10.99.0.%d TLS='%s'\n%s"
             .formatted(10 + number % 80, certificates.directory(), FROM_OUTSIDE));
+    sh("n2", HELD_CONNECTION);
     servers.forEach(task -> services.sh(task, numbered("set -e\n" + FROM_TASK)));
     sh("n1", ON_MANAGER);
     sh("n2", ON_MANAGER);

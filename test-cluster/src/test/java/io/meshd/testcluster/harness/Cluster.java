@@ -470,4 +470,11 @@ public final class Cluster implements AutoCloseable {
     return CompletableFuture.supplyAsync(
         () -> String.join("\n", lines.get().toList()), task -> Thread.ofVirtual().start(task));
   }
+
+  /** The published connections that the node has kept for the case of a crash. */
+  public int heldConnections(String node) {
+    return Integer.parseInt(
+            sh(node, "grep -so handover /run/meshd/connections/sockets.json | wc -l").strip())
+        / 2;
+  }
 }

@@ -28,6 +28,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Daemons are replaced, as by an upgrade, and killed, while clients have connections open on the
@@ -164,6 +166,42 @@ class DaemonReplacementTest {
     assertEquals(downBefore, nodesDeclaredDown(), "nodes declared down in the log of n1");
     published.assertNoneBroke();
     assertNoneBroke(reports);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"n2", "n3"})
+  void idlePublishedConnectionsOutlastKill(String node) throws Exception {
+    await().until(() -> cluster.heldConnections(node) == 0);
+    List<Process> clients = new ArrayList<>();
+    Path resume = cluster.state().resolve("resume-" + node);
+    try {
+      for (int port : List.of(ECHO_PORT, PRESERVING_PORT)) {
+        await().until(() -> !cluster.sh(node, "ss -Hltn sport = :" + port).isBlank());
+        String script =
+            """
+            exec 3<>/dev/tcp/%s/%d
+            until [ -e '%s' ]; do sleep 0.2; done
+            echo again >&3 && read -r line <&3 && [ $line = again ]
+            """
+                .formatted(Cluster.address(node), port, resume);
+        clients.add(
+            cluster.background(
+                folder.resolve("idle"), "client", "timeout", "200", "bash", "-c", script));
+      }
+      await().until(() -> cluster.heldConnections(node) == 2);
+      // On a busy machine the start can take longer than the holders wait after a crash.
+      cluster.sh(node, "touch /run/meshd/followed /run/meshd/connections/followed");
+
+      cluster.kill(node);
+      cluster.start(node);
+    } finally {
+      Files.createFile(resume);
+    }
+
+    for (Process client : clients) {
+      assertEquals(0, client.waitFor(), Files.readString(folder.resolve("idle")));
+    }
+    await().until(() -> statusOf(node).equals("Ready"));
   }
 
   /** The clients compare every byte that comes back. */

@@ -142,6 +142,20 @@ public final class SocketKeeper implements DescriptorKeeper {
     return new SocketKeeper(null, HOLDER_SCRIPT);
   }
 
+  public boolean isNone() {
+    return file == null;
+  }
+
+  /** Like {@link #open}, for a further holder with a directory of its own. */
+  public static SocketKeeper openIn(Path directory) {
+    try {
+      return open(PrivateFiles.directory(directory).resolve("sockets.json"));
+    } catch (IOException e) {
+      LOG.warn("some sockets will not survive a crash of meshd: {}", e.getMessage());
+      return none();
+    }
+  }
+
   /**
    * Fetches the sockets of an earlier meshd, if its holder still runs.
    *

@@ -1,5 +1,6 @@
 package io.meshd.daemon.network.ingress;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.meshd.daemon.network.ingress.IngressPort.Backend;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -12,6 +13,8 @@ import org.jspecify.annotations.Nullable;
  * ({@link HandoverWriter}). Payload stays in the kernel's sockets and pipes. The kernel goes on
  * acknowledging until its buffers are full, so both peers notice only a pause. The next daemon
  * resumes them when it knows its ports ({@link HandoverReader}).
+ *
+ * <p>For a crash, {@link HeldConnections} keeps such a record in advance.
  *
  * <p>TCP sockets are handed over with a linger time of zero. So they are reset by whoever closes
  * them last without resuming them: the holder that waited in vain, or a daemon that does not know
@@ -50,6 +53,8 @@ record Handover(int descriptors, List<Connection> connections, List<Session> ses
    *
    * @param port such as 8080/tcp
    * @param upstream null while connecting
+   * @param offsets set if the writer went on relaying; the connection is intact only if it still
+   *     has them
    */
   record Connection(
       String port,
@@ -61,7 +66,8 @@ record Handover(int descriptors, List<Connection> connections, List<Session> ses
       boolean proxyHeaderDue,
       @Nullable Upstream upstream,
       Relay toBackend,
-      Relay toClient) {}
+      Relay toClient,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable ByteOffsets offsets) {}
 
   record Upstream(int fd, Backend backend) {}
 
@@ -77,7 +83,9 @@ record Handover(int descriptors, List<Connection> connections, List<Session> ses
       int pipeIn,
       boolean endRead,
       boolean endPassed,
-      boolean writeFailed) {}
+      boolean writeFailed) {
+    static final Relay EMPTY = new Relay(0, NONE, NONE, false, false, false);
+  }
 
   /**
    * A {@link UdpSession}.

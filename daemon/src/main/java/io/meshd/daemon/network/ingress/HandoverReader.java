@@ -31,6 +31,8 @@ final class HandoverReader implements AutoCloseable {
   private final Deque<Handover.Connection> connections = new ArrayDeque<>();
   private final Map<String, List<Handover.Session>> sessions = new HashMap<>();
 
+  private int resumed;
+
   /** Takes the handover out of the keeper; it is empty if there is none, or none can be read. */
   HandoverReader(SocketKeeper keeper) {
     descriptors = new HashMap<>(keeper.takeAll(Handover.PREFIX));
@@ -56,8 +58,11 @@ final class HandoverReader implements AutoCloseable {
     }
     File file = MemoryFile.file(record);
     Handover handover = Json.MAPPER.readValue(file, Handover.class);
-    // Empties it: if this daemon crashes, the next one must not resume from the same point.
-    new FileOutputStream(file).close();
+    if (!handover.sessions().isEmpty()
+        || handover.connections().stream().anyMatch(each -> each.offsets() == null)) {
+      // Empties it: if this daemon crashes, the next one must not resume from the same point.
+      new FileOutputStream(file).close();
+    }
     if (handover.descriptors() != descriptors.size() - 1) {
       throw new IOException("some of their sockets are missing");
     }
@@ -74,15 +79,14 @@ final class HandoverReader implements AutoCloseable {
     return Objects.requireNonNullElse(sessions.remove(listener), List.of());
   }
 
-  /**
-   * Spreads the TCP connections over the loops. The previous holder must have ended: while it has a
-   * socket, closing that neither ends the connection nor removes it from epoll.
-   */
+  /** Spreads the TCP connections over the loops. */
   void resumeConnections(
       Collection<PublishedPort> published, ProxyLoops loops, ConnectionShares limiter) {
+    connections.removeIf(this::hadEnded);
     if (connections.isEmpty()) {
       return;
     }
+    int total = connections.size();
     Map<String, PortContext> ports = new HashMap<>();
     for (PublishedPort port : published) {
       if (port instanceof TcpPort tcp) {
@@ -95,6 +99,10 @@ final class HandoverReader implements AutoCloseable {
         loop -> {
           for (int i = 0; i < share && !connections.isEmpty(); i++) {
             Handover.Connection each = connections.remove();
+            if (!isIntact(each)) {
+              loop.counters().count(IngressCounter.FAILED_CRASH);
+              continue;
+            }
             PortContext port = ports.get(each.port());
             if (port != null && !port.admits(each.client())) {
               loop.counters().count(IngressCounter.FAILED_NOT_ALLOWED);
@@ -112,9 +120,33 @@ final class HandoverReader implements AutoCloseable {
               loop.counters().count(IngressCounter.FAILED_UNPRESERVED);
             } else {
               ProxiedConnection.resume(loop, port, each, this);
+              resumed++;
             }
           }
         });
+    LOG.info(
+        "resumed {} and reset {} of the connections that the previous meshd had kept",
+        resumed,
+        total - resumed);
+  }
+
+  private int peek(int written) {
+    return Objects.requireNonNull(descriptors.get(Handover.PREFIX + written));
+  }
+
+  /**
+   * Whether the crashed daemon had ended the connection itself. Its last bytes may still be on
+   * their way.
+   */
+  private boolean hadEnded(Handover.Connection each) {
+    return each.offsets() != null && !SocketTuning.resetsOnClose(peek(each.client().fd()));
+  }
+
+  private boolean isIntact(Handover.Connection each) {
+    return each.offsets() == null
+        || (each.upstream() != null
+            && each.offsets()
+                .equals(ByteOffsets.of(peek(each.client().fd()), peek(each.upstream().fd()))));
   }
 
   @Override

@@ -63,6 +63,8 @@ public final class Ingress implements AutoCloseable {
   public static final String CARRIED_LIMIT = "ingress.carried.most";
 
   private final SocketKeeper keeper;
+  private final HeldConnections heldConnections;
+  private final HandoverReader crashed;
   private final InetAddress main;
   private final long openedNanos = System.nanoTime();
   private final ConnectionShares limiter;
@@ -89,7 +91,14 @@ public final class Ingress implements AutoCloseable {
   private Set<ListeningPort> reported = Set.of();
 
   /** Takes over {@code loops} and closes them in {@link #close}. */
-  Ingress(ProxyLoops loops, ConnectionShares limiter, SocketKeeper keeper, InetAddress main) {
+  Ingress(
+      ProxyLoops loops,
+      ConnectionShares limiter,
+      SocketKeeper keeper,
+      SocketKeeper connectionKeeper,
+      InetAddress main) {
+    crashed = new HandoverReader(connectionKeeper);
+    heldConnections = new HeldConnections(connectionKeeper, loops, limiter);
     this.loops = loops;
     this.limiter = limiter;
     this.keeper = keeper;
@@ -108,29 +117,21 @@ public final class Ingress implements AutoCloseable {
    *     instruction to their last
    * @param loops threads that carry connections, at least 1
    * @param keeper keeps listening sockets across restarts of the daemon
+   * @param connectionKeeper keeps open connections across a crash
    * @param main the address that this node advertises. A port that another program has on other
    *     addresses counts as bound
    */
   public static Ingress open(
-      ThreadFactory nodeNamespaceThreads, int loops, SocketKeeper keeper, InetAddress main) {
-    return open(nodeNamespaceThreads, loops, ConnectionShares.limitOfThisProcess(), keeper, main);
-  }
-
-  /**
-   * Like {@link #open(ThreadFactory, int, SocketKeeper, InetAddress)}, with an explicit limit.
-   *
-   * @param connections limit for all ports together; further connections are reset
-   */
-  public static Ingress open(
       ThreadFactory nodeNamespaceThreads,
       int loops,
-      int connections,
       SocketKeeper keeper,
+      SocketKeeper connectionKeeper,
       InetAddress main) {
     return new Ingress(
         new ProxyLoops(loops, BufferPool.share(loops), nodeNamespaceThreads, new IngressCounters()),
-        new ConnectionShares(connections),
+        new ConnectionShares(ConnectionShares.limitOfThisProcess()),
         keeper,
+        connectionKeeper,
         main);
   }
 
@@ -239,7 +240,8 @@ public final class Ingress implements AutoCloseable {
       watches.awaitSearches(wanted.stream().filter(port -> !isListening(port)));
     }
     reportPorts(wanted);
-    try (HandoverReader handover = new HandoverReader(keeper)) { // empty after the first time
+    try (crashed;
+        HandoverReader handover = new HandoverReader(keeper)) { // empty after the first time
       for (IngressPort port : fewestFirst(wanted)) {
         ports.computeIfAbsent(port.key(), _ -> open(port, handover)).apply(port);
       }
@@ -248,7 +250,9 @@ public final class Ingress implements AutoCloseable {
       publishHealth();
       keeper.settle();
       handover.resumeConnections(ports.values(), loops, limiter);
+      crashed.resumeConnections(ports.values(), loops, limiter);
     }
+    heldConnections.start();
     reportPorts(List.of());
     settled = ports.values().stream().allMatch(PublishedPort::isSettled);
   }
@@ -342,6 +346,7 @@ public final class Ingress implements AutoCloseable {
       settled = ports.values().stream().allMatch(PublishedPort::isSettled);
     } else if (System.nanoTime() - openedNanos > RESUME_NANOS) {
       new HandoverReader(keeper).close();
+      crashed.close();
     }
   }
 
@@ -494,8 +499,10 @@ public final class Ingress implements AutoCloseable {
 
   private void closePorts() {
     if (!applied) {
+      crashed.close();
       return;
     }
+    heldConnections.close(); // first, so that no connection is resumed twice
     if (handedOver) {
       keeper.settle();
       HandoverWriter handover = new HandoverWriter();

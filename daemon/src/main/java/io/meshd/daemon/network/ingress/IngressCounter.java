@@ -96,7 +96,12 @@ public enum IngressCounter {
   /** Client reset: a strict port cannot preserve its address. */
   FAILED_CLIENT_ADDRESS("ingress.failed.client_address"),
   /** Client datagrams dropped because a strict port cannot preserve the client's address. */
-  UDP_DROPPED_CLIENT_ADDRESS("ingress.udp.dropped.client_address");
+  UDP_DROPPED_CLIENT_ADDRESS("ingress.udp.dropped.client_address"),
+  /**
+   * Both reset: the previous daemon crashed with bytes of this held connection, or a side has
+   * closed since.
+   */
+  FAILED_CRASH("ingress.failed.crash");
 
   private final String label;
 

@@ -6,6 +6,7 @@ import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -32,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>OVER: both sockets are closed.
  * </ul>
  *
- * <p>Both sockets have a linger time of zero until their clean close, so the kernel resets client
- * and task if the daemon crashes.
+ * <p>Both sockets have a linger time of zero until the connection ends. So after a crash the kernel
+ * resets client and task, unless {@link HeldConnections} has kept them for the next daemon.
  *
  * <p>This file is longer than most because the states depend on each other.
  */
@@ -108,6 +109,7 @@ final class ProxiedConnection implements Poller.Ready {
   private boolean queued;
   private boolean keptAlive;
   private long begunNanos;
+  private HeldConnections.@Nullable Sockets held;
 
   /**
    * For {@link State#DRAINING}: the side to drain to, its unacknowledged bytes, and why the
@@ -238,7 +240,49 @@ final class ProxiedConnection implements Poller.Ready {
             proxyHeaderDue,
             upstream,
             up,
-            down));
+            down,
+            null));
+  }
+
+  boolean canBeHeld(long begunBeforeNanos) {
+    return held == null
+        && state == State.OPEN
+        && begunNanos - begunBeforeNanos < 0
+        && !clientSide.endPending
+        && backendSide != null
+        && !backendSide.endPending;
+  }
+
+  /**
+   * Shares the sockets with the caller, unless the connection has ended or left the calling loop.
+   */
+  Optional<HeldConnections.Entry> hold(ProxyLoop caller) {
+    if (!loop.equals(caller)
+        || state != State.OPEN
+        || backendSide == null
+        || backendHealth == null) {
+      return Optional.empty();
+    }
+    ByteOffsets offsets = ByteOffsets.of(clientSide.fd, backendSide.fd);
+    if (offsets == null) {
+      return Optional.empty();
+    }
+    held = new HeldConnections.Sockets(clientSide.fd, backendSide.fd);
+    return Optional.of(
+        new HeldConnections.Entry(
+            held,
+            new Handover.Connection(
+                port.name(),
+                port.service(),
+                client,
+                begunNanos,
+                Handover.Phase.OPEN,
+                preserved,
+                false,
+                new Handover.Upstream(backendSide.fd, backendHealth.backend()),
+                Handover.Relay.EMPTY,
+                Handover.Relay.EMPTY,
+                offsets.without(toBackend.pending(), toClient.pending()))));
   }
 
   ProxyLoop loop() {
@@ -661,10 +705,10 @@ final class ProxiedConnection implements Poller.Ready {
   /** The relay handed over everything up to the sender's FIN: passes the FIN on to {@code to}. */
   void passEnd(Side to) {
     if (toBackend.isOver() && toClient.isOver()) {
-      // Closing sends the FIN.
+
       finish(IngressCounter.COMPLETED, false);
     } else {
-      Libc.shutdown(to.fd, Libc.SHUT_WR);
+      to.sendEnd();
     }
   }
 
@@ -739,17 +783,17 @@ final class ProxiedConnection implements Poller.Ready {
     }
     // Counted last: a reader of the counter finds the backend's load already reduced.
     loop.counters().count(reason);
-    close(clientSide, reset);
+    clientSide.end(reset);
     if (backendSide != null) {
-      close(backendSide, reset);
+      backendSide.end(reset);
     }
-  }
-
-  private static void close(Side side, boolean reset) {
-    if (reset) {
-      SocketTuning.reset(side.fd);
-    } else {
-      SocketTuning.closeCleanly(side.fd);
+    if (held != null) {
+      held.release();
+      return;
+    }
+    Libc.close(clientSide.fd);
+    if (backendSide != null) {
+      Libc.close(backendSide.fd);
     }
   }
 }

@@ -4,13 +4,16 @@ import io.meshd.daemon.host.epoll.Poller;
 import io.meshd.dataplane.sys.Libc;
 import io.meshd.dataplane.sys.socket.SocketAddress;
 import io.netty.channel.IoEventLoop;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** One thread that proxies connections, with its own buffers, pipes, connection list and timer. */
@@ -218,6 +221,22 @@ final class ProxyLoop implements LoopPlacement.Load {
         shown++;
       }
     }
+  }
+
+  /** The newest connections that match; on the loop. */
+  List<ProxiedConnection> find(int most, Predicate<ProxiedConnection> matches) {
+    List<ProxiedConnection> found = new ArrayList<>();
+    for (ProxiedConnection each = first; each != null && found.size() < most; each = each.next) {
+      if (matches.test(each)) {
+        found.add(each);
+      }
+    }
+    return found;
+  }
+
+  /** Runs a task on the loop, and waits for it. */
+  <T> T call(Supplier<T> task) {
+    return CompletableFuture.supplyAsync(task, executor).join();
   }
 
   /** Whether anybody watches connections open and end. */

@@ -76,6 +76,10 @@ final class ProxyLoops {
     return group.next();
   }
 
+  List<ProxyLoop> all() {
+    return loops;
+  }
+
   ProxyLoop first() {
     return loops.getFirst();
   }

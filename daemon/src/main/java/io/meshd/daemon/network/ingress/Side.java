@@ -1,6 +1,7 @@
 package io.meshd.daemon.network.ingress;
 
 import io.meshd.dataplane.sys.EpollEvents;
+import io.meshd.dataplane.sys.Libc;
 
 /** One of a connection's two sockets, and what is known of its state. */
 final class Side {
@@ -34,6 +35,8 @@ final class Side {
 
   boolean written;
 
+  private boolean endSent;
+
   Side(int fd, int tag) {
     this.fd = fd;
     this.tag = tag;
@@ -52,6 +55,27 @@ final class Side {
     }
     if ((events & (EpollEvents.OUT | EpollEvents.HUP | EpollEvents.ERR)) != 0) {
       writable = true;
+    }
+  }
+
+  /** Sends FIN, after the bytes that are not sent yet. */
+  void sendEnd() {
+    if (!endSent) {
+      endSent = true;
+      Libc.shutdown(fd, Libc.SHUT_WR);
+    }
+  }
+
+  /**
+   * Ends the connection. Closing would not while a holder, or a child that is starting, has the
+   * socket too.
+   */
+  void end(boolean reset) {
+    if (!reset) {
+      SocketTuning.resetOnClose(fd, false);
+      sendEnd();
+    } else if (SocketTuning.disconnect(fd)) {
+      SocketTuning.resetOnClose(fd, false); // a successor must not count it as lost
     }
   }
 }

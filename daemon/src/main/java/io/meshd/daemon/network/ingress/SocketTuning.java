@@ -37,7 +37,7 @@ final class SocketTuning {
   // Offsets in struct tcp_info (linux/tcp.h); the values are in milliseconds.
   private static final int LAST_DATA_SENT = 44;
   private static final int LAST_DATA_RECEIVED = 52;
-  private static final int INFO_LENGTH = 56;
+  private static final int INFO_LENGTH = 136;
 
   private static final MemorySegment ONE = Arena.global().allocateFrom(JAVA_INT, 1);
 
@@ -45,6 +45,9 @@ final class SocketTuning {
   private static final MemorySegment NO_LINGER = Arena.global().allocateFrom(JAVA_INT, 1, 0);
 
   private static final MemorySegment LINGER_OFF = Arena.global().allocateFrom(JAVA_INT, 0, 0);
+
+  /** A struct sockaddr of the family AF_UNSPEC. */
+  private static final MemorySegment NO_ADDRESS = Arena.global().allocate(16);
 
   /** Classic BPF (linux/filter.h), whose offset 0 is the TCP header. */
   private static final MemorySegment SYN_FILTER =
@@ -100,10 +103,17 @@ final class SocketTuning {
     Libc.close(fd);
   }
 
-  /** Closes with FIN, after the bytes that are not sent yet. */
-  static void closeCleanly(int fd) {
-    resetOnClose(fd, false);
-    Libc.close(fd);
+  /** Sends RST now, even if another process has the socket too. False: only the last close will. */
+  static boolean disconnect(int fd) {
+    return Libc.connect(fd, NO_ADDRESS.address(), (int) NO_ADDRESS.byteSize()) == 0;
+  }
+
+  static boolean resetsOnClose(int fd) {
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment value = arena.allocateFrom(JAVA_INT, 0, 0, 8);
+      Libc.getsockopt(fd, SOL_SOCKET, SO_LINGER, value.address(), value.address() + 8);
+      return value.get(JAVA_INT, 0) != 0;
+    }
   }
 
   /**
@@ -129,8 +139,9 @@ final class SocketTuning {
     }
   }
 
-  private static MemorySegment info(int fd, Arena arena) {
-    MemorySegment info = arena.allocate(INFO_LENGTH + 4, 4);
+  /** The socket's struct tcp_info; zeros on an error. */
+  static MemorySegment info(int fd, Arena arena) {
+    MemorySegment info = arena.allocate(INFO_LENGTH + 4, 8);
     info.set(JAVA_INT, INFO_LENGTH, INFO_LENGTH);
     Libc.getsockopt(fd, IPPROTO_TCP, TCP_INFO, info.address(), info.address() + INFO_LENGTH);
     return info;

@@ -70,6 +70,10 @@ final class StreamRelay {
     return heldTo > heldFrom || piped > 0;
   }
 
+  int pending() {
+    return heldTo - heldFrom + piped;
+  }
+
   /** Whether whole buffers come, so that each turn takes long. */
   boolean isBulk() {
     return bulk;

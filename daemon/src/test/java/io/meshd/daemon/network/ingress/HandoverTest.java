@@ -11,7 +11,6 @@ import io.meshd.api.Json;
 import io.meshd.daemon.host.socket.SocketKeeper;
 import io.meshd.daemon.network.ingress.IngressPort.Backend;
 import io.meshd.dataplane.sys.Libc;
-import io.meshd.dataplane.sys.Netns;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.DatagramPacket;
@@ -322,50 +321,6 @@ class HandoverTest extends PublishedUdpPort {
     assertEquals(0, Libc.kill(-holder, Libc.SIGKILL));
     assertReset(pair.client);
     assertReset(pair.task);
-  }
-
-  /**
-   * A daemon that runs until it is killed. Arguments: node namespace, keeper's file, task's port.
-   */
-  static final class Daemon {
-    public static void main(String[] args) throws IOException {
-      SocketKeeper keeper = SocketKeeper.open(Path.of(args[1]));
-      try (Ingress ports =
-          Ingress.open(Netns.threadFactory(Path.of(args[0])), 1, keeper, TwoNamespaces.MAIN)) {
-        ports.apply(List.of(tcp(TestPorts.backend("a", "127.0.0.1", Integer.parseInt(args[2])))));
-        var _ = System.in.read();
-      }
-    }
-  }
-
-  @Test
-  void crashResetsClientsAndTasks() throws Exception {
-    Pair resumed = pair("127.0.0.1");
-    stop();
-    Process daemon =
-        new ProcessBuilder(
-                "nsenter",
-                "--net=" + namespaces.host(),
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "--enable-native-access=ALL-UNNAMED",
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                System.getProperty("java.class.path"),
-                Daemon.class.getName(),
-                namespaces.node().toString(),
-                sockets().toString(),
-                Integer.toString(backend.port()))
-            .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-            .redirectError(ProcessBuilder.Redirect.INHERIT)
-            .start();
-    opened.add(daemon::destroyForcibly);
-    assertPasses(resumed.task, resumed.client);
-    Pair accepted = pair("127.0.0.1");
-    daemon.destroyForcibly().waitFor();
-    for (Pair pair : List.of(resumed, accepted)) {
-      assertReset(pair.client);
-      assertReset(pair.task);
-    }
   }
 
   /** An older version settles without taking what it does not know. */

@@ -91,12 +91,7 @@ public final class TwoNamespaces implements AutoCloseable {
   /** {@code limits}: for tests of backends that do not answer. */
   Ingress open(BackendLimits limits) throws Exception {
     return inHost(
-        () ->
-            ingress(
-                ConnectionShares.limitOfThisProcess(),
-                BufferPool.share(2),
-                limits,
-                SocketKeeper.none()));
+        () -> ingress(ConnectionShares.limitOfThisProcess(), BufferPool.share(2), limits, null));
   }
 
   /**
@@ -110,7 +105,7 @@ public final class TwoNamespaces implements AutoCloseable {
    * @param buffersOfALoop limit for each loop; with 1, a loop can read but relays hold nothing
    */
   Ingress open(int connections, int buffersOfALoop) throws Exception {
-    return inHost(() -> ingress(connections, buffersOfALoop, PATIENT, SocketKeeper.none()));
+    return inHost(() -> ingress(connections, buffersOfALoop, PATIENT, null));
   }
 
   /**
@@ -119,20 +114,23 @@ public final class TwoNamespaces implements AutoCloseable {
   Ingress open(Path sockets) throws Exception {
     return inHost(
         () ->
-            ingress(
-                ConnectionShares.limitOfThisProcess(),
-                BufferPool.share(2),
-                PATIENT,
-                SocketKeeper.open(sockets)));
+            ingress(ConnectionShares.limitOfThisProcess(), BufferPool.share(2), PATIENT, sockets));
   }
 
   /** To be called in the host namespace. */
   private Ingress ingress(
-      int connections, int buffersOfALoop, BackendLimits limits, SocketKeeper keeper) {
+      int connections, int buffersOfALoop, BackendLimits limits, @Nullable Path sockets) {
     loops =
         new ProxyLoops(
             2, buffersOfALoop, Netns.threadFactory(node()), new IngressCounters(), limits);
-    return new Ingress(loops, new ConnectionShares(connections), keeper, MAIN);
+    return new Ingress(
+        loops,
+        new ConnectionShares(connections),
+        sockets == null ? SocketKeeper.none() : SocketKeeper.open(sockets),
+        sockets == null
+            ? SocketKeeper.none()
+            : SocketKeeper.openIn(sockets.resolveSibling("connections")),
+        MAIN);
   }
 
   /** Of the ingress that was opened last. */

@@ -65,6 +65,7 @@ final class ReconcileNode implements StateListener, AutoCloseable {
                     Netns.threadFactory(made.node().path()),
                     1,
                     SocketKeeper.none(),
+                    SocketKeeper.none(),
                     InetAddress.ofLiteral(vtep)));
     ingress = mesh;
     TaskReports telling = new TaskReports(cluster::report);
