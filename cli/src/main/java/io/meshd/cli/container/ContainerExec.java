@@ -2,6 +2,7 @@ package io.meshd.cli.container;
 
 import io.meshd.api.Mesh;
 import io.meshd.api.Paths;
+import io.meshd.api.http.FrameReader;
 import io.meshd.api.http.UnixHttp;
 import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.command.SignalHandler;
@@ -11,7 +12,7 @@ import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.EnvSpec;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.http.ApiClient;
-import io.meshd.cli.http.FrameReader;
+import io.meshd.cli.http.ApiFailure;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
@@ -22,7 +23,12 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-@Command(description = "Execute a command in a running task")
+@Command(
+    description = {
+      "Execute a command in a running task",
+      "",
+      "On a manager, the task may run on any node. Name it by its ID, as web.2, or by its service. Containers of this node are looked up first."
+    })
 public final class ContainerExec extends CliCommand {
   @Option(
       names = {"-i", "--interactive"},
@@ -73,24 +79,32 @@ public final class ContainerExec extends CliCommand {
       throw new Failure("the input device is not a TTY");
     }
     List<Integer> size = tty && !detach ? TerminalMode.size() : null;
-    Mesh.IdResponse created =
-        api()
-            .post(
-                Paths.CONTAINERS + "/" + ApiClient.encode(argument(0)) + "/exec",
-                new Mesh.ExecCreateRequest(
-                    interactive && !detach,
-                    !detach,
-                    !detach,
-                    tty,
-                    List.copyOf(arguments.subList(1, arguments.size())),
-                    env.stream().map(EnvSpec::text).toList(),
-                    workdir,
-                    user,
-                    false,
-                    null,
-                    size,
-                    null),
-                Mesh.IdResponse.class);
+    Mesh.ExecCreateRequest request =
+        new Mesh.ExecCreateRequest(
+            interactive && !detach,
+            !detach,
+            !detach,
+            tty,
+            List.copyOf(arguments.subList(1, arguments.size())),
+            env.stream().map(EnvSpec::text).toList(),
+            workdir,
+            user,
+            false,
+            null,
+            size,
+            null);
+    Mesh.IdResponse created;
+    try {
+      created =
+          api()
+              .post(
+                  Paths.CONTAINERS + "/" + ApiClient.encode(argument(0)) + "/exec",
+                  request,
+                  Mesh.IdResponse.class);
+    } catch (ApiFailure e) {
+      return new ClusterExec(session(), tty && !detach, interactive && !detach)
+          .run(argument(0), request, e);
+    }
     String path = Paths.EXEC + "/" + ApiClient.encode(created.id());
     Mesh.ExecStartRequest start = new Mesh.ExecStartRequest(detach, tty, size);
     if (detach) {

@@ -19,6 +19,10 @@ public final class ApiFailure extends Failure {
     return status == 401;
   }
 
+  public int status() {
+    return status;
+  }
+
   public boolean notFound() {
     return status == 404;
   }

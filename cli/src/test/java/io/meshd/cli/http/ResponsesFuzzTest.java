@@ -10,6 +10,7 @@ import io.meshd.api.Json;
 import io.meshd.api.Networks;
 import io.meshd.api.Services;
 import io.meshd.api.Tasks;
+import io.meshd.api.http.FrameReader;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.List;

@@ -137,6 +137,10 @@ final class CurrentRole implements AutoCloseable {
     return role.askAssignments(new AgentMessages.AssignmentsCall(version, ids)).signed();
   }
 
+  ClusterClient nodes() {
+    return nodes;
+  }
+
   /** Reads from another node's :2377. */
   InputStream readFrom(NodeRecord node, String pathAndQuery, Duration limit) throws IOException {
     try {

@@ -23,6 +23,7 @@ import io.meshd.daemon.observe.trace.TraceRoutes;
 import io.meshd.daemon.observe.traffic.TrafficRoutes;
 import io.meshd.daemon.rest.LocalNode;
 import io.meshd.daemon.rest.RestApi;
+import io.meshd.daemon.rest.container.ClusterExecRoutes;
 import io.meshd.daemon.rest.system.ClusterEvents;
 import io.meshd.daemon.rest.system.HostFacts;
 import io.meshd.daemon.state.NodeRecord;
@@ -124,6 +125,8 @@ final class NodeApi implements AutoCloseable {
     new TraceRoutes(cluster, inspection.map(NodeInspection::trace)).addTo(routes);
     new DoctorRoutes(cluster, this::examination, host::hostname, clock).addTo(routes);
     new TrafficRoutes(cluster, inspection.map(NodeInspection::traffic)).addTo(routes);
+    new ClusterExecRoutes(cluster, node.active().map(NodeApi::execParts), config.socket())
+        .addTo(routes);
     ControlRoutes.register(routes, controlRoutes);
     overview.addTo(routes);
   }
@@ -137,6 +140,11 @@ final class NodeApi implements AutoCloseable {
     metrics.addToSocket(server.routes());
     HealthRoutes health = new HealthRoutes(this::served);
     plainServers.open(config.healthAddr(), health::addTo);
+  }
+
+  private static ClusterExecRoutes.Parts execParts(ActiveNode now) {
+    return new ClusterExecRoutes.Parts(
+        now.tasks().all(), now.currentRole().nodes(), now.role().followsLeader());
   }
 
   private Optional<HealthRoutes.Served> served() {

@@ -125,6 +125,9 @@ public final class CommandFormat {
   /** Tasks that report their listening ports while one replaces the other. */
   public static final int LISTENERS = 14;
 
+  /** Nodes that run commands in their tasks for a manager, and report what the tasks use. */
+  public static final int EXEC_AND_STATS = 14;
+
   /** The highest format that this meshd knows. */
   public static final int CURRENT = GONE_NODES;
 

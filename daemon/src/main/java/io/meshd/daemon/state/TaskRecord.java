@@ -220,6 +220,14 @@ public record TaskRecord(
     return serviceName + "." + (slot > 0 ? Long.toString(slot) : nodeId) + "." + id;
   }
 
+  /** Such as web.1, or for a task without a slot, web.HOSTNAME. */
+  public String shortName(Map<String, NodeRecord> nodes) {
+    NodeRecord node = nodes.get(nodeId);
+    return serviceName
+        + "."
+        + (slot > 0 ? Long.toString(slot) : node == null ? nodeId : node.hostname());
+  }
+
   /** Whether both tasks are the same replica of a service, or of a global one on the same node. */
   public boolean sharesSlotWith(TaskRecord other) {
     return slot == other.slot

@@ -73,6 +73,15 @@ public record Requester(Map<String, String> fields) {
     }
   }
 
+  /** The headers that tell another node which user of this one has made a call. */
+  public static Map<String, String> headers(Caller caller) {
+    return switch (caller) {
+      case Caller.Unix local -> Map.of(USER_HEADER, Integer.toString(local.uid()));
+      case Caller.Certified client -> Map.of(CLIENT_HEADER, header(client));
+      case Caller.Remote _ -> Map.of();
+    };
+  }
+
   /** The value of {@link #CLIENT_HEADER}: address, serial and the URL-encoded subject. */
   public static String header(Caller.Certified client) {
     String subject = URLEncoder.encode(client.subject(), StandardCharsets.UTF_8);

@@ -76,7 +76,7 @@ public record ClusterAccess(SwarmControl control, Handler toLeader, NodeReader n
   }
 
   /** Checks the state, not only the certificate, which stays valid when a node is demoted. */
-  private void requireManager(Exchange exchange, String toWorkers) {
+  public void requireManager(Exchange exchange, String toWorkers) {
     requireActive();
     switch (exchange.peer()) {
       case Caller.Local _ -> {

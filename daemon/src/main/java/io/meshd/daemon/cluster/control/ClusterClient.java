@@ -1,9 +1,11 @@
 package io.meshd.daemon.cluster.control;
 
 import io.meshd.api.http.HttpAnswer;
+import io.meshd.api.http.HttpWire;
 import io.meshd.api.http.RequestHead;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.TlsContexts;
+import io.meshd.daemon.state.NodeRecord;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -22,6 +24,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 
@@ -191,6 +194,32 @@ public final class ClusterClient implements AutoCloseable {
       tcp.close();
       throw e;
     }
+  }
+
+  /**
+   * Opens connections to that very node, for requests that become raw streams.
+   *
+   * @param silence reading fails after this time without data
+   */
+  public HttpWire.Dialer dialer(NodeRecord node, Duration silence) {
+    return new HttpWire.Dialer() {
+      @Override
+      public HttpWire connect() throws IOException {
+        Socket tcp = new Socket();
+        SSLSocket tls = dialer.open(tcp, authority(), TlsDialer.HTTP);
+        if (!node.id().equals(TlsContexts.peerId(tls.getSession()))) {
+          tcp.close();
+          throw new SSLPeerUnverifiedException("another node responds at " + authority());
+        }
+        tls.setSoTimeout((int) silence.toMillis());
+        return new HttpWire(tls.getInputStream(), tls.getOutputStream(), tls::shutdownOutput, tcp);
+      }
+
+      @Override
+      public String authority() {
+        return node.controlAddress();
+      }
+    };
   }
 
   /**

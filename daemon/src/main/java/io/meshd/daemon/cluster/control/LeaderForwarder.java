@@ -127,11 +127,9 @@ public final class LeaderForwarder {
         headers.put(name, value);
       }
     }
-    switch (exchange.peer()) {
-      case Caller.Unix local -> headers.put(Requester.USER_HEADER, Integer.toString(local.uid()));
-      case Caller.Certified client ->
-          headers.put(Requester.CLIENT_HEADER, Requester.header(client));
-      case Caller.Remote remote -> headers.put(SEEN, remote.address());
+    headers.putAll(Requester.headers(exchange.peer()));
+    if (exchange.peer() instanceof Caller.Remote remote) {
+      headers.put(SEEN, remote.address());
     }
     long end = System.nanoTime() + ELECTION_TIMEOUT.toNanos();
     Backoff pauses = new Backoff(PAUSE, Duration.ofSeconds(1));

@@ -334,7 +334,7 @@ final class ClusterSummary {
     NodeRecord node = state.nodes().get(task.nodeId());
     return new BackendSummary(
         task.id(),
-        task.serviceName() + "." + (task.slot() > 0 ? Long.toString(task.slot()) : hostname(task)),
+        task.shortName(state.nodes()),
         task.nodeId(),
         task.draining() ? "draining" : task.status().shown().word(),
         task.status().timestamp(),
@@ -344,10 +344,6 @@ final class ClusterSummary {
         loads.getOrDefault(task.id(), Load.NONE),
         ejected.getOrDefault(task.id(), 0),
         task.status().err());
-  }
-
-  private String hostname(TaskRecord task) {
-    return hostname(task.nodeId());
   }
 
   private BackendSummary backend(EndpointRecord endpoint, Services.Balancing balancing) {

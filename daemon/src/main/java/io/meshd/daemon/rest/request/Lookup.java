@@ -8,11 +8,14 @@ import io.meshd.daemon.state.PayloadKind;
 import io.meshd.daemon.state.PayloadRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.TaskState;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Finds objects as Docker does: by ID, else by name, else by a prefix that only one ID has. */
 public final class Lookup {
@@ -37,6 +40,36 @@ public final class Lookup {
 
   public static TaskRecord task(ClusterState state, String reference) {
     return find("task", state.tasks(), TaskRecord::name, reference);
+  }
+
+  /**
+   * Finds a running task by its service, {@code SERVICE.SLOT}, {@code SERVICE.NODE}, name or ID.
+   */
+  public static TaskRecord runningTask(ClusterState state, String reference) {
+    List<TaskRecord> named =
+        state.tasks().values().stream()
+            .filter(
+                task ->
+                    task.serviceName().equals(reference)
+                        || task.shortName(state.nodes()).equals(reference)
+                        || task.name().equals(reference + "." + task.id()))
+            .toList();
+    if (named.isEmpty()
+        && state.services().values().stream().noneMatch(one -> one.name().equals(reference))) {
+      named = List.of(task(state, reference));
+    }
+    // A container that is not healthy yet is the one that an operator wants to look into.
+    return named.stream()
+        .filter(task -> task.status().started() || task.status().state() == TaskState.STARTING)
+        .min(
+            Comparator.comparing((TaskRecord task) -> !isUp(state.nodes().get(task.nodeId())))
+                .thenComparing(task -> !task.running())
+                .thenComparing(TaskRecord::name))
+        .orElseThrow(() -> new ApiException(409, reference + " has no running task"));
+  }
+
+  private static boolean isUp(@Nullable NodeRecord node) {
+    return node != null && node.up();
   }
 
   public static PayloadRecord payload(ClusterState state, PayloadKind kind, String reference) {

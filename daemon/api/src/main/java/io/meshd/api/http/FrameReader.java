@@ -1,9 +1,10 @@
-package io.meshd.cli.http;
+package io.meshd.api.http;
 
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +31,11 @@ public final class FrameReader {
 
   /** One frame of the stream. The payload belongs to the caller. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
-  public record Frame(int stream, byte[] payload) {}
+  public record Frame(int stream, byte[] payload) {
+    public String text() {
+      return new String(payload, StandardCharsets.UTF_8);
+    }
+  }
 
   /** Returns the next frame, or null at the end of the stream. */
   public @Nullable Frame next() throws IOException {
