@@ -48,6 +48,7 @@ import io.meshd.cli.service.ServiceRebalance;
 import io.meshd.cli.service.ServiceRemove;
 import io.meshd.cli.service.ServiceRollback;
 import io.meshd.cli.service.ServiceScale;
+import io.meshd.cli.service.ServiceStats;
 import io.meshd.cli.service.ServiceUnpublish;
 import io.meshd.cli.service.ServiceUpdate;
 import io.meshd.cli.swarm.SwarmBackup;
@@ -125,6 +126,7 @@ final class CommandTree {
       case "service rollback" -> new ServiceRollback();
       case "service rebalance" -> new ServiceRebalance();
       case "service scale" -> new ServiceScale();
+      case "service stats" -> new ServiceStats();
       case "service unpublish" -> new ServiceUnpublish();
       case "service update" -> new ServiceUpdate();
       case "config create" -> new ConfigCreate();
@@ -215,7 +217,7 @@ final class CommandTree {
           case "node" -> "demote drain inspect ls promote ps rm update";
           case "network" -> "connect create disconnect inspect ls prune rm update";
           case "service" ->
-              "access create inspect logs ls ps publish rebalance rm rollback scale unpublish update";
+              "access create inspect logs ls ps publish rebalance rm rollback scale stats unpublish update";
           case "secret", "config" -> "create inspect ls rm";
           case "container" -> "exec ls";
           case "gossip" -> "keys members status";

@@ -138,6 +138,7 @@ class PackageArrowsTest {
       observe.metrics:    cluster.command http network.ingress observe.service raft state
                           state.format state.view tasks.reconcile
       observe.overview:   cluster.control http network.floating network.ingress observe.access state
+                          tasks.engine tasks.process tasks.runtime
       observe.service:    state
       observe.trace:      cluster.command cluster.control host.firewall host.socket http network.dns
                           network.floating network.forwarding network.ingress state state.view

@@ -17,13 +17,17 @@ public final class Polling {
       if (!limit.isZero() && System.nanoTime() - begun >= limit.toNanos()) {
         return false;
       }
-      try {
-        Thread.sleep(INTERVAL);
-      } catch (InterruptedException _) {
-        Thread.currentThread().interrupt();
-        throw new Failure("interrupted");
-      }
+      pause(INTERVAL);
     }
     return true;
+  }
+
+  public static void pause(Duration time) {
+    try {
+      Thread.sleep(time);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new Failure("interrupted");
+    }
   }
 }

@@ -123,6 +123,9 @@ public final class Paths {
    */
   public static final String ROTATE_KEYS = KEYS + "/rotate";
 
+  /** {@code GET} on a manager: {@link Stats}. */
+  public static final String STATS = MESH + "/stats";
+
   public static final String GOSSIP = MESH + "/gossip";
 
   /** {@code GET}: {@link Mesh.GossipKeys}, for root only. */

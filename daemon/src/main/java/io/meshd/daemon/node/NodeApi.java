@@ -19,6 +19,7 @@ import io.meshd.daemon.observe.metrics.MetricsRoutes;
 import io.meshd.daemon.observe.metrics.MetricsSnapshot;
 import io.meshd.daemon.observe.overview.HealthRoutes;
 import io.meshd.daemon.observe.overview.OverviewRoutes;
+import io.meshd.daemon.observe.overview.StatsRoutes;
 import io.meshd.daemon.observe.trace.TraceRoutes;
 import io.meshd.daemon.observe.traffic.TrafficRoutes;
 import io.meshd.daemon.rest.LocalNode;
@@ -127,6 +128,7 @@ final class NodeApi implements AutoCloseable {
     new TrafficRoutes(cluster, inspection.map(NodeInspection::traffic)).addTo(routes);
     new ClusterExecRoutes(cluster, node.active().map(NodeApi::execParts), config.socket())
         .addTo(routes);
+    new StatsRoutes(cluster, tasks.map(NodeTasks::all), engine).addTo(routes);
     ControlRoutes.register(routes, controlRoutes);
     overview.addTo(routes);
   }

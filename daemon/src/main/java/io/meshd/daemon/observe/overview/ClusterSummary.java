@@ -48,7 +48,7 @@ final class ClusterSummary {
       EnumSet.of(TaskState.COMPLETE, TaskState.FAILED, TaskState.REJECTED);
 
   private final ClusterState state;
-  private final Map<String, LastReading> lastReadings;
+  private final Map<String, LastReading<Reading>> lastReadings;
 
   /** Tasks by service ID, without {@link #isLost lost} ones. */
   private final Map<String, List<TaskRecord>> tasks = new HashMap<>();
@@ -75,18 +75,9 @@ final class ClusterSummary {
   private final List<Drop> denied = new ArrayList<>();
   private final Map<String, List<Protection>> protections;
 
-  /**
-   * The last reading of a node.
-   *
-   * @param reading null if there never was one
-   * @param ageMillis its age
-   * @param silent why there is no newer reading; null if this one is current
-   */
-  record LastReading(@Nullable Reading reading, long ageMillis, @Nullable String silent) {}
-
   /** {@code lastReadings}: by node ID. */
   ClusterSummary(
-      ClusterState state, Map<String, LastReading> lastReadings, Protections protections) {
+      ClusterState state, Map<String, LastReading<Reading>> lastReadings, Protections protections) {
     this.state = state;
     this.lastReadings = lastReadings;
     this.protections = protections.of(state);
@@ -197,8 +188,8 @@ final class ClusterSummary {
   }
 
   private Node node(NodeRecord node, @Nullable String leader) {
-    LastReading last =
-        lastReadings.getOrDefault(node.id(), new LastReading(null, 0, "not polled yet"));
+    LastReading<Reading> last =
+        lastReadings.getOrDefault(node.id(), new LastReading<>(null, 0, "not polled yet"));
     Reading reading = last.reading();
     return new Node(
         node.id(),

@@ -3,7 +3,7 @@ package io.meshd.daemon.observe.overview;
 import io.meshd.api.Overviews.Edge;
 import io.meshd.api.Overviews.Member;
 import io.meshd.api.Overviews.Path;
-import io.meshd.daemon.observe.overview.ClusterSummary.LastReading;
+import io.meshd.api.Overviews.Reading;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import java.util.HashMap;
@@ -20,10 +20,10 @@ final class NodeLinks {
   private static final List<String> STATES = List.of("alive", "suspect", "left", "dead");
 
   private final ClusterState state;
-  private final Map<String, LastReading> lastReadings;
+  private final Map<String, LastReading<Reading>> lastReadings;
 
   /** {@code lastReadings}: by node ID. */
-  NodeLinks(ClusterState state, Map<String, LastReading> lastReadings) {
+  NodeLinks(ClusterState state, Map<String, LastReading<Reading>> lastReadings) {
     this.state = state;
     this.lastReadings = lastReadings;
   }

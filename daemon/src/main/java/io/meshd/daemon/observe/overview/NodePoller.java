@@ -1,8 +1,6 @@
 package io.meshd.daemon.observe.overview;
 
-import io.meshd.api.Overviews.Reading;
 import io.meshd.daemon.cluster.control.NodeRequests.Question;
-import io.meshd.daemon.observe.overview.ClusterSummary.LastReading;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import java.io.IOException;
@@ -20,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * Asks all nodes at once, again and again, without waiting long for any. A late answer counts in
  * the next round, and a node that does not answer gets no further request until it does.
  */
-final class NodePoller {
+final class NodePoller<R> {
   /** Time limit for a round. */
   private static final Duration ROUND_TIMEOUT = Duration.ofMillis(500);
 
@@ -30,16 +28,16 @@ final class NodePoller {
   /** A node whose last answer is newer than this does not count as silent: it may be busy. */
   private static final long BUSY_MILLIS = 5000;
 
-  private final Question<NodeRecord, Reading> source;
+  private final Question<NodeRecord, R> source;
   private final Map<String, PolledNode> nodes = new HashMap<>();
 
   /** {@code source}: asks a node for its reading, including this one. */
-  NodePoller(Question<NodeRecord, Reading> source) {
+  NodePoller(Question<NodeRecord, R> source) {
     this.source = source;
   }
 
   /** Returns the readings by node ID. Call it from one thread at a time. */
-  Map<String, LastReading> ask(ClusterState state) throws InterruptedException {
+  Map<String, LastReading<R>> ask(ClusterState state) throws InterruptedException {
     nodes.keySet().retainAll(state.nodes().keySet());
     List<NodeRecord> there = state.nodes().values().stream().filter(NodeRecord::up).toList();
     CountDownLatch answers = new CountDownLatch(there.size());
@@ -52,7 +50,7 @@ final class NodePoller {
     var _ =
         answers.await(
             (first ? FIRST_ROUND_TIMEOUT : ROUND_TIMEOUT).toMillis(), TimeUnit.MILLISECONDS);
-    Map<String, LastReading> heard = new HashMap<>();
+    Map<String, LastReading<R>> heard = new HashMap<>();
     for (NodeRecord node : state.nodes().values()) {
       PolledNode polled = nodes.computeIfAbsent(node.id(), id -> new PolledNode());
       heard.put(
@@ -65,7 +63,7 @@ final class NodePoller {
 
   private final class PolledNode {
     private boolean pending;
-    private @Nullable Reading reading;
+    private @Nullable R reading;
     private @Nullable String problem;
     private long readingNanos;
 
@@ -99,7 +97,7 @@ final class NodePoller {
       }
     }
 
-    private synchronized void complete(@Nullable Reading answer, @Nullable String failure) {
+    private synchronized void complete(@Nullable R answer, @Nullable String failure) {
       pending = false;
       problem = failure;
       if (answer != null) {
@@ -109,12 +107,12 @@ final class NodePoller {
     }
 
     /** {@code gone}: why the node was not asked, or null. */
-    synchronized LastReading lastReading(@Nullable String gone) {
+    synchronized LastReading<R> lastReading(@Nullable String gone) {
       String silent = gone == null ? problem : gone;
       if (silent == null && isOld()) {
         silent = "not responding";
       }
-      return new LastReading(reading, reading == null ? 0 : age(), silent);
+      return new LastReading<>(reading, reading == null ? 0 : age(), silent);
     }
   }
 }

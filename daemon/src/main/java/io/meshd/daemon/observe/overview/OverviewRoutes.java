@@ -43,7 +43,7 @@ public final class OverviewRoutes {
   private final WhileActive<Reading> here;
   private final Supplier<List<Event>> events;
   private final Clock clock;
-  private final NodePoller readings;
+  private final NodePoller<Reading> readings;
   private final Protections protections = new Protections();
   private byte[] last = new byte[0];
   private long validUntilNanos;
@@ -56,7 +56,7 @@ public final class OverviewRoutes {
       ClusterAccess cluster, WhileActive<Reading> here, Supplier<List<Event>> events, Clock clock) {
     control = cluster.control();
     nodes = new NodeCall.Document<>(cluster, CALL, new TypeReference<>() {}, _ -> own());
-    readings = new NodePoller(node -> nodes.ask(node, NodeCall.Nothing.NOTHING));
+    readings = new NodePoller<>(node -> nodes.ask(node, NodeCall.Nothing.NOTHING));
     this.here = here;
     this.events = events;
     this.clock = clock;

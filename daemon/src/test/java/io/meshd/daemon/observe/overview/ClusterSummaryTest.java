@@ -16,7 +16,6 @@ import io.meshd.api.Overviews.Overview;
 import io.meshd.api.Overviews.Path;
 import io.meshd.api.Overviews.Reading;
 import io.meshd.api.Overviews.Service;
-import io.meshd.daemon.observe.overview.ClusterSummary.LastReading;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.NodeRecord.NodeState;
@@ -37,11 +36,11 @@ class ClusterSummaryTest {
     return new Reading(members, paths, List.of(), of, Map.of("dropped.spoofed_ip", 2L), null, null);
   }
 
-  private static LastReading fresh(Reading reading) {
-    return new LastReading(reading, 0, null);
+  private static LastReading<Reading> fresh(Reading reading) {
+    return new LastReading<>(reading, 0, null);
   }
 
-  private Overview overview(Map<String, LastReading> heard) {
+  private Overview overview(Map<String, LastReading<Reading>> heard) {
     return new ClusterSummary(cluster.state(), heard, new Protections())
         .of("n1", "192.0.2.1:2377", List.of(), 0);
   }
@@ -93,7 +92,7 @@ class ClusterSummaryTest {
   @Test
   void silentNodeKeepsCountersButLosesLinks() {
     Reading old = reading(List.of(new Member("n1", "alive", 1L)), List.of(), List.of());
-    Overview overview = overview(Map.of("n2", new LastReading(old, 7000, "connection refused")));
+    Overview overview = overview(Map.of("n2", new LastReading<>(old, 7000, "connection refused")));
     assertTrue(overview.edges().isEmpty());
     assertEquals("connection refused", overview.nodes().get(1).silent());
     assertEquals(7000L, overview.nodes().get(1).heardMillis());
@@ -134,7 +133,7 @@ class ClusterSummaryTest {
     Load load = new Load(1, 10, 2, 100, 1000);
     Reading reading =
         reading(List.of(), List.of(), List.of(new BackendReading("successor", load, true)));
-    Map<String, LastReading> heard = Map.of("n3", fresh(reading));
+    Map<String, LastReading<Reading>> heard = Map.of("n3", fresh(reading));
     assertEquals(2, overview(heard).services().getFirst().backends().size(), "one is draining");
     cluster.status(3, NodeState.DOWN);
     Overview overview = overview(heard);
@@ -180,8 +179,8 @@ class ClusterSummaryTest {
     ClusterState state = cluster.state();
     CountDownLatch never = new CountDownLatch(1);
     AtomicInteger asked = new AtomicInteger();
-    NodePoller readings =
-        new NodePoller(
+    NodePoller<Reading> readings =
+        new NodePoller<>(
             node -> {
               if (node.id().equals("n2")) {
                 throw new IOException("connection refused");
@@ -205,7 +204,7 @@ class ClusterSummaryTest {
     await()
         .untilAsserted(
             () -> {
-              Map<String, LastReading> heard = readings.ask(state);
+              Map<String, LastReading<Reading>> heard = readings.ask(state);
               assertNull(requireNonNull(heard.get("n1")).silent());
               assertEquals("connection refused", requireNonNull(heard.get("n2")).silent());
               assertEquals("not responding", requireNonNull(heard.get("n3")).silent());
