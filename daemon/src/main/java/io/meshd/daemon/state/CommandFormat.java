@@ -128,6 +128,9 @@ public final class CommandFormat {
   /** Nodes that run commands in their tasks for a manager, and report what the tasks use. */
   public static final int EXEC_AND_STATS = 14;
 
+  /** Secrets and configs that take over the name of another. */
+  public static final int REPLACED_PAYLOADS = 14;
+
   /** The highest format that this meshd knows. */
   public static final int CURRENT = GONE_NODES;
 

@@ -1,5 +1,6 @@
 package io.meshd.daemon.state;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -10,6 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param template template language of the content, or null for plain content
  * @param parts number of parts of the content
  * @param missing number of parts not yet received; the payload is invisible until this is 0
+ * @param successor ID of the payload that has taken over the name, or null. A superseded payload is
+ *     found only by its ID, and is removed when nothing uses it
  */
 public record PayloadRecord(
     String id,
@@ -21,7 +24,8 @@ public record PayloadRecord(
     Map<String, String> labels,
     @Nullable String template,
     int parts,
-    int missing) {
+    int missing,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String successor) {
 
   private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9](?:[a-zA-Z0-9-_.]*[a-zA-Z0-9])?");
 
@@ -45,6 +49,26 @@ public record PayloadRecord(
   public PayloadRecord with(
       Map<String, String> newLabels, int stillMissing, long newVersion, String at) {
     return new PayloadRecord(
-        id, newVersion, createdAt, at, kind, name, newLabels, template, parts, stillMissing);
+        id,
+        newVersion,
+        createdAt,
+        at,
+        kind,
+        name,
+        newLabels,
+        template,
+        parts,
+        stillMissing,
+        successor);
+  }
+
+  /** Whether lists show it, and its name finds it. */
+  public boolean holdsName() {
+    return complete() && successor == null;
+  }
+
+  public PayloadRecord supersededBy(String other) {
+    return new PayloadRecord(
+        id, version, createdAt, updatedAt, kind, name, labels, template, parts, missing, other);
   }
 }

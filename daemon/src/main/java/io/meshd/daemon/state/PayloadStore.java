@@ -19,10 +19,10 @@ import org.pcollections.PMap;
 public record PayloadStore(PMap<String, PayloadRecord> records, PMap<String, PayloadPart> parts) {
   public static final PayloadStore EMPTY = new PayloadStore(RecordMap.empty(), RecordMap.empty());
 
-  /** The complete payloads of one kind, by ID. */
+  /** The payloads of one kind that hold their names, by ID. */
   public Map<String, PayloadRecord> of(PayloadKind kind) {
     return records.values().stream()
-        .filter(payload -> payload.kind() == kind && payload.complete())
+        .filter(payload -> payload.kind() == kind && payload.holdsName())
         .collect(Collectors.toMap(PayloadRecord::id, payload -> payload));
   }
 

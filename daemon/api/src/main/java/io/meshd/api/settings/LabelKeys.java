@@ -20,6 +20,9 @@ public final class LabelKeys {
   /** The only label of a network. */
   public static final String DEFAULT_POLICY = PREFIX + "default-policy";
 
+  /** The only label of a secret or config. */
+  public static final String REPLACEABLE = PREFIX + "replaceable";
+
   /** Marks the containers of tasks, and the images that were committed from them. */
   public static final String TASK = PREFIX + "task";
 
@@ -37,6 +40,15 @@ public final class LabelKeys {
 
   public static boolean isMeshds(String key) {
     return key.toLowerCase(Locale.ROOT).contains("meshd") && canonical(key).startsWith(PREFIX);
+  }
+
+  /** Whether the labels of a secret or config allow new content under its name. */
+  public static boolean isReplaceable(Map<String, String> labels) {
+    return labels.entrySet().stream()
+        .anyMatch(
+            label ->
+                canonical(label.getKey()).equals(REPLACEABLE)
+                    && SettingValues.TRUE.contains(canonical(String.valueOf(label.getValue()))));
   }
 
   /** A warning for each of the labels or driver options that has a mistyped prefix. */
@@ -80,6 +92,9 @@ public final class LabelKeys {
   static String advice(String key) {
     if (key.equals(DEFAULT_POLICY)) {
       return "it is a label of networks; a service has " + PREFIX + "allow-from";
+    }
+    if (key.equals(REPLACEABLE)) {
+      return "it is a label of secrets and configs";
     }
     if (key.equals(PREFIX + "runtime")) {
       return "use the image \"process\" for process tasks";

@@ -17,7 +17,7 @@ import java.util.Set;
  */
 public final class SettingValues {
   private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
-  private static final Set<String> TRUE = Set.of("true", "yes", "on", "y", "t", "1");
+  static final Set<String> TRUE = Set.of("true", "yes", "on", "y", "t", "1");
   private static final Set<String> FALSE = Set.of("false", "no", "off", "n", "f", "0");
 
   private SettingValues() {}

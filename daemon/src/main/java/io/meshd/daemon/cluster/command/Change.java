@@ -89,7 +89,9 @@ public record Change(String verb, String kind, String name, String id, String se
               c.service() == null ? "" : service("", before, c.service()).name());
       case Command.AttachContainer c -> new Change("attach", "endpoint", "", c.id());
       case Command.NameContainers _ -> new Change("name", "endpoints", "", "");
-      case Command.CreatePayload c -> new Change("create", c.kind().noun(), c.name(), c.id());
+      case Command.CreatePayload c ->
+          new Change(
+              c.replaces() == null ? "create" : "replace", c.kind().noun(), c.name(), c.id());
       case Command.AddPayloadPart c -> payload("add-part", "payload", before, c.id());
       case Command.UpdatePayload c -> payload("update", c.kind().noun(), before, c.id());
       case Command.RemovePayload c -> payload("remove", c.kind().noun(), before, c.id());

@@ -11,12 +11,14 @@ import io.meshd.daemon.http.Caller;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Handler;
 import io.meshd.daemon.http.Routes;
+import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.state.template.TemplateFailure;
 import java.time.Clock;
 import java.time.Instant;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -211,6 +213,22 @@ public record ClusterAccess(SwarmControl control, Handler toLeader, NodeReader n
             : "rpc error: code = %s desc = %s"
                 .formatted(refused.reason().rpcCode(), refused.message());
     return new ApiException(refused.reason().httpStatus(), message);
+  }
+
+  /** Refuses a feature that some managers lack, and names them. */
+  public static void requireManagersKnow(ClusterState state, int format, String feature) {
+    List<String> older =
+        state.nodes().values().stream()
+            .filter(node -> node.manager() && !node.knows(format))
+            .map(NodeRecord::hostname)
+            .sorted()
+            .toList();
+    if (!older.isEmpty()) {
+      throw new ApiException(
+          400,
+          "meshd on %s is too old for %s: upgrade all managers first"
+              .formatted(String.join(", ", older), feature));
+    }
   }
 
   /** The API error of a template in a request. Only the client gets quotations from it. */

@@ -73,7 +73,10 @@ public final class Lookup {
   }
 
   public static PayloadRecord payload(ClusterState state, PayloadKind kind, String reference) {
-    return find(kind.noun(), state.payloads().of(kind), PayloadRecord::name, reference);
+    PayloadRecord byId = state.payloads().records().get(reference);
+    return byId != null && byId.kind() == kind && byId.complete()
+        ? byId
+        : find(kind.noun(), state.payloads().of(kind), PayloadRecord::name, reference);
   }
 
   /**

@@ -6,6 +6,7 @@ import io.meshd.api.Json;
 import io.meshd.api.Paths;
 import io.meshd.api.Secrets;
 import io.meshd.api.Services;
+import io.meshd.api.settings.LabelKeys;
 import io.meshd.daemon.cluster.command.Ids;
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.control.ClusterAccess;
@@ -17,6 +18,7 @@ import io.meshd.daemon.rest.request.Filters;
 import io.meshd.daemon.rest.request.Lookup;
 import io.meshd.daemon.rest.request.RequestFields;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.PayloadKind;
 import io.meshd.daemon.state.PayloadPart;
@@ -38,6 +40,8 @@ import org.jspecify.annotations.Nullable;
 /** {@code /secrets} or {@code /configs}, with the messages of moby and swarmkit. */
 final class PayloadRoutes {
   private static final Set<String> FILTERS = Set.of("names", "name", "id", "label");
+
+  private static final String ONLY_LABELS = "only updates to Labels are allowed";
 
   /** The only supported template language. */
   private static final String GOLANG = "golang";
@@ -108,7 +112,11 @@ final class PayloadRoutes {
   }
 
   void create(Exchange exchange, Proposer proposer) {
-    Secrets.Spec spec = read(exchange);
+    exchange.respond(201, new Secrets.CreateResponse(store(read(exchange), null, proposer)));
+  }
+
+  /** {@code replaces}: as in {@link Command.CreatePayload}. Returns the new ID. */
+  private String store(Secrets.Spec spec, @Nullable Long replaces, Proposer proposer) {
     String name = Objects.requireNonNullElse(spec.name(), "");
     String refusal = PayloadRecord.refusal(name);
     if (refusal != null) {
@@ -128,12 +136,20 @@ final class PayloadRoutes {
     ClusterAccess.propose(
         proposer,
         new Command.CreatePayload(
-            cluster.now(), id, kind, name, labels(spec), template, parts.size(), parts.getFirst()));
+            cluster.now(),
+            id,
+            kind,
+            name,
+            labels(spec),
+            template,
+            parts.size(),
+            parts.getFirst(),
+            replaces));
     for (int i = 1; i < parts.size(); i++) {
       ClusterAccess.propose(
           proposer, new Command.AddPayloadPart(cluster.now(), id, i, parts.get(i)));
     }
-    exchange.respond(201, new Secrets.CreateResponse(id));
+    return id;
   }
 
   /** Reads the spec without the parser's message, which could quote the secret. */
@@ -202,12 +218,24 @@ final class PayloadRoutes {
     boolean sameContent =
         spec.data() == null
             || MessageDigest.isEqual(decoded(spec), state.payloads().content(payload));
-    if (!payload.name().equals(spec.name()) || !sameContent) {
-      throw refused("only updates to Labels are allowed");
+    if (!payload.name().equals(spec.name())) {
+      throw refused(ONLY_LABELS);
     }
-    ClusterAccess.propose(
-        proposer,
-        new Command.UpdatePayload(cluster.now(), kind, payload.id(), version, labels(spec)));
+    if (spec.data() != null
+        && LabelKeys.isReplaceable(labels(spec))
+        && !(sameContent && Objects.equals(payload.template(), template(spec.templating())))) {
+      ClusterAccess.requireManagersKnow(
+          state, CommandFormat.REPLACED_PAYLOADS, LabelKeys.REPLACEABLE);
+      var _ = store(spec, version, proposer);
+    } else if (sameContent) {
+      ClusterAccess.propose(
+          proposer,
+          new Command.UpdatePayload(cluster.now(), kind, payload.id(), version, labels(spec)));
+    } else {
+      throw refused(
+          "%s; to change its content, give the %s the label %s=true"
+              .formatted(ONLY_LABELS, kind.noun(), LabelKeys.REPLACEABLE));
+    }
     exchange.respond(200, null);
   }
 

@@ -1,5 +1,6 @@
 package io.meshd.daemon.state.format;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.meshd.api.Networks;
@@ -516,6 +517,8 @@ public sealed interface Command {
    *
    * @param template template language of the content, or null for plain content
    * @param parts number of parts of the content, {@code first} included
+   * @param replaces the version of the payload whose name this one takes over when it is complete;
+   *     null for a new name
    */
   record CreatePayload(
       String at,
@@ -525,11 +528,24 @@ public sealed interface Command {
       Map<String, String> labels,
       @Nullable String template,
       int parts,
-      PayloadPart first)
+      PayloadPart first,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Long replaces)
       implements Command {
+    public CreatePayload(
+        String at,
+        String id,
+        PayloadKind kind,
+        String name,
+        Map<String, String> labels,
+        @Nullable String template,
+        int parts,
+        PayloadPart first) {
+      this(at, id, kind, name, labels, template, parts, first, null);
+    }
+
     @Override
     public int format() {
-      return CommandFormat.PAYLOADS;
+      return replaces == null ? CommandFormat.PAYLOADS : CommandFormat.REPLACED_PAYLOADS;
     }
   }
 

@@ -11,6 +11,8 @@ import io.meshd.daemon.state.format.Command;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 
 /** Applies commands for secrets and configs, with the messages of swarmkit's secret.go. */
 final class PayloadTransitions {
@@ -25,11 +27,12 @@ final class PayloadTransitions {
       throw Refusal.invalid(refusal);
     }
     removeIncomplete(draft, command);
-    for (PayloadRecord other : draft.payloads.records().values()) {
-      if (other.kind() == command.kind() && other.name().equalsIgnoreCase(command.name())) {
-        throw Refusal.alreadyExists(
-            command.kind().noun() + " " + command.name() + " already exists");
-      }
+    Long held =
+        holderOf(draft, command.kind(), command.name()).map(PayloadRecord::version).orElse(null);
+    if (!Objects.equals(held, command.replaces())) {
+      throw command.replaces() != null
+          ? Refusal.outOfSequence()
+          : Refusal.alreadyExists(command.kind().noun() + " " + command.name() + " already exists");
     }
     if (draft.payloads.records().containsKey(command.id())) {
       throw Refusal.alreadyExists(
@@ -37,6 +40,9 @@ final class PayloadTransitions {
     }
     if (command.parts() < 1) {
       throw Refusal.invalid(command.kind().noun() + " data must not be empty");
+    }
+    if (command.parts() == 1) {
+      takeName(draft, command.kind(), command.name(), command.id());
     }
     draft.payloads =
         draft
@@ -52,9 +58,30 @@ final class PayloadTransitions {
                     command.labels(),
                     command.template(),
                     command.parts(),
-                    command.parts() - 1))
+                    command.parts() - 1,
+                    null))
             .with(command.id(), 0, command.first());
     return command.id();
+  }
+
+  private static Optional<PayloadRecord> holderOf(Draft draft, PayloadKind kind, String name) {
+    return draft.payloads.records().values().stream()
+        .filter(one -> one.holdsName() && one.kind() == kind && one.name().equalsIgnoreCase(name))
+        .findAny();
+  }
+
+  private static void takeName(Draft draft, PayloadKind kind, String name, String id) {
+    holderOf(draft, kind, name)
+        .ifPresent(old -> draft.payloads = draft.payloads.with(old.supersededBy(id)));
+  }
+
+  /** Removes the superseded payloads that no spec, previous spec or unfinished task uses. */
+  static void collect(Draft draft) {
+    for (PayloadRecord old : draft.groups.supersededPayloads(draft)) {
+      if (!draft.groups.usesPayload(draft, old.id())) {
+        draft.payloads = draft.payloads.without(old);
+      }
+    }
   }
 
   /** Removes incomplete payloads: one with the same name, and all abandoned ones. */
@@ -76,6 +103,9 @@ final class PayloadTransitions {
       throw new Refusal(
           Outcome.Reason.CONFLICT,
           "another secret or config with this name was created concurrently: try again");
+    }
+    if (payload.missing() == 1) {
+      takeName(draft, payload.kind(), payload.name(), payload.id());
     }
     draft.payloads =
         draft

@@ -1,13 +1,17 @@
 package io.meshd.daemon.state.machine;
 
+import io.meshd.api.Services;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.NodeAddress;
+import io.meshd.daemon.state.PayloadRecord;
+import io.meshd.daemon.state.PayloadReference;
 import io.meshd.daemon.state.RecordGroups;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Finds the records that a command concerns without a walk through all others. One object follows
@@ -41,6 +45,31 @@ final class StateGroups {
       new RecordGroups<>(endpoint -> List.of(endpoint.attachment().networkId()));
   private final RecordGroups<NodeAddress> nodesByNetwork =
       new RecordGroups<>(address -> List.of(address.attachment().networkId()));
+
+  private final RecordGroups<PayloadRecord> superseded =
+      new RecordGroups<>(payload -> payload.successor() == null ? List.of() : List.of(""));
+  private final RecordGroups<ServiceRecord> servicesByPayload =
+      new RecordGroups<>(
+          service ->
+              Stream.concat(Stream.of(service.spec()), Stream.ofNullable(service.previousSpec()))
+                  .flatMap(spec -> payloads(spec.taskTemplate()).stream())
+                  .toList());
+  private final RecordGroups<TaskRecord> tasksByPayload =
+      new RecordGroups<>(
+          task -> task.status().state().terminal() ? List.of() : payloads(task.spec()));
+
+  private static List<String> payloads(Services.TaskSpec task) {
+    return PayloadReference.of(task).stream().map(PayloadReference::id).toList();
+  }
+
+  List<PayloadRecord> supersededPayloads(Draft draft) {
+    return superseded.of(draft.payloads.records(), "");
+  }
+
+  boolean usesPayload(Draft draft, String id) {
+    return !servicesByPayload.of(draft.services, id).isEmpty()
+        || !tasksByPayload.of(draft.tasks, id).isEmpty();
+  }
 
   private static List<String> networks(List<Attachment> attachments) {
     return attachments.stream().map(Attachment::networkId).toList();

@@ -26,6 +26,7 @@ final class Transitions {
     }
     NodeNumbers.complete(draft);
     ServiceAddresses.freeUnreached(draft);
+    PayloadTransitions.collect(draft);
     HistoryTransitions.noteUserChange(draft, command);
     return id;
   }
