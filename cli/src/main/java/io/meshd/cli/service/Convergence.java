@@ -99,7 +99,10 @@ final class Convergence {
           default -> {}
         }
       }
-      showSchedulingError(service.schedulingError());
+      showSchedulingError(
+          service.schedulingError() == null && status != null
+              ? status.waiting()
+              : service.schedulingError());
       long monitor = monitor(service).toNanos();
       if (converged && System.nanoTime() - convergedAt >= monitor) {
         progress.show("verify", "Service converged");

@@ -37,6 +37,10 @@ public final class ServicePs extends CliCommand {
         missing.append("no such service: ").append(reference).append('\n');
       } else {
         filters.add(new FilterSpec("service", service.id()));
+        Services.UpdateStatus update = service.updateStatus();
+        if (update != null && update.waiting() != null) {
+          warnings.append("service %s: %s\n".formatted(service.spec().name(), update.waiting()));
+        }
         if (service.schedulingError() != null) {
           warnings.append(
               "WARNING: service %s: %s\n"

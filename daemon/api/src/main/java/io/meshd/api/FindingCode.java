@@ -51,6 +51,10 @@ public enum FindingCode {
   CRASH_LOOP("Tasks of a service keep failing soon after their start"),
   KEEPS_RESTARTING(
       "The tasks of a replica keep ending, after running for a while or with exit code 0"),
+  WAITS_FOR_SERVICE("An update or a job waits for a service of its label wait-for"),
+  WAIT_FOR_INVALID(
+      "The label wait-for names a missing service, a job, a cycle or a service without replicas"),
+  WAIT_FOR_UNCHECKED("The label wait-for names a service whose spec has no health check"),
   JOB_FAILED("A job has failed, and its restart policy allows no further attempt"),
   UPDATE_PAUSED("An update or rollback of a service is paused"),
   SUBNET_NEARLY_FULL("An overlay has few free addresses"),

@@ -617,7 +617,12 @@ public final class Services {
       @JsonProperty("State") @Nullable String state,
       @JsonProperty("StartedAt") @Nullable String startedAt,
       @JsonProperty("CompletedAt") @Nullable String completedAt,
-      @JsonProperty("Message") @Nullable String message) {}
+      @JsonProperty("Message") @Nullable String message) {
+    /** The message of a running update, if it says more than Docker's; otherwise null. */
+    public @Nullable String waiting() {
+      return "updating".equals(state) && !"update in progress".equals(message) ? message : null;
+    }
+  }
 
   /**
    * Present only in jobs.

@@ -131,6 +131,9 @@ public final class CommandFormat {
   /** Secrets and configs that take over the name of another. */
   public static final int REPLACED_PAYLOADS = 14;
 
+  /** Leaders that let a service wait for others. */
+  public static final int START_ORDER = 14;
+
   /** The highest format that this meshd knows. */
   public static final int CURRENT = GONE_NODES;
 

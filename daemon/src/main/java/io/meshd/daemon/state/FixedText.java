@@ -4,6 +4,9 @@ package io.meshd.daemon.state;
 public enum FixedText implements Sentence {
   TASK_AWAITS_NODE("pending task scheduling on node %s"),
   TASK_HOLDS_UPDATE("pending update on node %s"),
+  TASK_AWAITS_SERVICE("waiting for service %s"),
+  UPDATE_AWAITS_SERVICE("update in progress, waiting for service %s"),
+
   /** Docker's message. */
   NETWORK_FULL("no available IPv4 addresses on this network's address pools: %s"),
   UPDATE_AWAITS_NODE(

@@ -82,6 +82,7 @@ public final class LabelKeys {
     return SIMILAR_PREFIX.matcher(lower).lookingAt()
         && !isMeshds(key)
         && (lower.endsWith(FloatingConstraints.KEY.substring(PREFIX.length()))
+            || lower.endsWith(WaitFor.KEY.substring(PREFIX.length()))
             || lower.endsWith(DrainTimeout.KEY.substring(PREFIX.length()))
             || lower.endsWith(DEFAULT_POLICY.substring(PREFIX.length()))
             || Arrays.stream(ServiceSetting.values())
@@ -101,6 +102,9 @@ public final class LabelKeys {
     }
     if (key.contains("constr")) {
       return "the nearest valid key is " + FloatingConstraints.KEY;
+    }
+    if (key.contains("wait") || key.contains("depend")) {
+      return "the nearest valid key is " + WaitFor.KEY;
     }
     if (key.contains("drain")) {
       return "the nearest valid key is " + DrainTimeout.KEY;

@@ -85,6 +85,10 @@ public final class ServiceLabels {
       var _ = value(key, text, SettingValues::duration);
       return;
     }
+    if (WaitFor.isKey(key)) {
+      var _ = value(key, text, WaitFor::parse);
+      return;
+    }
     String canonical = LabelKeys.canonical(key);
     Matcher parts = KEY.matcher(canonical);
     boolean wellFormed = parts.matches();

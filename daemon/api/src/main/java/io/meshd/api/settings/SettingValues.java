@@ -80,7 +80,7 @@ public final class SettingValues {
    *
    * @param joiner pattern of a character inside an item, around which spaces do not separate
    */
-  private static List<String> items(String text, String joiner) {
+  static List<String> items(String text, String joiner) {
     String bare = text.replaceFirst("^[\\[{](.*)[\\]}]$", "$1");
     List<String> items =
         Arrays.stream(bare.replaceAll(" ?(" + joiner + ") ?", "$1").split("[, ]", -1))

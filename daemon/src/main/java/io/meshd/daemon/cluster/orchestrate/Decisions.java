@@ -13,6 +13,7 @@ import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.Times;
 import io.meshd.daemon.state.format.Command;
+import io.meshd.daemon.state.view.StartOrder;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -52,6 +53,7 @@ final class Decisions {
       new RecordGroups<>(task -> List.of(task.serviceId()));
   private final RecordGroups<TaskRecord> tasksByNode =
       new RecordGroups<>(task -> List.of(task.nodeId()));
+  private final StartOrder startOrder = new StartOrder();
   private final NodeLoads loads = new NodeLoads();
 
   /** IDs of global services, which any node may concern. */
@@ -187,7 +189,7 @@ final class Decisions {
       NodePicker picker,
       Plan plan) {
     if (!FailedSpec.drop(service, plan)) {
-      new ServiceTasks(state, service, picker, plan, starts)
+      new ServiceTasks(state, service, picker, plan, starts, startOrder.obstacle(state, service))
           .reconcile(
               tasks.stream().filter(task -> task.desiredState() != TaskState.REMOVE).toList());
     }

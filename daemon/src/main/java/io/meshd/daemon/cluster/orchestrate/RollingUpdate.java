@@ -1,6 +1,7 @@
 package io.meshd.daemon.cluster.orchestrate;
 
 import io.meshd.api.Services;
+import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.RestartTiming;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
@@ -80,7 +81,8 @@ final class RollingUpdate {
     return status.equals("updating") || status.equals("rollback_started");
   }
 
-  void advance(Collection<Slot> slots) {
+  /** {@code awaitedService}: why an update may not take the next slot, or null. */
+  void advance(Collection<Slot> slots, @Nullable String awaitedService) {
     boolean active = active(service);
     if (active && stoppedByFailure(slots)) {
       return;
@@ -99,6 +101,14 @@ final class RollingUpdate {
     }
     if (status.isEmpty() && slots.stream().anyMatch(this::startsUpdate)) {
       plan.updateStatus(service, "updating", IN_PROGRESS, false);
+    }
+    if (awaitedService != null && !rollingBack()) {
+      plan.explain(service, FixedText.UPDATE_AWAITS_SERVICE.text(awaitedService));
+      return;
+    }
+    Services.UpdateStatus shown = service.updateStatus();
+    if (shown != null && FixedText.UPDATE_AWAITS_SERVICE.matches(shown.message())) {
+      plan.explain(service, IN_PROGRESS);
     }
     List<Slot> replaceable = slots.stream().filter(this::replaceable).toList();
     long parallelism = config.parallelism() == null ? 1 : config.parallelism();

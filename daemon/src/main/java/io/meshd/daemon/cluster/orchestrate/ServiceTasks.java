@@ -10,6 +10,7 @@ import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.machine.SlotAddresses;
+import io.meshd.daemon.state.view.StartOrder;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -49,6 +50,12 @@ final class ServiceTasks {
   private final JobRun job;
   private final Succession succession;
 
+  /** As {@link StartOrder#obstacle} gives it. */
+  private final @Nullable String awaitedService;
+
+  /** What every task gets while the first start waits; otherwise null. */
+  private NodePicker.@Nullable Choice heldBack;
+
   /** What the first attempt to create a task for a global service's update has shown. */
   private @Nullable String progress;
 
@@ -56,7 +63,13 @@ final class ServiceTasks {
   private @Nullable SlotAddresses addresses;
 
   ServiceTasks(
-      ClusterState state, ServiceRecord service, NodePicker picker, Plan plan, TaskStarts starts) {
+      ClusterState state,
+      ServiceRecord service,
+      NodePicker picker,
+      Plan plan,
+      TaskStarts starts,
+      @Nullable String awaitedService) {
+    this.awaitedService = awaitedService;
     this.state = state;
     this.service = service;
     this.picker = picker;
@@ -83,7 +96,20 @@ final class ServiceTasks {
     }
   }
 
-  private Collection<Slot> slots(List<TaskRecord> tasks) {
+  private Collection<Slot> slots(List<TaskRecord> all) {
+    List<TaskRecord> tasks = new ArrayList<>();
+    for (TaskRecord task : all) {
+      if (StartOrder.waits(task) && !service.isUpToDate(task)) {
+        plan.end(task, TaskState.REMOVE); // or the old spec would start when the wait is over
+      } else {
+        tasks.add(task);
+      }
+    }
+    if (awaitedService != null) {
+      // Also makes each change of the state look at a waiting update again.
+      NodePicker.Choice wait = picker.postpone(FixedText.TASK_AWAITS_SERVICE.text(awaitedService));
+      heldBack = tasks.stream().allMatch(StartOrder::waits) ? wait : null;
+    }
     return ServiceSpecs.global(service.spec()) ? global(tasks) : replicated(tasks);
   }
 
@@ -110,7 +136,7 @@ final class ServiceTasks {
     }
     schedule(bySlot.values());
     new RollingUpdate(service, plan, starts, updated, succession, this::create)
-        .advance(bySlot.values());
+        .advance(bySlot.values(), awaitedService);
     bySlot.values().forEach(this::endLeaving);
     return bySlot.values();
   }
@@ -134,6 +160,9 @@ final class ServiceTasks {
   /** Picks the node for a task that has no addresses yet, as soon as those of its slot are free. */
   private NodePicker.Choice pickWithAddresses(
       Slot slot, Services.TaskSpec task, List<TaskRecord> leaving) {
+    if (heldBack != null) {
+      return heldBack;
+    }
     if (addresses == null) {
       addresses = SlotAddresses.of(state, service.spec());
     }
@@ -244,10 +273,12 @@ final class ServiceTasks {
             updated,
             succession,
             slot -> createGlobal(slot, takePending(pending, slot.nodeId)))
-        .advance(inUse);
+        .advance(inUse, awaitedService);
     // Tasks are left if their node is not eligible any more, or no update waits for it.
     pending.values().forEach(left -> left.forEach(task -> plan.end(task, TaskState.REMOVE)));
-    explainUpdate(unready);
+    if (awaitedService == null) {
+      explainUpdate(unready);
+    }
     return all.values();
   }
 
@@ -320,7 +351,7 @@ final class ServiceTasks {
       }
       return;
     }
-    NodePicker.Choice choice = picker.pick(service, node);
+    NodePicker.Choice choice = heldBack != null ? heldBack : picker.pick(service, node);
     AwaitedNode awaited =
         new AwaitedNode(slot.nodeId, updated.hasEnded(slot) || (hadTask && holdsUpdate(waiting)));
     placeOrAwait(slot, waiting, choice, awaited);
@@ -380,7 +411,7 @@ final class ServiceTasks {
 
   private void assign(Slot slot, TaskRecord task) {
     NodePicker.Choice choice =
-        task.attachments().isEmpty()
+        heldBack != null || task.attachments().isEmpty()
             ? pickWithAddresses(slot, task.spec(), List.of())
             : picker.pick(service, task.spec(), List.of());
     assignOrExplain(task, choice, null);

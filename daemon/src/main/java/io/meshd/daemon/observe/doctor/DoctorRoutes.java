@@ -23,6 +23,7 @@ import io.meshd.daemon.observe.doctor.check.SharedClocks;
 import io.meshd.daemon.observe.doctor.check.TcpProbe;
 import io.meshd.daemon.observe.doctor.cluster.SchedulerFindings;
 import io.meshd.daemon.observe.doctor.cluster.ServiceCheck;
+import io.meshd.daemon.observe.doctor.cluster.StartOrderFindings;
 import io.meshd.daemon.observe.doctor.cluster.SubnetFindings;
 import io.meshd.daemon.observe.doctor.firewall.FirewallRulesCheck;
 import io.meshd.daemon.observe.doctor.peers.ControlCheck;
@@ -175,6 +176,7 @@ public final class DoctorRoutes {
         SchedulerFindings.of(
             hostname.get(), cluster.control().schedulingProblems(), proposer.state()));
     findings.addAll(ServiceCheck.of(hostname.get(), proposer.state(), clock.instant()));
+    findings.addAll(StartOrderFindings.of(hostname.get(), proposer.state()));
     findings.addAll(SubnetFindings.of(hostname.get(), proposer.state()));
     findings.addAll(RuleFindings.of(hostname.get(), proposer.state()));
     findings.addAll(AccessFindings.of(hostname.get(), proposer.state()));

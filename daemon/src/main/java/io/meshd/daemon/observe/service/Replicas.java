@@ -6,6 +6,7 @@ import com.google.common.collect.Comparators;
 import io.meshd.api.Services;
 import io.meshd.daemon.state.AwaitedNode;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.RestartTiming;
 import io.meshd.daemon.state.ServiceRecord;
@@ -213,6 +214,9 @@ final class Replicas {
     }
     TaskRecord before = replica.size() > 1 ? replica.get(1) : null;
     boolean afterFailure = before != null && hasFailed(before) && service.isUpToDate(before);
+    if (FixedText.TASK_AWAITS_SERVICE.matches(task.status().err())) {
+      return new Gap(Gap.Kind.FIRST_START, time(task.createdAt()), describe(task));
+    }
     if (task.nodeId().isEmpty()) {
       Gap.Kind waiting = anyStops ? Gap.Kind.STOPPING : Gap.Kind.BLOCKED;
       return new Gap(

@@ -1,0 +1,101 @@
+package io.meshd.daemon.state.view;
+
+import io.meshd.api.Containers;
+import io.meshd.api.settings.WaitFor;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.FixedText;
+import io.meshd.daemon.state.RecordGroups;
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.TaskState;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Finds what a service with the label {@link WaitFor} waits for. Not thread-safe. */
+public final class StartOrder {
+  private final RecordGroups<ServiceRecord> byName =
+      new RecordGroups<>(service -> List.of(service.name().toLowerCase(Locale.ROOT)));
+  private final RecordGroups<TaskRecord> healthy =
+      new RecordGroups<>(
+          task ->
+              task.running() && task.status().state() == TaskState.RUNNING
+                  ? List.of(task.serviceId())
+                  : List.of());
+
+  /** Whether the task is held back at its service's first start. */
+  public static boolean waits(TaskRecord task) {
+    return task.nodeId().isEmpty() && FixedText.TASK_AWAITS_SERVICE.matches(task.status().err());
+  }
+
+  /** The first awaited service without a healthy task, with the reason; null if there is none. */
+  public @Nullable String obstacle(ClusterState state, ServiceRecord service) {
+    List<String> unready =
+        WaitFor.of(service.spec()).stream().filter(name -> !isReady(state, name)).toList();
+    if (unready.isEmpty()) {
+      return null;
+    }
+    String first = unready.getFirst();
+    return unready.stream()
+        .flatMap(name -> mistake(state, service, name).stream())
+        .findFirst()
+        .orElse(
+            first
+                + (lacksHealthCheck(state, first)
+                    ? " to run (its spec has no health check)"
+                    : " to be healthy"));
+  }
+
+  private boolean isReady(ClusterState state, String name) {
+    return find(state, name).filter(target -> !ServiceSpecs.job(target.spec())).stream()
+        .flatMap(target -> healthy.of(state.tasks(), target.id()).stream())
+        .anyMatch(task -> !task.isOnLostNode(state.nodes()));
+  }
+
+  /** The name, with the reason why waiting for it may never end. */
+  public Optional<String> mistake(ClusterState state, ServiceRecord service, String name) {
+    ServiceRecord target = find(state, name).orElse(null);
+    if (target == null) {
+      return Optional.of(name + ", which does not exist");
+    }
+    if (ServiceSpecs.job(target.spec())) {
+      return Optional.of(name + ", which is a job and cannot be waited for");
+    }
+    if (leadsTo(state, target, service)) {
+      return Optional.of(name + ", which in turn waits for " + service.name() + " (a cycle)");
+    }
+    boolean off = !ServiceSpecs.global(target.spec()) && ServiceSpecs.replicas(target.spec()) == 0;
+    return off ? Optional.of(name + ", which has 0 replicas") : Optional.empty();
+  }
+
+  private boolean leadsTo(ClusterState state, ServiceRecord from, ServiceRecord to) {
+    Set<String> seen = new HashSet<>();
+    Deque<ServiceRecord> open = new ArrayDeque<>(List.of(from));
+    while (!open.isEmpty()) {
+      for (String name : WaitFor.of(open.remove().spec())) {
+        find(state, name).filter(next -> seen.add(next.id())).ifPresent(open::add);
+      }
+    }
+    return seen.contains(to.id());
+  }
+
+  /** Only the task's node knows whether the image has one. */
+  public boolean lacksHealthCheck(ClusterState state, String name) {
+    List<String> test =
+        find(state, name)
+            .map(target -> target.spec().taskTemplate().containerSpec().healthcheck())
+            .map(Containers.HealthConfig::test)
+            .orElse(List.of());
+    return test.isEmpty() || test.getFirst().equals("NONE");
+  }
+
+  private Optional<ServiceRecord> find(ClusterState state, String name) {
+    return byName.of(state.services(), name).stream().findFirst();
+  }
+}
