@@ -51,6 +51,8 @@ import io.meshd.cli.service.ServiceScale;
 import io.meshd.cli.service.ServiceStats;
 import io.meshd.cli.service.ServiceUnpublish;
 import io.meshd.cli.service.ServiceUpdate;
+import io.meshd.cli.stack.StackCommand;
+import io.meshd.cli.stack.StackDeploy;
 import io.meshd.cli.swarm.SwarmBackup;
 import io.meshd.cli.swarm.SwarmCa;
 import io.meshd.cli.swarm.SwarmInit;
@@ -129,6 +131,11 @@ final class CommandTree {
       case "service stats" -> new ServiceStats();
       case "service unpublish" -> new ServiceUnpublish();
       case "service update" -> new ServiceUpdate();
+      case "stack deploy" -> new StackDeploy();
+      case "stack ls" -> new StackCommand.Ls();
+      case "stack ps" -> new StackCommand.Ps();
+      case "stack rm" -> new StackCommand.Rm();
+      case "stack services" -> new StackCommand.ServicesOf();
       case "config create" -> new ConfigCreate();
       case "config inspect" -> new ConfigInspect();
       case "config ls" -> new ConfigList();
@@ -176,7 +183,7 @@ final class CommandTree {
    */
   static String alternative(String path, String host) {
     return switch (path) {
-      case "inspect", "logs", "stack" ->
+      case "inspect", "logs", "stack config" ->
           "\n\nUse the docker client for this command: DOCKER_HOST=%s docker %s%s"
               .formatted(host, host.startsWith("tcp://") ? "--tlsverify " : "", path);
       default -> "";
@@ -196,6 +203,7 @@ final class CommandTree {
           new Entry("plugin", "Manage the network driver plugin for an existing Docker Swarm"),
           new Entry("secret", "Manage Swarm secrets"),
           new Entry("service", "Manage Swarm services"),
+          new Entry("stack", "Manage Swarm stacks"),
           new Entry("swarm", "Manage Swarm"),
           new Entry("counters", "Show this node's counters"),
           new Entry("doctor", "Check nodes and connectivity, and suggest fixes"),
@@ -219,6 +227,7 @@ final class CommandTree {
           case "service" ->
               "access create inspect logs ls ps publish rebalance rm rollback scale stats unpublish update";
           case "secret", "config" -> "create inspect ls rm";
+          case "stack" -> "deploy ls ps rm services";
           case "container" -> "exec ls";
           case "gossip" -> "keys members status";
           case "plugin" -> "install rm";

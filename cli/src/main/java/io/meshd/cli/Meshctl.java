@@ -155,7 +155,8 @@ public final class Meshctl {
     Arguments rule = command.rule();
     String usage = (path + " " + rule.usage()).strip();
     String format = null;
-    if (args.stream().noneMatch(arg -> arg.startsWith("-"))) {
+    if (args.stream().noneMatch(arg -> arg.startsWith("-"))
+        || (command.passesFlags() && !args.equals(List.of("--help")))) {
       // Building picocli's model from the annotations would add half to the CPU time of `service
       // ls` (about 320 instead of 210 ms). StartupCostTest checks that it is skipped.
       command.useArguments(args);

@@ -27,6 +27,7 @@ final class CliPackageArrowsTest {
             "..cli.network..",
             "..cli.node..",
             "..cli.swarm..",
+            "..cli.stack..",
             "..cli.container..",
             "..cli.doctor..",
             "..cli.endpoint..",

@@ -84,13 +84,13 @@ final class UsageErrorsTest {
   void printsAlternativeToUnknownCommand() {
     assertEquals(
         """
-        meshctl: unknown command: meshctl stack
+        meshctl: unknown command: meshctl inspect
 
         Run 'meshctl --help' for more information
 
-        Use the docker client for this command: DOCKER_HOST=unix:///nowhere docker stack
+        Use the docker client for this command: DOCKER_HOST=unix:///nowhere docker inspect
         """,
-        Run.of("unix:///nowhere", "stack", "deploy").err());
+        Run.of("unix:///nowhere", "inspect", "web").err());
     assertEquals(
         """
         meshctl: unknown command: meshctl network rename

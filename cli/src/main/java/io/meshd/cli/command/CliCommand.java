@@ -49,6 +49,11 @@ public abstract class CliCommand {
     return "";
   }
 
+  /** Whether flags count as arguments, because another program reads them. */
+  public boolean passesFlags() {
+    return false;
+  }
+
   /** Whether the output has the content of files, which only a terminal gets escaped. */
   public boolean printsFiles() {
     return false;

@@ -53,6 +53,10 @@ public final class ApiClient {
     this(host, httpOf(host), "/v" + Paths.COMMON_API_VERSION);
   }
 
+  public String host() {
+    return host;
+  }
+
   /** A client that asks in the daemon's newest API version. */
   public ApiClient newest() {
     return new ApiClient(host, http, "");

@@ -54,12 +54,7 @@ final class Convergence {
    * @throws Failure if an update was paused, or a job has failed
    */
   static int await(Session session, String reference, boolean quiet) {
-    Progress progress =
-        quiet
-            ? new Progress.Silent()
-            : session.terminal()
-                ? new Progress.Terminal(session.out())
-                : new Progress.Plain(session.out());
+    Progress progress = Progress.of(session, quiet);
     try (SignalHandler _ =
         SignalHandler.leaving(session.out(), quiet ? null : "meshctl service ps " + reference)) {
       new Convergence(session.api(), reference, progress).run();

@@ -2,6 +2,7 @@ package io.meshd.cli.service;
 
 import io.meshd.api.PlainText;
 import io.meshd.api.Tasks;
+import io.meshd.cli.command.Session;
 import io.meshd.cli.format.HumanText;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -9,7 +10,7 @@ import java.util.HashMap;
 import java.util.Map;
 
 /** Shows lines of progress. Each has a name and a text that changes. */
-sealed interface Progress {
+public sealed interface Progress {
   /** Most tasks that get a line of their own. */
   int MAX_BARS = 20;
 
@@ -22,6 +23,12 @@ sealed interface Progress {
    * @param total the length of the bar; 0 for a line without one
    */
   void show(String name, String text, int current, int total);
+
+  static Progress of(Session session, boolean quiet) {
+    return quiet
+        ? new Silent()
+        : session.terminal() ? new Terminal(session.out()) : new Plain(session.out());
+  }
 
   /** Shows a line without a bar. */
   default void show(String name, String text) {

@@ -1,0 +1,43 @@
+package io.meshd.cli.stack;
+
+import io.meshd.cli.grammar.Failure;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Runs {@code docker stack} against meshctl's daemon, whatever the user's Docker context is. */
+record DockerClient(String host) {
+  /**
+   * Returns the exit code. {@code output}: gets the lines of standard output; null to pass them on.
+   */
+  int run(String verb, List<String> arguments, @Nullable Consumer<String> output) {
+    List<String> line = new ArrayList<>(List.of("docker", "--host", host));
+    if (host.startsWith("tcp://")) {
+      line.set(2, host.matches(".*:\\d+/?") ? host : host + ":2376");
+      line.add("--tlsverify");
+    }
+    line.addAll(List.of("stack", verb));
+    line.addAll(arguments);
+    ProcessBuilder builder = new ProcessBuilder(line).inheritIO();
+    builder
+        .environment()
+        .keySet()
+        .removeAll(Set.of("DOCKER_CONTEXT", "DOCKER_TLS", "DOCKER_TLS_VERIFY"));
+    try {
+      Process docker =
+          (output == null ? builder : builder.redirectOutput(ProcessBuilder.Redirect.PIPE)).start();
+      if (output != null) {
+        docker.inputReader(StandardCharsets.UTF_8).lines().forEach(output);
+      }
+      return docker.onExit().join().exitValue();
+    } catch (IOException e) {
+      throw new Failure(
+          "meshctl stack needs the docker client in PATH, such as the package docker-ce-cli or docker-cli: "
+              + e.getMessage());
+    }
+  }
+}

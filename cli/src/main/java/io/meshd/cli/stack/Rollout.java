@@ -1,0 +1,186 @@
+package io.meshd.cli.stack;
+
+import io.meshd.api.Services;
+import io.meshd.api.Tasks;
+import io.meshd.cli.format.HumanText;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * Judges how far a deploy has brought one service.
+ *
+ * @param current the tasks of its spec, or of a job's present run, oldest first
+ */
+record Rollout(Services.Service service, List<Tasks.Task> current, List<Tasks.Task> outdated) {
+  /** Docker's default monitor time. The leader also reacts to a change within it. */
+  private static final Duration STABLE = Duration.ofSeconds(5);
+
+  /** A task that is restarted no sooner is periodic work, and not a server that keeps exiting. */
+  private static final Duration PERIODIC = Duration.ofMinutes(1);
+
+  enum State {
+    WAITING,
+    DONE,
+    FAILED
+  }
+
+  /**
+   * @param proof how long an equal verdict must last until it counts
+   * @param taskIds make a restart another verdict
+   */
+  record Verdict(State state, String text, Duration proof, List<String> taskIds) {}
+
+  Verdict judge() {
+    List<Tasks.Task> replicas = replicas();
+    List<String> ids = replicas.stream().map(Tasks.Task::id).toList();
+    long wanted = wanted(replicas);
+    long complete = replicas.stream().filter(this::isComplete).count();
+    long good = replicas.stream().filter(this::isGood).count();
+    String count =
+        "%d/%d %s"
+            .formatted(
+                good, wanted, isJob() || (good > 0 && complete == good) ? "complete" : "running");
+    Services.UpdateStatus update =
+        Objects.requireNonNullElse(
+            service.updateStatus(), new Services.UpdateStatus(null, null, null, null));
+    String state = Objects.requireNonNullElse(update.state(), "");
+    if (state.startsWith("rollback")) {
+      return new Verdict(
+          state.equals("rollback_started") ? State.WAITING : State.FAILED,
+          update.message() + lastError(outdated),
+          Duration.ZERO,
+          ids);
+    }
+    // As in Swarm, a one-shot task that completes quickly pauses its update.
+    if (state.equals("paused") && complete < wanted) {
+      return new Verdict(
+          State.FAILED,
+          update.message() + lastError(current),
+          complete > 0 ? STABLE : Duration.ZERO,
+          List.of());
+    }
+    if (good >= wanted
+        && !state.equals("updating")
+        && outdated.stream().noneMatch(task -> task.desiredState().equals("running"))) {
+      return new Verdict(State.DONE, count, monitor(), ids);
+    }
+    List<Tasks.Task> failed = replicas.stream().filter(this::hasGivenUp).toList();
+    if (!failed.isEmpty() && !state.equals("updating")) {
+      return new Verdict(
+          State.FAILED,
+          "its restart policy allows no further attempt" + lastError(failed),
+          STABLE,
+          List.of());
+    }
+    String reason =
+        service.schedulingError() != null ? service.schedulingError() : update.waiting();
+    return new Verdict(
+        State.WAITING,
+        count
+            + (reason != null ? "; " + reason : good < wanted ? lastError(current) : ", updating"),
+        Duration.ZERO,
+        ids);
+  }
+
+  /** The newest task of each slot or node, except those that the leader has stopped. */
+  private List<Tasks.Task> replicas() {
+    Map<String, Tasks.Task> newest = new TreeMap<>();
+    for (Tasks.Task task : current) {
+      newest.merge(
+          isGlobal() ? "" + task.nodeId() : "" + task.slot(),
+          task,
+          (old, next) -> isGood(old) && !isWanted(next) ? old : next);
+    }
+    return newest.values().stream()
+        .filter(task -> isWanted(task) || isComplete(task) || hasGivenUp(task))
+        .toList();
+  }
+
+  private long wanted(List<Tasks.Task> replicas) {
+    if (isGlobal()) {
+      // A stack may have an agent for nodes that this cluster lacks.
+      return Math.max(replicas.size(), isJob() || service.endpoint().ports() != null ? 1 : 0);
+    }
+    return mode()
+        .map(Services.ServiceMode::replicated)
+        .map(one -> one.replicas())
+        .or(
+            () ->
+                mode()
+                    .map(Services.ServiceMode::replicatedJob)
+                    .map(Services.ReplicatedJob::totalCompletions))
+        .orElse(1L);
+  }
+
+  private boolean isGood(Tasks.Task task) {
+    return isComplete(task)
+        || (task.desiredState().equals("running") && task.status().state().equals("running"));
+  }
+
+  private static boolean isWanted(Tasks.Task task) {
+    return !task.desiredState().equals("shutdown");
+  }
+
+  private boolean isComplete(Tasks.Task task) {
+    return task.status().state().equals("complete")
+        && (isJob()
+            || Set.of("none", "on-failure").contains(condition())
+            || policy().map(Services.RestartPolicy::delay).orElse(0L) >= PERIODIC.toNanos());
+  }
+
+  private boolean hasGivenUp(Tasks.Task task) {
+    return !isWanted(task)
+        && !isComplete(task)
+        && Set.of("failed", "rejected", "complete").contains(task.status().state())
+        && (condition().equals("none")
+            || policy().map(Services.RestartPolicy::maxAttempts).orElse(0L) > 0);
+  }
+
+  /** The leader monitors an update itself, but not a new service. */
+  private Duration monitor() {
+    long nanos =
+        Optional.ofNullable(service.spec().updateConfig())
+            .map(Services.UpdateConfig::monitor)
+            .orElse(0L);
+    return isJob() || service.previousSpec() != null
+        ? STABLE
+        : Duration.ofNanos(Math.max(nanos, STABLE.toNanos()));
+  }
+
+  private String lastError(List<Tasks.Task> tasks) {
+    for (Tasks.Task task : tasks.reversed()) {
+      if (task.status().err() != null) {
+        return "; task " + HumanText.shortId(task.id()) + ": " + task.status().err();
+      }
+      if (task.status().state().equals("complete") && !isComplete(task)) {
+        return "; task " + HumanText.shortId(task.id()) + " has exited with 0";
+      }
+    }
+    return "";
+  }
+
+  private boolean isJob() {
+    return service.jobStatus() != null;
+  }
+
+  private boolean isGlobal() {
+    return mode().filter(mode -> mode.global() != null || mode.globalJob() != null).isPresent();
+  }
+
+  private Optional<Services.ServiceMode> mode() {
+    return Optional.ofNullable(service.spec().mode());
+  }
+
+  private Optional<Services.RestartPolicy> policy() {
+    return Optional.ofNullable(service.spec().taskTemplate().restartPolicy());
+  }
+
+  private String condition() {
+    return policy().map(Services.RestartPolicy::condition).orElse("any");
+  }
+}
