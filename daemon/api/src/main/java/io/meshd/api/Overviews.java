@@ -34,7 +34,31 @@ public final class Overviews {
       @JsonProperty("Networks") List<Network> networks,
       @JsonProperty("Services") List<Service> services,
       @JsonProperty("Events") List<Event> events,
-      @JsonProperty("Denied") @Nullable List<Traffic.Drop> denied) {}
+      @JsonProperty("Denied") @Nullable List<Traffic.Drop> denied,
+      @JsonProperty("Map") @Nullable ServiceMap map) {}
+
+  /**
+   * Who talks to whom; null up to version 0.5.
+   *
+   * @param missing why a node's links are missing or incomplete, by hostname
+   */
+  public record ServiceMap(
+      @JsonProperty("Links") List<Link> links,
+      @JsonProperty("Missing") Map<String, String> missing) {}
+
+  /**
+   * Recent traffic to a virtual IP, or recent denials.
+   *
+   * @param from a service, a container or a published port such as 8080/tcp
+   * @param verdict allowed, denied or audited
+   */
+  public record Link(
+      @JsonProperty("From") String from,
+      @JsonProperty("To") String to,
+      @JsonProperty("Verdict") String verdict) {
+    /** The most that a node reports. */
+    public static final int LIMIT = 1000;
+  }
 
   /**
    * @param state ready, down, unknown or disconnected, as the managers see it
@@ -111,7 +135,8 @@ public final class Overviews {
       @JsonProperty("Update") @Nullable String update,
       @JsonProperty("Ports") List<Port> ports,
       @JsonProperty("Backends") List<BackendSummary> backends,
-      @JsonProperty("Protections") @Nullable List<Protection> protections) {}
+      @JsonProperty("Protections") @Nullable List<Protection> protections,
+      @JsonProperty("Stack") @Nullable String stack) {}
 
   /**
    * @param kind policy, audit, allow-list, or bypass for a way in that undoes one of them
@@ -222,6 +247,7 @@ public final class Overviews {
    *
    * @param holders node IDs by floating address, as this node sees them; null up to version 0.3
    * @param denied as in {@link Overview}
+   * @param links null up to version 0.5
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Reading(
@@ -231,7 +257,8 @@ public final class Overviews {
       @JsonProperty("Backends") List<BackendReading> backends,
       @JsonProperty("Counters") Map<String, Long> counters,
       @JsonProperty("Holders") @Nullable Map<String, List<String>> holders,
-      @JsonProperty("Denied") @Nullable List<Traffic.Drop> denied) {}
+      @JsonProperty("Denied") @Nullable List<Traffic.Drop> denied,
+      @JsonProperty("Links") @Nullable List<Link> links) {}
 
   /** A member, as the node sees it by gossip. */
   @JsonInclude(JsonInclude.Include.NON_NULL)

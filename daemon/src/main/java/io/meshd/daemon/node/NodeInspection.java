@@ -2,6 +2,7 @@ package io.meshd.daemon.node;
 
 import io.meshd.api.Mesh;
 import io.meshd.api.Overviews;
+import io.meshd.api.Traffic;
 import io.meshd.daemon.cluster.certs.CertificateRenewal;
 import io.meshd.daemon.host.link.NodeBridges;
 import io.meshd.daemon.host.socket.ListeningSockets;
@@ -16,6 +17,7 @@ import io.meshd.daemon.tasks.runtime.TaskStatus;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -64,13 +66,15 @@ record NodeInspection(
 
   /** {@code counters}: those of the whole daemon. */
   Overviews.Reading reading(Map<String, Long> counters) {
+    List<Traffic.Drop> denials = traffic().denials();
     return NodeReading.of(
         forwarding.dataplane(),
         forwarding.ingress().ports(),
         forwarding.peers().view(),
         counters,
         forwarding.floating().statuses(),
-        traffic().denials());
+        denials,
+        traffic().links(denials));
   }
 
   Map<String, Long> counters() {

@@ -216,6 +216,7 @@ public class PageTest {
         "while sleep 1; do curl -sm1 web; done");
     awaitValue(text("#service-" + id("web") + " .badges"), "policyallow-list");
     awaitValue(text("#service-" + id("guest") + " .badges"), "");
+    awaitValue(text("#map g.denied"), "guest to web: denied");
     // A request also fails by its time limit, so it is repeated until n2 has recorded a refusal.
     String refusal = "10.99.0.254 web 8080/tcp allow-list of web n2";
     String table = "document.querySelector('#denied tbody').innerText.replace(/\\s/g, ' ')";
@@ -237,6 +238,9 @@ public class PageTest {
             .toList();
     assertTrue(reasons.getFirst().matches("policy_.*|not_allowed"), reasons.toString());
     assertFalse(reasons.contains("multicast_listener"), reasons.toString());
+
+    cluster.meshctl(List.of("service", "update", "-d", "--allow-from-add", "guest", "web"));
+    awaitValue(text("#map ul") + ".includes('guest to web: traffic')", "true");
   }
 
   private String status(String node, String token) {

@@ -14,6 +14,7 @@ import io.meshd.api.Overviews.Protection;
 import io.meshd.api.Overviews.Reading;
 import io.meshd.api.Overviews.Service;
 import io.meshd.api.Services;
+import io.meshd.api.SpecOutline;
 import io.meshd.api.Traffic.Drop;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
@@ -180,7 +181,28 @@ final class ClusterSummary {
         sorted(state.networks().values(), NetworkRecord::name).map(this::network).toList(),
         sorted(state.services().values(), ServiceRecord::name).map(this::service).toList(),
         events,
-        NodeReading.newest(denied, unixMillis));
+        NodeReading.newest(denied, unixMillis),
+        map());
+  }
+
+  private Overviews.ServiceMap map() {
+    Set<Overviews.Link> links = new HashSet<>();
+    Map<String, String> missing = new TreeMap<>();
+    lastReadings.forEach(
+        (id, last) -> {
+          List<Overviews.Link> reported = last.reading() == null ? null : last.reading().links();
+          if (last.silent() == null && reported != null) {
+            reported.stream().limit(Overviews.Link.LIMIT).forEach(links::add);
+            if (reported.size() >= Overviews.Link.LIMIT) {
+              missing.put(hostname(id), "it has too many links");
+            }
+          } else if (!isDown(id)) {
+            missing.put(
+                hostname(id),
+                last.silent() == null ? "its meshd is too old" : "it does not respond");
+          }
+        });
+    return new Overviews.ServiceMap(List.copyOf(links), missing);
   }
 
   private static <T> Stream<T> sorted(Collection<T> all, Function<T, String> name) {
@@ -246,7 +268,10 @@ final class ClusterSummary {
         service.updateStatus() == null ? null : service.updateStatus().state(),
         service.ports().stream().flatMap(this::rows).toList(),
         backends,
-        protections.get(service.name()));
+        protections.get(service.name()),
+        service.spec().labels() == null
+            ? null
+            : service.spec().labels().get(SpecOutline.STACK_LABEL));
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.meshd.daemon.observe.overview;
 
 import io.meshd.api.Mesh;
+import io.meshd.api.Overviews;
 import io.meshd.api.Overviews.BackendReading;
 import io.meshd.api.Overviews.Load;
 import io.meshd.api.Overviews.Member;
@@ -51,7 +52,8 @@ public final class NodeReading {
       Mesh.@Nullable Gossip gossip,
       Map<String, Long> counters,
       List<FloatingStatus> floating,
-      List<Drop> denials) {
+      List<Drop> denials,
+      List<Overviews.Link> links) {
     return new Reading(
         gossip == null
             ? List.of()
@@ -64,7 +66,8 @@ public final class NodeReading {
         reported(counters),
         floating.stream()
             .collect(Collectors.toMap(FloatingStatus::address, FloatingStatus::holders)),
-        newest(denials, System.currentTimeMillis()));
+        newest(denials, System.currentTimeMillis()),
+        links);
   }
 
   /** The denials that an overview shows, newest first. */

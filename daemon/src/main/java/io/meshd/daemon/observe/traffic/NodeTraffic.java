@@ -1,5 +1,6 @@
 package io.meshd.daemon.observe.traffic;
 
+import io.meshd.api.Overviews;
 import io.meshd.api.Traffic;
 import io.meshd.daemon.host.socket.RefusedClient;
 import io.meshd.daemon.network.ingress.Ingress;
@@ -37,6 +38,10 @@ public final class NodeTraffic {
     return drops.read(new EndpointNames(nodeId, state)).values().stream()
         .filter(Traffic::isDenial)
         .toList();
+  }
+
+  public List<Overviews.Link> links(List<Traffic.Drop> denials) {
+    return new ServiceLinks(new EndpointNames(nodeId, state), dataplane).with(denials);
   }
 
   /** Returns when everything is written; an endless answer ends by an interrupt. */

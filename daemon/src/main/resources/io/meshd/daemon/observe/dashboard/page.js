@@ -2,6 +2,7 @@
 
 import { glance, problems } from './glance.js';
 import { denied, drops, events, networks, nodes } from './lists.js';
+import { map } from './map.js';
 import { Rates } from './rates.js';
 import { services } from './services.js';
 import { ways } from './ways.js';
@@ -78,6 +79,7 @@ function show(overview) {
     found > 0,
   );
   glance(find('#glance'), overview, rates);
+  map(find('#map'), overview, rates);
   ways(find('#ways'), overview);
   nodes(find('#nodes'), overview, rates);
   services(find('#services'), overview, rates);
@@ -91,7 +93,7 @@ function show(overview) {
 // 3. Search: rows that contain all the words stay visible. A service whose summary matches keeps
 // all its backends. Sections without a match are hidden, and a notice appears if all are.
 
-const LISTS = ['#ways', '#nodes', '#networks', '#services', '#denied', '#events', '#drops'];
+const LISTS = ['#map', '#ways', '#nodes', '#networks', '#services', '#denied', '#events', '#drops'];
 
 const has = (element) => {
   const text = element.textContent.toLowerCase();
@@ -105,7 +107,7 @@ function filter() {
     for (const row of rows) row.hidden = !whole && !has(row);
     service.hidden = !whole && rows.every((row) => row.hidden);
   }
-  for (const row of document.querySelectorAll('#nodes tbody tr, #networks tbody tr, #denied tbody tr, #drops tbody tr, #ways tbody tr, #events li')) {
+  for (const row of document.querySelectorAll('#nodes tbody tr, #networks tbody tr, #denied tbody tr, #drops tbody tr, #ways tbody tr, #events li, #map li')) {
     row.hidden = !has(row);
   }
   const searched = wanted.length > 0;

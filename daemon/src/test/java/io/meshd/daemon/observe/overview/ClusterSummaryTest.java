@@ -33,7 +33,8 @@ class ClusterSummaryTest {
   private final TestCluster cluster = TestCluster.of(3);
 
   private static Reading reading(List<Member> members, List<Path> paths, List<BackendReading> of) {
-    return new Reading(members, paths, List.of(), of, Map.of("dropped.spoofed_ip", 2L), null, null);
+    return new Reading(
+        members, paths, List.of(), of, Map.of("dropped.spoofed_ip", 2L), null, null, null);
   }
 
   private static LastReading<Reading> fresh(Reading reading) {
