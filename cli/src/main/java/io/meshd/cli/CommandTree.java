@@ -1,5 +1,6 @@
 package io.meshd.cli;
 
+import io.meshd.api.Spelling;
 import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.container.ContainerExec;
 import io.meshd.cli.container.ContainerList;
@@ -74,6 +75,8 @@ import io.meshd.cli.trace.TraceShow;
 import io.meshd.cli.traffic.FlowsShow;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 
@@ -179,15 +182,30 @@ final class CommandTree {
 
   /**
    * Returns a hint to append to the error for a command that meshctl lacks: the docker command that
-   * works with the daemon at {@code host}. Empty if there is none.
+   * works with the daemon at {@code host}, or the command that was probably meant. Empty if there
+   * is none.
    */
   static String alternative(String path, String host) {
     return switch (path) {
-      case "inspect", "logs", "stack config" ->
+      case "logs" -> "\n\nDid you mean 'meshctl service logs'?";
+      case "inspect", "stack config" ->
           "\n\nUse the docker client for this command: DOCKER_HOST=%s docker %s%s"
               .formatted(host, host.startsWith("tcp://") ? "--tlsverify " : "", path);
-      default -> "";
+      default -> nearest(path).map("\n\nDid you mean 'meshctl %s'?"::formatted).orElse("");
     };
+  }
+
+  private static Optional<String> nearest(String path) {
+    String[] words = path.split(" ", 2);
+    if (words.length == 2) {
+      return Spelling.nearest(words[1], verbs(words[0]).stream())
+          .map(verb -> words[0] + " " + verb);
+    }
+    return Stream.of("service", "stack", "node", "swarm")
+        .filter(noun -> verbs(noun).contains(path))
+        .map(noun -> noun + " " + path)
+        .findFirst()
+        .or(() -> Spelling.nearest(path, TOP.stream().map(Entry::word)));
   }
 
   static final List<Entry> TOP =

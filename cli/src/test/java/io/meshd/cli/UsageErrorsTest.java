@@ -148,4 +148,20 @@ final class UsageErrorsTest {
         "Cannot connect to the meshd daemon at unix:///b. Is the meshd daemon running?\n",
         run.err());
   }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "servcie ls|meshctl service",
+        "node drian n1|meshctl node drain",
+        "logs web|meshctl service logs",
+        "deploy|meshctl stack deploy",
+        "service create --replica 2 x|--replicas"
+      })
+  void suggestsWhatWasMeant(String typed, String meant) {
+    String error = Run.of("unix:///nowhere", typed.split(" ", -1)).err();
+
+    assertTrue(error.replace("'", "").contains("Did you mean " + meant + "?"), error);
+  }
 }

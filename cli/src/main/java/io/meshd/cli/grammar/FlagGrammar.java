@@ -1,10 +1,12 @@
 package io.meshd.cli.grammar;
 
+import io.meshd.api.Spelling;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
@@ -100,7 +102,16 @@ public final class FlagGrammar {
       if (name.length() > 3 && unsupported.contains(name.substring(2))) {
         throw Misuse.unsupported(name);
       }
-      throw new Misuse("unknown flag: " + name);
+      Stream<String> known =
+          spec.options().stream()
+              .filter(one -> !one.hidden())
+              .map(one -> one.longestName().substring(2));
+      throw new Misuse(
+          "unknown flag: "
+              + name
+              + Spelling.nearest(name.substring(2), known)
+                  .map("\n\nDid you mean --%s?"::formatted)
+                  .orElse(""));
     }
     if (equals >= 0) {
       put(option, arg.substring(equals + 1));

@@ -1,6 +1,7 @@
 package io.meshd.api.settings;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.api.Spelling;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
@@ -8,7 +9,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -119,7 +119,8 @@ public final class LabelKeys {
         Arrays.stream(ServiceSetting.values())
             .min(
                 Comparator.comparingInt(
-                    one -> distance(wrong, (one.ofPort() ? compared : PREFIX) + one.word())))
+                    one ->
+                        Spelling.distance(wrong, (one.ofPort() ? compared : PREFIX) + one.word())))
             .orElseThrow();
     ServiceSetting meant =
         Arrays.stream(ServiceSetting.values())
@@ -128,19 +129,5 @@ public final class LabelKeys {
             .findFirst()
             .orElse(nearest);
     return "the nearest valid key is " + (meant.ofPort() ? ofPort : PREFIX) + meant.word();
-  }
-
-  /** Levenshtein's edit distance. */
-  private static int distance(String from, String to) {
-    int[] row = IntStream.rangeClosed(0, to.length()).toArray();
-    for (int i = 0; i < from.length(); i++) {
-      int diagonal = row[0]++;
-      for (int j = 1; j < row.length; j++) {
-        int replaced = diagonal + (from.charAt(i) == to.charAt(j - 1) ? 0 : 1);
-        diagonal = row[j];
-        row[j] = Math.min(replaced, Math.min(row[j], row[j - 1]) + 1);
-      }
-    }
-    return row[to.length()];
   }
 }

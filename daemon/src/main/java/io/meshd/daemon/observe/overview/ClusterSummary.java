@@ -39,6 +39,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +54,9 @@ final class ClusterSummary {
 
   /** Tasks by service ID, without {@link #isLost lost} ones. */
   private final Map<String, List<TaskRecord>> tasks = new HashMap<>();
+
+  /** By service ID and slot. */
+  private final Map<String, TaskRecord> lastEnded = new HashMap<>();
 
   /** Number of tasks that run, by node ID. */
   private final Map<String, Integer> startedTasks = new HashMap<>();
@@ -115,6 +119,12 @@ final class ClusterSummary {
       return;
     }
     tasks.computeIfAbsent(task.serviceId(), id -> new ArrayList<>()).add(task);
+    if (task.status().state().terminal()) {
+      lastEnded.merge(
+          task.serviceId() + slotKey(task),
+          task,
+          BinaryOperator.maxBy(Comparator.comparing(TaskRecord::createdAt)));
+    }
     if (task.status().started()) {
       startedTasks.merge(task.nodeId(), 1, Integer::sum);
     }
@@ -359,7 +369,17 @@ final class ClusterSummary {
         weight(balancing, node),
         loads.getOrDefault(task.id(), Load.NONE),
         ejected.getOrDefault(task.id(), 0),
-        task.status().err());
+        task.status().err() != null || task.serving() || task.draining()
+            ? task.status().err()
+            : lastFailure(task));
+  }
+
+  /** Why the task before this one in its slot has failed, or null. */
+  private @Nullable String lastFailure(TaskRecord task) {
+    TaskRecord before = lastEnded.get(task.serviceId() + slotKey(task));
+    return before == null || before.status().err() == null
+        ? null
+        : "the last task failed: " + before.status().err();
   }
 
   private BackendSummary backend(EndpointRecord endpoint, Services.Balancing balancing) {

@@ -17,6 +17,7 @@ import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -56,7 +57,7 @@ public final class TraceLookup {
    * Finds the sender that a user means.
    *
    * @param text a task's or endpoint's name, ID or part of it, the ID of a container, an address, a
-   *     node, or {@code client}
+   *     node, a service for one of its tasks, or {@code client}
    * @throws ApiException 404 if nothing matches, 400 if several match
    */
   public Source source(String text) {
@@ -76,6 +77,16 @@ public final class TraceLookup {
     NodeRecord node = node(text);
     if (node != null) {
       return new Client("node " + node.hostname(), node.address());
+    }
+    Optional<TaskRecord> ofService =
+        state.tasks().values().stream()
+            .filter(task -> task.serviceName().equals(text) && task.running())
+            .min(Comparator.comparing(TaskRecord::name));
+    if (ofService.isPresent()) {
+      return workload(ofService.get());
+    }
+    if (state.services().values().stream().anyMatch(service -> service.name().equals(text))) {
+      throw new ApiException(404, "service " + text + " has no running task");
     }
     // Names come first: a short name may also be the beginning of an old task's ID.
     Workload byId =

@@ -91,7 +91,9 @@ public final class ClusterEvents implements StateListener {
     StringJoiner changes = new StringJoiner(", ");
     attributes.forEach(
         (key, value) -> {
-          if (key.endsWith(NEW)) {
+          if (key.equals("updatestate" + NEW)) {
+            changes.add(value.equals("updating") ? "started" : value.replace('_', ' '));
+          } else if (key.endsWith(NEW)) {
             String word = key.substring(0, key.length() - NEW.length());
             String old = attributes.get(word + OLD);
             changes.add(word + (old == null || old.isEmpty() ? " " : " " + old + " to ") + value);

@@ -2,7 +2,7 @@
 
 import { element, keyed } from './dom.js';
 import { sum } from './rates.js';
-import { bytesPerSecond, count, hasHolderProblem, heldBy, isShort, loss, ofBackend, ofEdge, ofNode, perSecond, roundTrip } from './words.js';
+import { bytesPerSecond, count, hasHolderProblem, heldBy, isShort, loss, ofBackend, ofEdge, ofNode, ofService, perSecond, roundTrip } from './words.js';
 
 /** Problems listed per kind; the rest are only counted. */
 const MOST_OF_A_KIND = 5;
@@ -14,7 +14,7 @@ export function glance(list, overview, rates) {
   const { Nodes: nodes, Services: services } = overview;
   const backends = services.flatMap((service) => service.Backends);
   const well = nodes.filter((node) => ofNode(node) === 'good').length;
-  const short = services.filter(isShort).length;
+  const short = services.filter((service) => ofService(service) !== 'good').length;
   const wanted = services.reduce((all, service) => all + service.Wanted, 0);
   const running = services.reduce((all, service) => all + service.Running, 0);
   const ofAll = (name) => sum(backends.map((backend) => rates.of(backend.ID, name)));

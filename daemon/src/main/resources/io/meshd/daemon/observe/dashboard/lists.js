@@ -6,6 +6,10 @@ import { ago, bytesPerSecond, count, ofEvent, ofNode, perSecond } from './words.
 
 const isDrop = (name) => !/^(tap|ingress\.bytes)\./.test(name);
 
+/** Starting tasks, joining nodes and doctor's probes cause these, so only a flood of them is shown. */
+const ROUTINE = /\.(handshake-broken|stray_probe|unsolicited_(arp|nd)|router_discovery|multicast_listener|no_ipv6)$/;
+const FLOOD_PER_SECOND = 20;
+
 /** Counts by protected service. Its denied frames are also in `dropped.policy_denied`. */
 const POLICY = /^policy\.(denied|audited)\.([^.]+)\.(.+)\.([^.]+)$/;
 
@@ -85,6 +89,7 @@ export function drops(section, overview, rates) {
   }
   const worst = [...reasons.values()]
     .map((reason) => ({ ...reason, rate: sum(reason.rates) }))
+    .filter((reason) => !ROUTINE.test(reason.name) || reason.rate > FLOOD_PER_SECOND)
     .sort((a, b) => (b.rate ?? 0) - (a.rate ?? 0) || b.total - a.total);
   section.querySelector('.empty').hidden = worst.length > 0;
   section.querySelector('.scroll').hidden = worst.length === 0;

@@ -11,7 +11,7 @@ const MOST_OPEN = 8;
 const MOST_BACKENDS = 12;
 
 const WORDS = ['Backend', 'State', 'Node'];
-const FIGURES = ['Open', 'New/s', 'Total', 'Errors', 'In', 'Out', 'Weight', 'Address'];
+const FIGURES = ['Open', 'New/s', 'Total', 'Errors', 'Port in', 'Port out', 'Weight', 'Address'];
 
 /** Unhealthy services come first; the sort is stable. */
 const GRADES = ['bad', 'warn', 'good'];
@@ -117,8 +117,8 @@ function figures(load, rate) {
     number(perSecond(rate('Begun'))),
     number(count(load.Begun)),
     number(count(load.Failed), load.Failed > 0 ? 'warned' : ''),
-    number(bytesPerSecond(rate('Received'))),
-    number(bytesPerSecond(rate('Sent'))),
+    // Bytes are counted only on published ports, not on virtual IPs.
+    ...['Received', 'Sent'].map((name) => number(bytesPerSecond(rate(name) || null))),
   ];
 }
 
