@@ -59,7 +59,10 @@ final class PayloadRoutesTest extends ApiOnSocket {
       String update = path + "/one/update?version=" + shown.path("Version").path("Index").asText();
       assertRefused(
           400,
-          rpc + "InvalidArgument desc = only updates to Labels are allowed",
+          rpc
+              + "InvalidArgument desc = only updates to Labels are allowed; to change its content, give the "
+              + noun
+              + " the label io.meshd.replaceable=true",
           "POST",
           update,
           body("one", 3));

@@ -18,7 +18,9 @@ import io.meshd.daemon.state.view.NodeSecrets;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Secrets and configs, from the log to the nodes that need them. */
@@ -154,5 +156,48 @@ class PayloadTransitionsTest {
     assertEquals(cluster.state(), StateCodec.decode(StateCodec.encode(cluster.state())));
     assertFalse(cluster.state().toString().contains(VALUE));
     assertFalse(secret("a", "cert").toString().contains(VALUE));
+  }
+
+  private Command replacement(String id, String of, int parts) {
+    long version = Objects.requireNonNull(cluster.state().payloads().records().get(of)).version();
+    return new Command.CreatePayload(
+        TestCluster.AT,
+        id,
+        PayloadKind.SECRET,
+        "cert",
+        Map.of(),
+        null,
+        parts,
+        new PayloadPart(VALUE),
+        version);
+  }
+
+  private void assertPayloads(Set<String> listed, String... stored) {
+    assertEquals(listed, cluster.state().payloads().of(PayloadKind.SECRET).keySet());
+    assertEquals(Set.of(stored), cluster.state().payloads().records().keySet());
+  }
+
+  @Test
+  void supersededPayloadStaysWhileASpecOrTaskUsesIt() {
+    cluster.done(secret("a", "cert"));
+    createService(with(reference("a", "cert", "x")));
+    cluster.tasks("s", "n1", "t");
+
+    cluster.done(replacement("b", "a", 2));
+    assertPayloads(Set.of("a"), "a", "b");
+    cluster.done(new Command.AddPayloadPart(TestCluster.AT, "b", 1, new PayloadPart(VALUE)));
+    assertPayloads(Set.of("b"), "a", "b");
+    assertEquals("update out of sequence", cluster.refusal(replacement("c", "a", 1)));
+
+    cluster.done(cluster.update("web", with(reference("b", "cert", "x"))));
+    cluster.done(replacement("c", "b", 1));
+    cluster.done(cluster.update("web", with(reference("c", "cert", "x"))));
+    assertPayloads(Set.of("c"), "a", "b", "c");
+    cluster.machine().restore(cluster.machine().snapshot());
+    cluster.report(TaskState.SHUTDOWN, "t");
+    assertPayloads(Set.of("c"), "b", "c");
+    cluster.done(new Command.RemoveService(TestCluster.AT, "s"));
+    assertPayloads(Set.of("c"), "c");
+    assertEquals(1, cluster.state().payloads().parts().size());
   }
 }

@@ -1,0 +1,226 @@
+package io.meshd.testcluster.docker;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.meshd.testcluster.harness.Cluster;
+import io.meshd.testcluster.harness.CommandResult;
+import io.meshd.testcluster.harness.Scenario;
+import io.meshd.testcluster.harness.SharedCluster;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+
+/** An operator deploys, inspects and changes a stack of containers from one manager. */
+@Scenario
+class OneTerminalTest {
+  private static final String STACK =
+      """
+      version: "3.8"
+      configs:
+        page: {file: page, labels: {io.meshd.replaceable: "true"}}
+      secrets:
+        key: {file: page, labels: {io.meshd.replaceable: "true"}}
+      services:
+        web:
+          image: busybox
+          init: true
+          command: sh -c '! grep -q broken /page && exec httpd -f'
+          configs: [page]
+          secrets: [key]
+          healthcheck: {test: "true", interval: 2s}
+          deploy:
+            labels: {io.meshd.wait-for: db}
+            resources: {limits: {memory: 64M}}
+            placement: {constraints: [node.hostname == n3]}
+            update_config: {failure_action: rollback, monitor: 1s}
+            rollback_config: {monitor: 1s}
+        db:
+          image: busybox
+          init: true
+          command: sleep 100000
+          healthcheck: {test: "test -e /ready", interval: 2s, retries: 1000}
+          deploy: {placement: {constraints: [node.hostname == n2]}}
+        once:
+          image: busybox
+          command: "true"
+          configs: [page]
+          deploy: {restart_policy: {condition: none}}
+        unused: {image: busybox, deploy: {replicas: 0}}
+      """;
+
+  private final Cluster cluster =
+      Cluster.up(OneTerminalTest.class, "--nodes", "3", "--managers", "3", "--docker");
+
+  @AfterAll
+  void down() {
+    cluster.close();
+  }
+
+  private CommandResult shell(String script) {
+    return cluster.run("n1", "bash", "-c", "set -eo pipefail; cd /run\n" + script);
+  }
+
+  private String sh(String script) {
+    return shell(script).orFail().strip();
+  }
+
+  private String meshctl(String line) {
+    return cluster.meshctl("n1", line.split(" ", -1)).orFail().strip();
+  }
+
+  private CommandResult deploy(String page, String flags) {
+    return shell(
+        "echo %s >page; meshctl stack deploy --resolve-image never -c stack.yml %s s"
+            .formatted(page, flags));
+  }
+
+  private static void assertFails(String cause, CommandResult result) {
+    assertTrue(result.exitCode() == 1 && result.err().contains(cause), result.toString());
+  }
+
+  @Test
+  @Order(1)
+  void serviceWaitsForHealthyDatabaseAcrossChangeOfLeader() {
+    sh("cat >stack.yml <<'END'\n" + STACK + "END");
+    assertFails("has not converged after 1s", deploy("one", "--timeout 1s"));
+    cluster.script("stop", "--replaced", "n1").orFail();
+    cluster.start("n1");
+    cluster.awaitLeader(SharedCluster.NODES);
+    await()
+        .until(
+            () ->
+                meshctl("service ps --no-trunc s_web")
+                    .contains("waiting for service s_db to be healthy"));
+
+    await().untilAsserted(() -> meshctl("exec s_db touch /ready"));
+
+    deploy("one", "").orFail();
+    assertEquals("s 4", sh("meshctl stack ls --format '{{.Name}} {{.Services}}'"));
+    assertEquals(1, meshctl("service ps -q s_web").lines().count());
+  }
+
+  @Test
+  @Order(2)
+  void execWorksInContainersAndProcessesOfOtherNodes() {
+    meshctl(
+        "service create -d --name other --runtime process --config s_page --constraint node.hostname==n2 sleep 100000");
+    await().untilAsserted(() -> meshctl("exec other true"));
+    for (String task : List.of("s_web.1", "other")) {
+      CommandResult result =
+          cluster.meshctlReading(
+              "in\n", "n1", "exec", "-i", task, "sh", "-c", "cat; echo err >&2; exit 7");
+      assertEquals(
+          List.of(7, "in", "err"),
+          List.of(result.exitCode(), result.out().strip(), result.err().strip()));
+      sh("seq 500000 | meshctl exec -i " + task + " cat | cmp - <(seq 500000)");
+      // Each side waits for the other's step.
+      sh(
+          """
+          rm -f terminal; : >typescript
+          (until grep -q ready typescript; do sleep 0.1; done; stty -F $(cat terminal) rows 41 cols 101) &
+          export INSIDE='echo ready; until [ "$(stty size)" = "41 101" ]; do sleep 0.1; done'
+          timeout 120 script -qefc 'tty >terminal; meshctl exec -t %s sh -c "$INSIDE"'
+          """
+              .formatted(task));
+    }
+    assertFails("s_unused has no running task", cluster.meshctl("n1", "exec", "s_unused", "true"));
+    assertFails("No such container: nobody", cluster.meshctl("n1", "exec", "nobody", "true"));
+    String audit = sh("grep verb=exec '" + cluster.state().resolve("n3/meshd.log") + "'");
+    assertTrue(
+        audit.contains("name=s_web.1.") && audit.contains("uid=0") && !audit.contains("exit 7"),
+        audit);
+  }
+
+  @Test
+  @Order(3)
+  void statsShowTasksOfAllNodes() {
+    await()
+        .untilAsserted(
+            () ->
+                assertLinesMatch(
+                    List.of(
+                        "other.1,n2,[0-9.]+%,[1-9].* / .*", "s_web.1,n3,[0-9.]+%,[1-9].* / 64MiB"),
+                    meshctl(
+                            "service stats --no-stream --format {{.Name}},{{.Node}},{{.CPUPerc}},{{.MemUsage}} s_web other")
+                        .lines()
+                        .toList()));
+  }
+
+  @Test
+  @Order(4)
+  void changedFileUpdatesTheStackAndRollbackGetsOldContent() {
+    deploy("two", "").orFail();
+    assertEquals("two\ntwo", meshctl("exec s_web cat /page /run/secrets/key"));
+    assertEquals("s_page", meshctl("config ls --format {{.Name}}"));
+    String kept =
+        meshctl(
+            "service inspect -f {{range.Spec.TaskTemplate.ContainerSpec.Configs}}{{.ConfigID}}{{end}} other");
+    assertTrue(meshctl("config inspect --pretty " + kept).endsWith("one"));
+
+    assertFails("non-zero exit (1)", deploy("broken", ""));
+    assertEquals("two", meshctl("exec s_web cat /page"));
+  }
+
+  @Test
+  @Order(5)
+  void failedJobFailsTheDeploy() {
+    assertFails(
+        "non-zero exit (1)",
+        shell(
+            """
+        meshctl stack deploy --resolve-image never -c - j <<'END'
+        version: "3.8"
+        services:
+          job:
+            image: busybox
+            command: "false"
+            deploy: {mode: replicated-job, restart_policy: {condition: none}}
+        END
+        """));
+  }
+
+  private void assertEndsCommand(String node, String task, String error, Runnable fault)
+      throws Exception {
+    Path output = cluster.state().resolve("exec-" + node);
+    Process exec =
+        cluster.background(
+            output, node, "meshctl", "exec", task, "sh", "-c", "echo started; sleep 777");
+    await().until(() -> Files.readString(output).contains("started"));
+    fault.run();
+    assertEquals(1, exec.waitFor());
+    assertTrue(Files.readString(output).contains(error), Files.readString(output));
+  }
+
+  @Test
+  @Order(6)
+  void demotionEndsTheCommand() throws Exception {
+    assertEndsCommand(
+        "n3", "s_db", "is not a manager of this swarm any more", () -> meshctl("node demote n3"));
+    await().untilAsserted(() -> assertFalse(meshctl("exec s_db ps").contains("sleep 777")));
+  }
+
+  @Test
+  @Order(7)
+  void lostNodeEndsTheCommandAndIsNamedByStats() throws Exception {
+    await().untilAsserted(() -> meshctl("exec s_web true"));
+    assertEndsCommand("n1", "s_web", "was lost", () -> cluster.cutNetwork("n3"));
+    CommandResult stats = cluster.meshctl("n1", "service", "stats", "--no-stream");
+    assertTrue(
+        stats.orFail().contains("s_db.1") && stats.err().contains("node n3"), stats.toString());
+    cluster.healNetwork("n3");
+  }
+
+  @Test
+  @Order(8)
+  void stackIsRemovedDespiteSupersededVersions() {
+    sh("meshctl stack rm s");
+    assertEquals("", meshctl("config ls -q") + meshctl("secret ls -q"));
+  }
+}
