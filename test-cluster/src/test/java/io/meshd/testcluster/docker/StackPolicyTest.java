@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.testcluster.docs.DocTerminal;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
 import io.meshd.testcluster.harness.CommandWait;
@@ -33,32 +34,9 @@ import org.junit.jupiter.api.Test;
 @Scenario
 class StackPolicyTest {
   private static final String IMAGES = "haproxy redis shop-app";
+  private static final String PAGE = "docs/manual/SERVICES.md";
   private static final String CLIENT = "10.99.0.254";
   private static final String DENIED = "policy.denied.shop_back.shop_db.allow-from";
-
-  private static final String PROXY =
-      """
-      resolvers swarm
-        parse-resolv-conf
-      defaults
-        mode http
-        timeout connect 5s
-        timeout client 30s
-        timeout server 30s
-      listen shop
-        bind :80
-        http-response set-header X-Client %[src]
-        server app app:8000 resolvers swarm init-addr none
-      listen stats
-        bind :8404
-        stats uri /
-      """;
-
-  /** Counts its visits in redis. */
-  private static final String APP =
-      "mkdir /tmp/cgi-bin; cd /tmp/cgi-bin;"
-          + " printf '#!/bin/sh\\necho\\necho visit $(redis-cli -h db incr visits)\\n' >visit;"
-          + " chmod +x visit; httpd -f -p 8000 -h /tmp & trap exit TERM; wait";
 
   /** Writes the key KEY at each of TARGETS, and logs a line for each round. */
   private static final String UNLISTED =
@@ -69,6 +47,8 @@ class StackPolicyTest {
   private final Cluster cluster = Cluster.shared(StackPolicyTest.class);
   private final StockCli stock = StockCli.all(cluster).getFirst();
   private final ServiceCommands services = new ServiceCommands(cluster);
+  private final Path directory = cluster.state().resolve("shop");
+  private final DocTerminal terminal = new DocTerminal(cluster, directory);
   private String db;
   private String egress;
 
@@ -76,14 +56,7 @@ class StackPolicyTest {
   void deploy() throws IOException {
     String archive =
         cluster
-            .script(
-                "lib/docker-image",
-                "--cmd",
-                APP,
-                "shop-app",
-                "haproxy",
-                "redis-server",
-                "redis-cli")
+            .script("lib/docker-image", "shop-app", "haproxy", "redis-server", "redis-cli")
             .orFail();
     SharedCluster.NODES.parallelStream()
         .forEach(
@@ -92,13 +65,17 @@ class StackPolicyTest {
                     node,
                     "docker load -q -i %s && docker tag shop-app haproxy && docker tag shop-app redis"
                         .formatted(archive)));
-    String page = Files.readString(Cluster.folder().resolveSibling("docs/manual/SERVICES.md"));
-    Path directory = Files.createDirectories(cluster.state().resolve("shop"));
+    String page = Files.readString(Cluster.folder().resolveSibling(PAGE));
+    cluster
+        .run(
+            "n1",
+            "cp",
+            "-rT",
+            Cluster.folder().resolveSibling("docs/examples").toString(),
+            directory.toString())
+        .orFail();
     Files.writeString(directory.resolve("stack.yml"), page.split("```(yaml\n)?", -1)[1]);
-    Files.writeString(directory.resolve("haproxy.cfg"), PROXY);
-    stock.docker("node", "update", "--label-add", "db=true", "n2");
-    stock.docker(
-        "stack", "deploy", "--resolve-image", "never", "-c", directory + "/stack.yml", "shop");
+    terminal.type(PAGE, "n1# meshctl node update");
     stock.docker(
         "service",
         "create",
@@ -143,7 +120,7 @@ class StackPolicyTest {
           "n2", "sh", "-c", "iptables -D FORWARD -i docker_gwbridge -o docker_gwbridge -j ACCEPT");
       cluster.engine("n2", "rm", "-f", "visitor");
       stock.on("n1", "service", "rm", "blog_app", "shop_proxy", "shop_app", "shop_db");
-      stock.on("n1", "config", "rm", "shop_proxy");
+      stock.on("n1", "config", "rm", "shop_proxy", "shop_app");
       for (String node : SharedCluster.NODES) {
         CommandWait.await("the stack's containers have left " + node)
             .until(() -> engine(node, "docker ps -aq --filter ancestor=shop-app").isEmpty());
@@ -216,7 +193,7 @@ class StackPolicyTest {
   @Test
   @Order(0)
   void serviceAccessPrintsWhatThePageShows() throws IOException {
-    String page = Files.readString(Cluster.folder().resolveSibling("docs/manual/SERVICES.md"));
+    String page = Files.readString(Cluster.folder().resolveSibling(PAGE));
     assertEquals(shopRows(page), shopRows(cluster.meshctl("n1", "service", "access").orFail()));
   }
 
@@ -240,6 +217,45 @@ class StackPolicyTest {
             "n3",
             "docker run --rm --name backup --network shop_back redis timeout 120 sh -c '%s'"
                 .formatted(ping)));
+  }
+
+  @Test
+  @Order(1)
+  void logsShellStatsAndChangedConfigWorkAsPrinted() {
+    terminal.type(PAGE, "n1# meshctl service logs");
+    terminal.type(PAGE, "n1# sed");
+  }
+
+  @Test
+  @Order(1)
+  void firewallRulesWorkAsPrinted() {
+    String inApp = "docker exec " + container("n3", "shop_app") + " ";
+    try {
+      terminal.type("docs/manual/FIREWALL.md", "n3# nft");
+      awaitShop("n3");
+      CommandWait.await("the task has DNS, its overlay and egress")
+          .untilAsserted(
+              () ->
+                  engine(
+                      "n3",
+                      inApp
+                          + "timeout 10 /www/cgi-bin/visit | grep 'visit [0-9]' && "
+                          + inApp
+                          + "ping -c 1 -W 5 "
+                          + CLIENT));
+      assertFalse(
+          cluster.run("client", "timeout", "1", "bash", "-c", ": >/dev/tcp/10.99.0.3/2377").ok());
+    } finally {
+      cluster.run("n3", "nft", "delete", "table", "inet", "firewall");
+    }
+
+    terminal.type("docs/manual/FIREWALL.md", "n3# iptables");
+    try {
+      CommandWait.await("the port is closed").until(() -> !get("n3", "80/cgi-bin/visit").ok());
+    } finally {
+      cluster.sh("n3", "iptables -D DOCKER-USER 1");
+    }
+    awaitShop("n3");
   }
 
   @Test

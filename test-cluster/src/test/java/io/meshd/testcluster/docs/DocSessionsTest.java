@@ -1,22 +1,13 @@
 package io.meshd.testcluster.docs;
 
-import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
-import io.meshd.testcluster.docs.DocPages.Step;
 import io.meshd.testcluster.harness.Cluster;
-import io.meshd.testcluster.harness.CommandResult;
 import io.meshd.testcluster.harness.SharedCluster;
-import java.time.Duration;
+import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
@@ -38,31 +29,10 @@ import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 @Tag("core")
 class DocSessionsTest {
   private static final String FIRST_PAGE = "docs/manual/INSTALLING.md";
-  private static final Pattern TOKEN = Pattern.compile("SWM(TKN|KEY)-1-[-0-9A-Za-z+/]+");
-
-  /** Stands in a page for text that differs each time. */
-  private static final String ANY = "…";
-
-  /** Commands that change nothing. They are repeated until the answer is right. */
-  private static final Pattern READ_ONLY =
-      Pattern.compile(
-          "(curl|ping) .*"
-              + "|.* (ls|ps|trace|exec|doctor|counters|inspect|info|logs|join|monitor|members) .*");
-
-  /** Commands that need no shell. They run in this JVM, which saves half a second each. */
-  private static final Pattern MESHCTL_ONLY =
-      Pattern.compile("meshctl(\\s+('[^']*'|[-\\w./:=,@{}]+))+");
-
-  private static final Pattern WORD = Pattern.compile("'([^']*)'|\\S+");
 
   /** The doctor warns of a slow disk, so the nodes have their data in memory. */
   private final Cluster cluster =
       Cluster.up(DocSessionsTest.class, "--nodes", "3", "--bare", "--disk", "1024");
-
-  private String token = "";
-
-  /** The exports of the current page so far; its reader's shell would keep them. */
-  private String exports = "";
 
   @AfterAll
   void down() {
@@ -72,86 +42,12 @@ class DocSessionsTest {
   @TestFactory
   Stream<DynamicTest> commandsPrintWhatPagesShow() {
     SharedCluster.NODES.forEach(cluster::start);
+    DocTerminal terminal = new DocTerminal(cluster, Path.of("/run"));
     List<String> pages = new ArrayList<>(DocPages.all());
     pages.remove(FIRST_PAGE);
     pages.addFirst(FIRST_PAGE);
     return pages.stream()
         .filter(page -> !DocPages.steps(page).isEmpty())
-        .map(page -> dynamicTest(page, () -> typeSession(DocPages.steps(page))));
-  }
-
-  private void typeSession(List<Step> steps) {
-    exports = "";
-    steps.forEach(this::typeCommand);
-  }
-
-  private void typeCommand(Step step) {
-    String command =
-        step.command().replaceFirst("\\s+# .*", "").replaceAll("SWM(TKN|KEY)-1-" + ANY, token);
-    if (command.startsWith("export ")) {
-      exports += command + "; ";
-      return;
-    }
-    if (!READ_ONLY.matcher(command + " ").matches()) {
-      assertAnswer(step, run(step.node(), command));
-      return;
-    }
-    await(step.place())
-        .atMost(Duration.ofSeconds(90))
-        .pollDelay(Duration.ZERO)
-        .pollInterval(Duration.ofMillis(200))
-        .untilAsserted(() -> assertAnswer(step, run(step.node(), command)));
-  }
-
-  private CommandResult run(String node, String command) {
-    // The meshctl in this JVM would use the files of this machine, not the node's.
-    if (!MESHCTL_ONLY.matcher(command).matches() || command.contains(" /run/")) {
-      return cluster.run(node, "sh", "-c", exports + command);
-    }
-    return cluster.meshctl(
-        node,
-        WORD.matcher(command)
-            .results()
-            .skip(1)
-            .map(word -> word.group(1) == null ? word.group() : word.group(1))
-            .toArray(String[]::new));
-  }
-
-  /**
-   * Asserts the result of a command: with an answer in the page the output must match it, and may
-   * be an error; without one the command must succeed.
-   */
-  private void assertAnswer(Step step, CommandResult result) {
-    String text = (result.out() + "\n" + result.err()).strip();
-    String mismatch = mismatch(step, result, text);
-    assertTrue(mismatch == null, mismatch);
-    Matcher found = TOKEN.matcher(text);
-    if (found.find()) {
-      token = found.group();
-    }
-  }
-
-  private static @Nullable String mismatch(Step step, CommandResult result, String text) {
-    boolean right =
-        step.answer().isEmpty() ? result.ok() : answerPattern(step).matcher(text).matches();
-    return right
-        ? null
-        : "%s: %s# %s%n%s".formatted(step.place(), step.node(), step.command(), text);
-  }
-
-  /** The pattern of the page's answer; any white space matches, as columns differ in width. */
-  private static Pattern answerPattern(Step step) {
-    String text = String.join("\n", step.answer()).strip().replaceAll("\\s*" + ANY + "\\s*", ANY);
-    return Pattern.compile(
-        Arrays.stream(text.split(ANY, -1))
-            .map(DocSessionsTest::quote)
-            .collect(Collectors.joining(".*")),
-        Pattern.DOTALL);
-  }
-
-  private static String quote(String part) {
-    return Arrays.stream(part.split("\\s+", -1))
-        .map(Pattern::quote)
-        .collect(Collectors.joining("\\s+"));
+        .map(page -> dynamicTest(page, () -> terminal.typeSession(DocPages.steps(page))));
   }
 }

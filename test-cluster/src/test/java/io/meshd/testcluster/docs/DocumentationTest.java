@@ -28,6 +28,7 @@ class DocumentationTest {
 
   private static final String TRAFFIC = "TrafficTest: has open connections to show";
 
+  private static final String SHOP = "StackPolicyTest: has the images";
   private static final String RECIPES = "RecipesTest: has the images";
 
   private static final String OWN_NETWORK =
@@ -43,8 +44,11 @@ class DocumentationTest {
           Map.entry(
               "n1# meshctl service create --name cache",
               "ContainerTasksTest, StackPolicyTest: have images"),
-          Map.entry(
-              "n1# meshctl secret create password-2", "SecretsTest: has a task with a secret"),
+          Map.entry("n1# meshctl node update --label-add db", SHOP),
+          Map.entry("n1# meshctl service logs --tail 10 shop", SHOP),
+          Map.entry("n1# sed -i s/Hello", SHOP),
+          Map.entry("n3# nft -f nftables.conf", SHOP),
+          Map.entry("n3# iptables -I DOCKER-USER", SHOP),
           Map.entry("DOCKER_HOST=tcp://", "TcpClientsTest: has certificates"),
           Map.entry(
               "docker network create --ipv6 --subnet 172.20",
