@@ -40,6 +40,12 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Callers hold the data plane's lock, except for {@link #use}, {@link #probe}, {@link #addTo},
  * {@link #watch}, {@link #unwatch} and what the loops call.
+ *
+ * <p>Limit: A virtual link such as a veth can deliver a large write unsegmented from a node without
+ * the fast path. The receiver forwards it in userspace, so the flow's next small packet can
+ * overtake it in the kernel. While the receiver's meshd restarts only small packets pass, after
+ * which a connection that uses BBR can be slow for 20 s. Workaround: Use the same {@code
+ * flow-cache} on all nodes.
  */
 public final class FlowCache implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(FlowCache.class);

@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>No verdict is stored, so a change of the rules holds from the next frame on. Each method that
  * refuses a frame has counted the drop. One per loop.
+ *
+ * <p>Limit: Policy drops IP fragments that arrive before their packet's first fragment. Workaround:
+ * Keep datagrams within the MTU.
  */
 final class PolicyFilter {
   private static final int FLOW_SECONDS = FlowDirections.IDLE_SECONDS;

@@ -52,6 +52,9 @@ import java.time.Duration;
  * entry: 0 bulk until (8) | 8 acknowledged (4) | 12 on a main queue (1) | 13 moved early (1)
  * | 14 frames waited (2)
  * </pre>
+ *
+ * <p>Limit: In userspace, UDP waits behind the bulk transfers of its task or data loop, typically
+ * for a millisecond. Workaround: Turn on the eBPF fast path.
  */
 public final class QueueSteering implements AutoCloseable {
   private static final Duration BULK_HOLD = Duration.ofSeconds(1);

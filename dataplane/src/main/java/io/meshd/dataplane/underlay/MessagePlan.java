@@ -18,6 +18,10 @@ import io.meshd.dataplane.vxlan.VxlanOverhead;
  * </ul>
  *
  * <p>Datagrams and messages are numbered from 0. Owned by one loop.
+ *
+ * <p>Limit: Under load, padding adds on average up to 64 bytes to a datagram between nodes.
+ * Unencrypted traffic to a node with {@code flow-cache: kernel} is not batched in that way, and so
+ * costs more CPU time. Workaround: Use the same {@code flow-cache} on all nodes.
  */
 final class MessagePlan {
   /** Less than 5 % of a full datagram at an MTU of 1500. */

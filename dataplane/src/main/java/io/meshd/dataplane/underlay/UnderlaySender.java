@@ -23,6 +23,10 @@ import org.jspecify.annotations.Nullable;
  * </ol>
  *
  * <p>Owned by one loop.
+ *
+ * <p>Limit: In userspace, one task's bulk traffic to a node has two to four source ports, and a
+ * node's requests have one until they fill most of a CPU. They take at most that many ECMP paths or
+ * receive queues. Workaround: Turn on the eBPF fast path.
  */
 public final class UnderlaySender {
   /** Bytes for one header: VXLAN, Ethernet, and IPv4 and TCP with all options, rounded up. */

@@ -37,6 +37,12 @@ import org.slf4j.LoggerFactory;
 /**
  * This node's part in all floating addresses of the cluster. One thread makes the ticks; it exists
  * only while a service has such an address.
+ *
+ * <p>Limit: A holder notices another machine with its address only when that machine announces the
+ * address or sends an ARP request from it. Workaround: Choose addresses outside the DHCP range.
+ *
+ * <p>Limit: With more than 50 nodes, the time to notice a holder's failed data path grows with the
+ * number of nodes. Workaround: Drain the holder to move the address.
  */
 public final class FloatingAddresses implements StateListener, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(FloatingAddresses.class);

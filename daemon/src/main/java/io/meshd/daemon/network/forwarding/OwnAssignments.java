@@ -23,6 +23,10 @@ import org.slf4j.LoggerFactory;
  * Fetches the signed {@link Assignment}s of this node's tasks, endpoints and addresses, on a thread
  * of its own. Nothing waits for them: only nodes without the current state need them. They are
  * fetched again when the CA has been replaced. Thread-safe.
+ *
+ * <p>Limit: The node learns of a new task only if a manager has signed that task's addresses. The
+ * task's node needs a manager for that, and again after each restart of its meshd. Workaround:
+ * Unlock or start a manager.
  */
 public final class OwnAssignments implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(OwnAssignments.class);

@@ -27,6 +27,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Only growth is refused: a cluster that is past a limit keeps its services, and can update and
  * shrink them. As with the {@link StateLimit}, the state machine does not know these limits. Pure.
+ *
+ * <p>Limit: The limit on services' tables is checked when a service changes or a node joins. More
+ * tasks of a global service, containers that a wildcard rule matches, or a lower {@code -Xmx} can
+ * exceed it later. Workaround: Act on the warning of {@code meshctl doctor}.
  */
 public final class NodeCapacity {
   /**

@@ -9,7 +9,13 @@ import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.PathMtu;
 import java.util.List;
 
-/** Reports the paths that lose batches of VXLAN datagrams, by the data plane's last probes. */
+/**
+ * Reports the paths that lose batches of VXLAN datagrams, by the data plane's last probes.
+ *
+ * <p>Limit: If a node's kernel corrupts the datagrams that it coalesces (GRO), {@code doctor}
+ * reports the paths to it, but single datagrams are coalesced too. Workaround: Set {@code
+ * udp-offload: off} on that node.
+ */
 public record UdpOffloadCheck(ExaminedNode here, Dataplane dataplane) implements Check {
   @Override
   public void run(Notes notes) {
