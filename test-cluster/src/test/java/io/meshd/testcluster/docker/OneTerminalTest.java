@@ -223,4 +223,24 @@ class OneTerminalTest {
     sh("meshctl stack rm s");
     assertEquals("", meshctl("config ls -q") + meshctl("secret ls -q"));
   }
+
+  @Test
+  @Order(9)
+  void nodeWithoutLeaderRefusesCommands() {
+    meshctl(
+        "service update -d --constraint-rm node.hostname==n2 --constraint-add node.hostname==n3 other");
+    await()
+        .until(
+            () ->
+                meshctl(
+                        "service ps -f desired-state=running --format {{.Node}}{{.CurrentState}} other")
+                    .startsWith("n3Running"));
+    await().untilAsserted(() -> meshctl("exec other true"));
+
+    cluster.kill("n2");
+
+    await()
+        .untilAsserted(
+            () -> assertFails("follows no leader", cluster.meshctl("n1", "exec", "other", "true")));
+  }
 }

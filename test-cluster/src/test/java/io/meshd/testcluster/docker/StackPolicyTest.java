@@ -123,7 +123,12 @@ class StackPolicyTest {
       stock.on("n1", "config", "rm", "shop_proxy", "shop_app");
       for (String node : SharedCluster.NODES) {
         CommandWait.await("the stack's containers have left " + node)
-            .until(() -> engine(node, "docker ps -aq --filter ancestor=shop-app").isEmpty());
+            .until(
+                () ->
+                    engine(
+                            node,
+                            "docker ps -aq --filter ancestor=shop-app; docker ps -aq --filter name=shop_")
+                        .isEmpty());
         engine(node, "docker rmi " + IMAGES);
       }
     } finally {
@@ -338,11 +343,8 @@ class StackPolicyTest {
       String app = container("n2", "shop_app");
       CommandWait.await("the application reaches redis")
           .until(
-              () ->
-                  cluster
-                      .engine("n2", "exec", app, "timeout", "5", "redis-cli", "-h", "db", "ping")
-                      .out(),
-              "PONG"::equals);
+              () -> cluster.engine("n2", "exec", app, "timeout", "5", "/www/cgi-bin/visit").out(),
+              page -> page.matches("(?s).*visit \\d+"));
       assertUnlistedStayOut();
     } finally {
       cluster.start("n1");
@@ -353,7 +355,7 @@ class StackPolicyTest {
   @Order(6)
   @LongTier
   void defaultDenyNetworkProtectsServicesAndContainersWithoutRules() {
-    engine("n1", "docker run -d --name guest --network shop_front shop-app");
+    engine("n1", "docker run -d --name guest --network shop_front shop-app httpd -f -p 8000");
     awaitOutput("trace shop_proxy.1 guest:8000", "protected by io.meshd.default-policy");
     String connect = "docker exec guest timeout 3 wget -qO- %s || echo closed";
     assertEquals("closed", engine("n1", connect.formatted("shop_proxy:8404")));

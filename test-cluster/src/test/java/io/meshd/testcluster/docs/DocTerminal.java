@@ -123,7 +123,7 @@ public final class DocTerminal {
     String text = String.join("\n", step.answer()).strip().replaceAll("\\s*" + ANY + "\\s*", ANY);
     return Pattern.compile(
         Arrays.stream(text.split(ANY, -1))
-            .map(DocSessionsTest::quote)
+            .map(DocTerminal::quote)
             .collect(Collectors.joining(".*")),
         Pattern.DOTALL);
   }

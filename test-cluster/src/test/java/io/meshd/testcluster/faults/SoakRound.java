@@ -90,7 +90,7 @@ final class SoakRound {
       """
       get() { curl -sS --unix-socket /run/meshd/meshd.sock "$@" >/dev/null; }
       get -f 'http://meshd/{info,swarm,nodes,services,tasks,networks,configs,containers/json}'
-      get -f 'http://meshd/mesh/v1/{overview,flows,drops,gossip,counters}'
+      get -f 'http://meshd/mesh/v1/{overview,stats,flows,drops,gossip,counters}'
       get 'http://meshd/{services,tasks,networks}/missing@'
       for stream in events 'services/stack@_web@/logs?follow=1&stdout=1' \\
           'services/web/logs?follow=1&stdout=1' 'mesh/v1/packets?src=stack@_web@.1&dst=web'; do
@@ -186,6 +186,7 @@ final class SoakRound {
         "n4",
         "docker -H unix:///run/meshd/meshd.sock run --rm --name own@ --network stack@_net busybox true");
     meshctl("n2", "service access stack@_web@");
+    await().untilAsserted(() -> meshctl("n1", "exec stack@_web@ true"));
     String report = cluster.meshctl("n1", "doctor").out();
     assertTrue(report.contains(numbered("stack@_pending")), report);
   }
