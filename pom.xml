@@ -42,9 +42,9 @@
     <jspecify.version>1.0.1</jspecify.version>
     <errorprone.version>2.50.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
-    <junit.version>5.14.2</junit.version>
-    <archunit.version>1.5.0</archunit.version>
-    <awaitility.version>4.3.0</awaitility.version>
+    <junit.version>5.14.5</junit.version>
+    <archunit.version>1.5.1</archunit.version>
+    <awaitility.version>4.4.0</awaitility.version>
     <jazzer.version>0.30.0</jazzer.version>
     <testcontainers.version>2.0.5</testcontainers.version>
     <!-- What every JVM of ours needs: FFM for the data plane, Unsafe for Atomix's serializer. A system
