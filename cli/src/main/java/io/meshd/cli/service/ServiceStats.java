@@ -123,13 +123,16 @@ public final class ServiceStats extends CliCommand {
     fields.put(
         "MemUsage",
         cell.apply(
-            use -> HumanText.bytes(use.memory()) + " / " + HumanText.bytes(use.memoryLimit())));
+            use ->
+                use.memoryLimit() == 0
+                    ? UNKNOWN
+                    : HumanText.bytes(use.memory()) + " / " + HumanText.bytes(use.memoryLimit())));
     fields.put("MemPerc", cell.apply(use -> percent(use.memory(), use.memoryLimit())));
     fields.put("NetIO", cell.apply(use -> decimal(use.received()) + " / " + decimal(use.sent())));
     fields.put(
         "BlockIO",
         cell.apply(use -> decimal(use.blockRead()) + " / " + decimal(use.blockWritten())));
-    fields.put("PIDs", cell.apply(use -> Long.toString(use.pids())));
+    fields.put("PIDs", cell.apply(use -> use.pids() == 0 ? UNKNOWN : Long.toString(use.pids())));
     return new Row("*container.statsContext", fields);
   }
 

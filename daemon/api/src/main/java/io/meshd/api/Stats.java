@@ -25,7 +25,8 @@ public record Stats(
    * Sizes are bytes, and totals count from the task's start.
    *
    * @param clockNanos a monotonic clock of the task's node, for rates between two samples
-   * @param memoryLimit the node's memory if the task has no limit
+   * @param memoryLimit the node's memory if the task has no limit; 0 if the kernel does not account
+   *     a container's memory
    */
   public record Usage(
       @JsonProperty("ClockNanos") long clockNanos,

@@ -141,12 +141,15 @@ class OneTerminalTest {
   @Test
   @Order(3)
   void statsShowTasksOfAllNodes() {
+    boolean accounted =
+        cluster.engine("n3", "info", "-f", "{{.MemoryLimit}}").orFail().contains("true");
     await()
         .untilAsserted(
             () ->
                 assertLinesMatch(
                     List.of(
-                        "other.1,n2,[0-9.]+%,[1-9].* / .*", "s_web.1,n3,[0-9.]+%,[1-9].* / 64MiB"),
+                        "other.1,n2,[0-9.]+%,[1-9].* / .*",
+                        "s_web.1,n3,[0-9.]+%," + (accounted ? "[1-9].* / 64MiB" : "--")),
                     meshctl(
                             "service stats --no-stream --format {{.Name}},{{.Node}},{{.CPUPerc}},{{.MemUsage}} s_web other")
                         .lines()
