@@ -38,11 +38,14 @@ function ranked(boxes, arrows) {
     for (const arrow of arrows) if (arrow.from === box) visit(arrow.to);
     order.unshift(box);
   };
-  [...boxes.filter((box) => !arrows.some((arrow) => arrow.to === box)), ...boxes].forEach(visit);
+  const clients = boxes.filter((box) => !arrows.some((arrow) => arrow.to === box));
+  [...clients, ...boxes].forEach(visit);
   for (const box of order) {
     const before = arrows.filter((arrow) => arrow.to === box).map((arrow) => arrow.from.column ?? -1);
     box.column = Math.max(-1, ...before) + 1;
   }
+  // A box without clients of its own stands next to its first server.
+  for (const box of clients) box.column = Math.min(...arrows.filter((arrow) => arrow.from === box).map((arrow) => arrow.to.column)) - 1;
   return boxes;
 }
 

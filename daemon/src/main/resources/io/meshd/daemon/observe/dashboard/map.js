@@ -90,11 +90,12 @@ function drawnBox({ name, label, kind, href, x, y, width }) {
 function drawnArrow({ from, to, verdict, points }) {
   const head = to.x > from.x ? 7 : -7;
   points.at(-1)[0] -= head;
+  for (const end of [points[0], points.at(-1)]) end[1] += SHIFTS[verdict] ?? 0;
   const curves = points.slice(1).map(([x, y], i) => {
     const middle = (points[i][0] + x) / 2;
     return `C${middle},${points[i][1]} ${middle},${y} ${x},${y}`;
   });
-  const arrow = drawn('g', { class: verdict, transform: `translate(0 ${SHIFTS[verdict] ?? 0})` });
+  const arrow = drawn('g', { class: verdict });
   arrow.append(
     drawn('title', {}, `${from.name} to ${to.name}: ${WORDS[verdict]}`),
     drawn('path', { class: 'shaft', d: `M${points[0]} ${curves.join(' ')}` }),
