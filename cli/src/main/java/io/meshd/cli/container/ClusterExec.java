@@ -27,6 +27,9 @@ record ClusterExec(Session session, boolean tty, boolean interactive) {
       try (SignalHandler _ =
               tty ? new SignalHandler(SignalHandler.WINDOW_CHANGE, () -> resize(toNode)) : null;
           TerminalMode _ = tty && interactive ? TerminalMode.raw() : null) {
+        if (tty) {
+          resize(toNode); // Engines before 23 ignore the size in the request
+        }
         if (interactive) {
           Thread.ofPlatform().daemon().name("stdin").start(() -> sendInput(toNode));
         }

@@ -115,6 +115,9 @@ public final class ContainerExec extends CliCommand {
             tty ? new SignalHandler(SignalHandler.WINDOW_CHANGE, () -> resize(path)) : null;
         UnixHttp.Answer answer = api().open("POST", path + "/start", start, true);
         TerminalMode _ = tty && interactive ? TerminalMode.raw() : null) {
+      if (tty) {
+        resize(path); // Engines before 23 ignore the size in the request
+      }
       if (interactive) {
         sendInput(answer);
       }

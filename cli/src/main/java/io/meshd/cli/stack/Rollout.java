@@ -67,7 +67,11 @@ record Rollout(Services.Service service, List<Tasks.Task> current, List<Tasks.Ta
     if (good >= wanted
         && !state.equals("updating")
         && outdated.stream().noneMatch(task -> task.desiredState().equals("running"))) {
-      return new Verdict(State.DONE, count, monitor(), ids);
+      return new Verdict(
+          State.DONE,
+          isGlobal() && wanted == 0 ? "WARNING: no node is suitable for it" : count,
+          monitor(),
+          ids);
     }
     List<Tasks.Task> failed = replicas.stream().filter(this::hasGivenUp).toList();
     if (!failed.isEmpty() && !state.equals("updating")) {

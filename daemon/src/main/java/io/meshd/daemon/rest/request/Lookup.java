@@ -52,10 +52,12 @@ public final class Lookup {
                 task ->
                     task.serviceName().equals(reference)
                         || task.shortName(state.nodes()).equals(reference)
+                        || task.name().equals(reference)
                         || task.name().equals(reference + "." + task.id()))
             .toList();
+    String service = reference.split("\\.", 2)[0];
     if (named.isEmpty()
-        && state.services().values().stream().noneMatch(one -> one.name().equals(reference))) {
+        && state.services().values().stream().noneMatch(one -> one.name().equals(service))) {
       named = List.of(task(state, reference));
     }
     // A container that is not healthy yet is the one that an operator wants to look into.
@@ -65,7 +67,12 @@ public final class Lookup {
             Comparator.comparing((TaskRecord task) -> !isUp(state.nodes().get(task.nodeId())))
                 .thenComparing(task -> !task.running())
                 .thenComparing(TaskRecord::name))
-        .orElseThrow(() -> new ApiException(409, reference + " has no running task"));
+        .orElseThrow(
+            () ->
+                new ApiException(
+                    409,
+                    reference
+                        + " has no running task; a task is SERVICE.SLOT, or SERVICE.NODE in a global service"));
   }
 
   private static boolean isUp(@Nullable NodeRecord node) {

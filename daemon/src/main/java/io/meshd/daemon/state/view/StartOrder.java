@@ -1,6 +1,7 @@
 package io.meshd.daemon.state.view;
 
 import io.meshd.api.Containers;
+import io.meshd.api.SpecOutline;
 import io.meshd.api.settings.WaitFor;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.FixedText;
@@ -62,7 +63,18 @@ public final class StartOrder {
   public Optional<String> mistake(ClusterState state, ServiceRecord service, String name) {
     ServiceRecord target = find(state, name).orElse(null);
     if (target == null) {
-      return Optional.of(name + ", which does not exist");
+      String stack =
+          service.spec().labels() == null
+              ? null
+              : service.spec().labels().get(SpecOutline.STACK_LABEL);
+      String written =
+          stack != null && name.startsWith(stack + "_") ? name.substring(stack.length() + 1) : name;
+      return Optional.of(
+          name
+              + ", which does not exist"
+              + find(state, written)
+                  .map(other -> " (write service/" + other.name() + " for that full name)")
+                  .orElse(""));
     }
     if (ServiceSpecs.job(target.spec())) {
       return Optional.of(name + ", which is a job and cannot be waited for");
