@@ -4,12 +4,14 @@ import io.meshd.api.Services;
 import io.meshd.api.Tasks;
 import io.meshd.cli.format.HumanText;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Judges how far a deploy has brought one service.
@@ -22,6 +24,8 @@ record Rollout(Services.Service service, List<Tasks.Task> current, List<Tasks.Ta
 
   /** A task that is restarted no sooner is periodic work, and not a server that keeps exiting. */
   private static final Duration PERIODIC = Duration.ofMinutes(1);
+
+  private static final Duration RECENT = Duration.ofMinutes(2);
 
   enum State {
     WAITING,
@@ -44,7 +48,11 @@ record Rollout(Services.Service service, List<Tasks.Task> current, List<Tasks.Ta
     String count =
         "%d/%d %s"
             .formatted(
-                good, wanted, isJob() || (good > 0 && complete == good) ? "complete" : "running");
+                good,
+                wanted,
+                isJob() || (good > 0 && complete == good)
+                    ? "complete"
+                    : hasOldTasks() ? "updated" : "running");
     Services.UpdateStatus update =
         Objects.requireNonNullElse(
             service.updateStatus(), new Services.UpdateStatus(null, null, null, null));
@@ -64,13 +72,11 @@ record Rollout(Services.Service service, List<Tasks.Task> current, List<Tasks.Ta
           complete > 0 ? STABLE : Duration.ZERO,
           List.of());
     }
-    if (good >= wanted
-        && !state.equals("updating")
-        && outdated.stream().noneMatch(task -> task.desiredState().equals("running"))) {
+    if (good >= wanted && !state.equals("updating") && !hasOldTasks()) {
       return new Verdict(
           State.DONE,
           isGlobal() && wanted == 0 ? "WARNING: no node is suitable for it" : count,
-          monitor(),
+          monitor().plus(recentFailure()),
           ids);
     }
     List<Tasks.Task> failed = replicas.stream().filter(this::hasGivenUp).toList();
@@ -83,6 +89,9 @@ record Rollout(Services.Service service, List<Tasks.Task> current, List<Tasks.Ta
     }
     String reason =
         service.schedulingError() != null ? service.schedulingError() : update.waiting();
+    if (reason == null && isGlobal() && current.isEmpty() && !hasOldTasks()) {
+      reason = "waiting for a suitable node";
+    }
     return new Verdict(
         State.WAITING,
         count
@@ -108,7 +117,14 @@ record Rollout(Services.Service service, List<Tasks.Task> current, List<Tasks.Ta
   private long wanted(List<Tasks.Task> replicas) {
     if (isGlobal()) {
       // A stack may have an agent for nodes that this cluster lacks.
-      return Math.max(replicas.size(), isJob() || service.endpoint().ports() != null ? 1 : 0);
+      long nodes =
+          Stream.concat(
+                  replicas.stream(),
+                  outdated.stream().filter(task -> task.desiredState().equals("running")))
+              .map(task -> "" + task.nodeId())
+              .distinct()
+              .count();
+      return Math.max(nodes, isJob() || service.endpoint().ports() != null ? 1 : 0);
     }
     return mode()
         .map(Services.ServiceMode::replicated)
@@ -145,6 +161,20 @@ record Rollout(Services.Service service, List<Tasks.Task> current, List<Tasks.Ta
             || policy().map(Services.RestartPolicy::maxAttempts).orElse(0L) > 0);
   }
 
+  /** The lifetime of a task that has just failed, which its successor must exceed. */
+  private Duration recentFailure() {
+    return current.stream()
+        .filter(task -> !isJob() && task.status().state().equals("failed"))
+        .filter(task -> HumanText.instant(task.updatedAt()).isAfter(Instant.now().minus(RECENT)))
+        .map(
+            task ->
+                Duration.between(
+                    HumanText.instant(task.createdAt()), HumanText.instant(task.updatedAt())))
+        .filter(lifetime -> lifetime.compareTo(RECENT) < 0)
+        .max(Duration::compareTo)
+        .orElse(Duration.ZERO);
+  }
+
   /** The leader monitors an update itself, but not a new service. */
   private Duration monitor() {
     long nanos =
@@ -166,6 +196,10 @@ record Rollout(Services.Service service, List<Tasks.Task> current, List<Tasks.Ta
       }
     }
     return "";
+  }
+
+  private boolean hasOldTasks() {
+    return outdated.stream().anyMatch(task -> task.desiredState().equals("running"));
   }
 
   private boolean isJob() {

@@ -97,7 +97,15 @@ final class StackWatch {
   private String describe(Predicate<Seen> which) {
     return seen.entrySet().stream()
         .filter(one -> which.test(one.getValue()))
-        .map(one -> "\n  " + one.getKey() + ": " + one.getValue().verdict.text())
+        .map(
+            one ->
+                "\n  "
+                    + one.getKey()
+                    + ": "
+                    + one.getValue().verdict.text()
+                    + (one.getValue().verdict.state() == Rollout.State.DONE
+                        ? ", but not for long enough"
+                        : ""))
         .collect(Collectors.joining());
   }
 

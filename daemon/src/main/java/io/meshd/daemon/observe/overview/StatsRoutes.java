@@ -18,6 +18,7 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.References;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.tasks.engine.ContainerUsage;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.process.ProcessUsage;
@@ -83,13 +84,13 @@ public final class StatsRoutes {
 
   private static Optional<Stats.Usage> usage(String id, @Nullable TaskStatus status, Engine engine)
       throws IOException {
-    if (status == null || status.phase().terminal() || status.pid() == null) {
+    if (status == null || status.phase().terminal()) {
       return Optional.empty();
     }
-    return Optional.of(
-        status.containerId() == null
-            ? ProcessUsage.of(id, status.pid())
-            : ContainerUsage.of(engine, status.containerId()));
+    if (status.containerId() != null) {
+      return Optional.of(ContainerUsage.of(engine, status.containerId()));
+    }
+    return status.pid() == null ? Optional.empty() : Optional.of(ProcessUsage.of(id, status.pid()));
   }
 
   private void respond(Exchange exchange) throws InterruptedException {
@@ -110,7 +111,7 @@ public final class StatsRoutes {
       LastReading<Report> last = readings.get(task.nodeId());
       if (node == null
           || last == null
-          || !task.status().started()
+          || !(task.status().started() || task.status().state() == TaskState.STARTING)
           || !(services.isEmpty() || services.contains(task.serviceId()))) {
         continue;
       }

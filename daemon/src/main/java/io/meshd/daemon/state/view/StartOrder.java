@@ -6,6 +6,7 @@ import io.meshd.api.settings.WaitFor;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.RecordGroups;
+import io.meshd.daemon.state.RestartTiming;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
@@ -81,6 +82,9 @@ public final class StartOrder {
     }
     if (leadsTo(state, target, service)) {
       return Optional.of(name + ", which in turn waits for " + service.name() + " (a cycle)");
+    }
+    if (RestartTiming.neverRestarts(target.spec().taskTemplate()) && !isReady(state, name)) {
+      return Optional.of(name + ", which runs only once, and counts only while it runs");
     }
     boolean off = !ServiceSpecs.global(target.spec()) && ServiceSpecs.replicas(target.spec()) == 0;
     return off ? Optional.of(name + ", which has 0 replicas") : Optional.empty();
