@@ -125,8 +125,9 @@ class OneTerminalTest {
           """
           rm -f terminal; : >typescript
           (until grep -q ready typescript; do sleep 0.1; done; stty -F $(cat terminal) rows 41 cols 101) &
-          export INSIDE='echo ready; until [ "$(stty size)" = "41 101" ]; do sleep 0.1; done'
-          timeout 120 script -qefc 'tty >terminal; meshctl exec -t %s sh -c "$INSIDE"'
+          export INSIDE='for size in "33 99" "41 101"; do
+                until [ "$(stty size)" = "$size" ]; do sleep 0.1; done; echo ready; done'
+          timeout 120 script -qefc 'tty >terminal; stty rows 33 cols 99; meshctl exec -t %s sh -c "$INSIDE"'
           """
               .formatted(task));
     }
