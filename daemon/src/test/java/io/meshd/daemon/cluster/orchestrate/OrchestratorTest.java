@@ -193,7 +193,7 @@ class OrchestratorTest {
         changes.stream()
             .anyMatch(
                 text ->
-                    text.contains("rollback_started")
+                    text.contains("rollback started")
                         && text.endsWith("changed port.8080.allow, removed allow-from")),
         changes.toString());
   }
