@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.meshd</groupId>
   <artifactId>meshd-parent</artifactId>
-  <version>0.5.0</version>
+  <version>0.6.0</version>
   <packaging>pom</packaging>
   <name>meshd</name>
   <description>Overlay networks, service names and a routing mesh for containers, in userspace</description>
@@ -24,7 +24,7 @@
 
   <properties>
     <!-- The time of every file in what is built, so that it is built alike by everybody (reproducible-builds.org). -->
-    <project.build.outputTimestamp>2026-11-24T00:00:00Z</project.build.outputTimestamp>
+    <project.build.outputTimestamp>2026-12-31T00:00:00Z</project.build.outputTimestamp>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <maven.compiler.release>25</maven.compiler.release>
     <netty.version>4.2.22.Final</netty.version>
@@ -44,7 +44,7 @@
     <nullaway.version>0.14.3</nullaway.version>
     <junit.version>5.14.5</junit.version>
     <archunit.version>1.5.1</archunit.version>
-    <awaitility.version>4.4.0</awaitility.version>
+    <awaitility.version>4.4.1</awaitility.version>
     <jazzer.version>0.30.0</jazzer.version>
     <testcontainers.version>2.0.5</testcontainers.version>
     <!-- What every JVM of ours needs: FFM for the data plane, Unsafe for Atomix's serializer. A system
