@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
 /** Types the commands of a page on a cluster, and compares their output with the page's. */
 public final class DocTerminal {
@@ -102,20 +102,24 @@ public final class DocTerminal {
    */
   private void assertAnswer(Step step, CommandResult result) {
     String text = (result.out() + "\n" + result.err()).strip();
-    String mismatch = mismatch(step, result, text);
-    assertTrue(mismatch == null, mismatch);
+    assertTrue(
+        isExpected(step, result),
+        "%s: %s# %s%n%s".formatted(step.place(), step.node(), step.command(), text));
     Matcher found = TOKEN.matcher(text);
     if (found.find()) {
       token = found.group();
     }
   }
 
-  private static @Nullable String mismatch(Step step, CommandResult result, String text) {
-    boolean right =
-        step.answer().isEmpty() ? result.ok() : answerPattern(step).matcher(text).matches();
-    return right
-        ? null
-        : "%s: %s# %s%n%s".formatted(step.place(), step.node(), step.command(), text);
+  /**
+   * The two streams are captured apart, so a warning may have come before the output or after it.
+   */
+  private static boolean isExpected(Step step, CommandResult result) {
+    return step.answer().isEmpty()
+        ? result.ok()
+        : Stream.of(result.out() + "\n" + result.err(), result.err() + "\n" + result.out())
+            .map(String::strip)
+            .anyMatch(answerPattern(step).asMatchPredicate());
   }
 
   /** The pattern of the page's answer; any white space matches, as columns differ in width. */
