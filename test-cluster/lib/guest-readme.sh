@@ -20,6 +20,7 @@ upgrade_scenario() {
   step boot_guest EPYC-Milan
   step prepare_guest
   step install_previous_release
+  step open_firewall
   step type_cluster_commands
   step check_readme_services
   step open_connections n1
@@ -35,11 +36,7 @@ upgrade_scenario() {
 
 # --- helpers -------------------------------------------------------------------------------------
 
-# readme_blocks KINDS: the lines of the section "Install it" in code blocks whose kind matches the expression.
-readme_blocks() {
-  awk -v kinds="^($1)\$" '/^## / { section = $0 } section != "## Install it" { next }
-    /^```/ { inside = !inside; wanted = inside && substr($0, 4) ~ kinds; next } wanted' "$TC/../README.md"
-}
+readme_blocks() { doc_blocks README.md "Install it" "$1"; }
 
 # Prints the package of the previous release, which is built once from the history, without the linter.
 previous_package() {

@@ -42,6 +42,12 @@ prints() {
   [[ $output == *"$1"* ]] || { echo "expected \"$1\" from ${*:2}, but got: $output"; return 1; }
 }
 
+# doc_blocks PAGE SECTION KINDS: the section's lines in code blocks whose kind matches the expression.
+doc_blocks() {
+  awk -v title="## $2" -v kinds="^($3)\$" '/^## / { section = $0 } section != title { next }
+    /^```/ { inside = !inside; wanted = inside && substr($0, 4) ~ kinds; next } wanted' "$TC/../$1"
+}
+
 # Every web server has the same file of 1.3 MB.
 SERVER='cd "$(mktemp -d /run/www.XXXXXX)" && seq 200000 >data && exec busybox httpd -f -p 80'
 CHECKSUM=$(seq 200000 | md5sum)
@@ -92,13 +98,12 @@ install_package() {
   prints Server guest meshctl version
 }
 
+# Types the manual's rules, and repeats the one for its port 8080 for the other published ports.
 open_firewall() {
-  if [ "$GUEST" = debian12 ]; then
-    guest 'ufw allow 22/tcp && ufw allow meshd && ufw allow 8080:8081/tcp && ufw allow 53 && ufw --force enable'
-  else
-    guest 'firewall-cmd --reload && firewall-cmd --permanent --add-service=meshd &&
-      firewall-cmd --permanent --add-port=8080-8081/tcp --add-port=53/tcp && firewall-cmd --reload'
-  fi
+  local firewall=firewalld rules
+  [ "$GUEST" != debian12 ] || firewall=ufw
+  rules=$(doc_blocks docs/manual/FIREWALL.md $firewall sh | sed '/8080/ { p; s/8080/8081/p; s/8081/53/; }' | grep .)
+  guest "set -e; $rules"
 }
 
 form_cluster() {

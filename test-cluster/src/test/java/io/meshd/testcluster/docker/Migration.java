@@ -2,6 +2,7 @@ package io.meshd.testcluster.docker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.meshd.testcluster.docs.DocPages;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandWait;
 import java.util.List;
@@ -53,12 +54,13 @@ record Migration(Cluster cluster, String image) {
   }
 
   void move() {
-    cluster.sh("n1", "meshctl swarm import --dry-run --secrets /run/secrets");
-    cluster.sh("n1", "rm -f /run/swarm.json && meshctl swarm import --save /run/swarm.json");
+    cluster.sh("n1", "rm -f /run/swarm.json");
+    type("--dry-run");
+    type("--save");
     NODES.forEach(node -> whileDockerIsStopped(node, "mv swarm swarm.before"));
-    cluster.sh("n1", "meshctl swarm init --advertise-addr " + Cluster.address("n1"));
+    type("swarm init");
     join("meshctl ");
-    cluster.sh("n1", "meshctl swarm import --secrets /run/secrets /run/swarm.json");
+    type("--secrets");
     for (String node : NODES) {
       CommandWait.await("meshd serves on " + node)
           .until(() -> cluster.page(node, 8090).equals("s3cret"));
@@ -71,6 +73,18 @@ record Migration(Cluster cluster, String image) {
     awaitDockerSwarm();
   }
 
+  /** Types the page's command that has these words. */
+  private void type(String words) {
+    String line =
+        DocPages.example("docs/manual/MIGRATING.md", "sh")
+            .lines()
+            .filter(command -> command.contains(words))
+            .findFirst()
+            .orElseThrow();
+    cluster.sh("n1", line.replace("n1#", "cd /run &&"));
+  }
+
+  /** Stands in for systemctl, which the nodes lack. */
   private void whileDockerIsStopped(String node, String command) {
     String dataRoot = cluster.sh(node, DOCKER + "info -f '{{.DockerRootDir}}'").strip();
     cluster.script("stop", "--docker", node).orFail();

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.testcluster.docs.DocPages;
 import io.meshd.testcluster.docs.DocTerminal;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
@@ -65,7 +66,6 @@ class StackPolicyTest {
                     node,
                     "docker load -q -i %s && docker tag shop-app haproxy && docker tag shop-app redis"
                         .formatted(archive)));
-    String page = Files.readString(Cluster.folder().resolveSibling(PAGE));
     cluster
         .run(
             "n1",
@@ -74,7 +74,7 @@ class StackPolicyTest {
             Cluster.folder().resolveSibling("docs/examples").toString(),
             directory.toString())
         .orFail();
-    Files.writeString(directory.resolve("stack.yml"), page.split("```(yaml\n)?", -1)[1]);
+    Files.writeString(directory.resolve("stack.yml"), DocPages.example(PAGE, "yaml"));
     terminal.type(PAGE, "n1# meshctl node update");
     stock.docker(
         "service",

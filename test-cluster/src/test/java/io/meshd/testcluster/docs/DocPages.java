@@ -124,6 +124,15 @@ public final class DocPages {
     return blocks;
   }
 
+  /** The text of the page's first block of this kind, such as {@code yaml}. */
+  public static String example(String page, String kind) {
+    return blocks(page).stream()
+        .filter(block -> block.kind().equals(kind))
+        .map(block -> String.join("\n", block.lines()) + "\n")
+        .findFirst()
+        .orElseThrow();
+  }
+
   /** Whether the line has a prompt and a command. */
   static boolean prompted(String line) {
     return PROMPT.matcher(line).matches();

@@ -29,6 +29,7 @@ class DocumentationTest {
   private static final String TRAFFIC = "TrafficTest: has open connections to show";
 
   private static final String SHOP = "StackPolicyTest: has the images";
+  private static final String GUESTS = "test-cluster/guests: have these firewalls";
   private static final String RECIPES = "RecipesTest: has the images";
 
   private static final String OWN_NETWORK =
@@ -47,6 +48,8 @@ class DocumentationTest {
           Map.entry("n1# meshctl node update --label-add db", SHOP),
           Map.entry("n1# meshctl service logs --tail 10 shop", SHOP),
           Map.entry("n1# sed -i s/Hello", SHOP),
+          Map.entry("ufw allow", GUESTS),
+          Map.entry("firewall-cmd", GUESTS),
           Map.entry("n3# nft -f nftables.conf", SHOP),
           Map.entry("n3# iptables -I DOCKER-USER", SHOP),
           Map.entry("DOCKER_HOST=tcp://", "TcpClientsTest: has certificates"),
@@ -84,7 +87,7 @@ class DocumentationTest {
 
   private static final Pattern COMMAND =
       Pattern.compile(
-          "(\\./)?(meshctl|docker|apt|systemctl|curl|usermod|mvnw|nft|ip|test-cluster/\\w+) .*");
+          "(\\./)?(meshctl|docker|apt|systemctl|curl|usermod|mvnw|nft|ufw|firewall-cmd|ip|test-cluster/\\w+) .*");
 
   private static final Pattern TEST_CLASS = Pattern.compile("\\b([A-Z]\\w+Test)\\b");
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.meshd.testcluster.docs.DocPages;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
 import io.meshd.testcluster.harness.ServiceCommands;
@@ -54,18 +55,8 @@ class MetricsTest {
     services.awaitConverged("web");
     cluster.awaitPage("n3", 8080);
     Path config = cluster.state().resolve("prometheus.yml");
-    Files.writeString(
-        config,
-        """
-        # A node that does not answer within the interval counts as down.
-        global: {scrape_interval: 5s, evaluation_interval: 1s}
-        rule_files: ["%s"]
-        scrape_configs:
-          - job_name: meshd
-            static_configs:
-              - targets: ["10.99.0.1:9323", "10.99.0.2:9323", "10.99.0.3:9323"]
-        """
-            .formatted(ALERTS));
+    Files.writeString(config, DocPages.example("docs/manual/OPERATING.md", "yaml"));
+    Files.copy(ALERTS, config.resolveSibling(ALERTS.getFileName()));
     prometheus =
         cluster.background(
             cluster.state().resolve("prometheus.log"),
