@@ -37,12 +37,16 @@ public final class ExecFrames {
   }
 
   public synchronized void write(int stream, byte[] payload) throws IOException {
-    out.write(
-        ByteBuffer.allocate(8 + payload.length)
-            .putInt(stream << 24)
-            .putInt(payload.length)
-            .put(payload)
-            .array());
+    out.write(frame(stream, payload, payload.length));
+  }
+
+  /** Encodes a frame of Docker's multiplexed stream, which logs use too. */
+  public static byte[] frame(int stream, byte[] payload, int length) {
+    return ByteBuffer.allocate(8 + length)
+        .putInt(stream << 24)
+        .putInt(length)
+        .put(payload, 0, length)
+        .array();
   }
 
   public void write(int stream, String text) throws IOException {

@@ -1,8 +1,8 @@
 package io.meshd.daemon.rest.logs;
 
+import io.meshd.api.http.ExecFrames;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.ByteBuffer;
 
 /**
  * Docker's multiplexed stream (Engine API, "Attach", stream format):
@@ -21,7 +21,6 @@ public final class LogFrames {
   /** The content type of a terminal's output, which has no frames. */
   public static final String RAW_CONTENT_TYPE = "application/vnd.docker.raw-stream";
 
-  private static final int HEADER = 8;
   private static final int STDOUT = 1;
   private static final int STDERR = 2;
   private static final int DAEMON = 3;
@@ -31,22 +30,11 @@ public final class LogFrames {
   /** Writes a frame in a single call. */
   public static void write(OutputStream out, boolean stderr, byte[] payload, int length)
       throws IOException {
-    write(out, stderr ? STDERR : STDOUT, payload, length);
+    out.write(ExecFrames.frame(stderr ? STDERR : STDOUT, payload, length));
   }
 
   /** Writes an error of the daemon, which makes clients print it and exit with 1. */
   static void writeError(OutputStream out, byte[] message) throws IOException {
-    write(out, DAEMON, message, message.length);
-  }
-
-  private static void write(OutputStream out, int stream, byte[] payload, int length)
-      throws IOException {
-    byte[] frame =
-        ByteBuffer.allocate(HEADER + length)
-            .put(0, (byte) stream)
-            .putInt(4, length)
-            .put(HEADER, payload, 0, length)
-            .array();
-    out.write(frame);
+    out.write(ExecFrames.frame(DAEMON, message, message.length));
   }
 }
