@@ -132,4 +132,11 @@ final class ExecTest {
         "Error response from daemon: task far.1 runs on n2\n",
         err.toString(StandardCharsets.UTF_8));
   }
+
+  @Test
+  void failureOfTheEngineDoesNotLeadToAServiceOfTheSameName() {
+    daemon.answer("POST /containers/db/exec", 500, "{\"message\":\"the Engine is down\"}");
+    assertEquals(1, run("", "exec", "db", "ls"));
+    assertEquals(1, daemon.requests().size());
+  }
 }

@@ -41,7 +41,8 @@ record ClusterExec(Session session, boolean tty, boolean interactive) {
   }
 
   private UnixHttp.Answer open(String name, Mesh.ExecCreateRequest request, ApiFailure local) {
-    if (local.status() == 400 || (local.status() == 409 && isStoppedContainer(name))) {
+    // After any other error, the name may still be that of a container on this node.
+    if (!local.notFound() && (local.status() != 409 || isStoppedContainer(name))) {
       throw local;
     }
     try {
