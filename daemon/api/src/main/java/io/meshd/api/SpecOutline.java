@@ -56,8 +56,9 @@ public final class SpecOutline {
   }
 
   /**
-   * Keeps name, mode, networks, ports, the labels that the hostname's template names, the {@link
-   * FloatingConstraints}, and the stack of a service with a policy, whose rules depend on it.
+   * Keeps name, mode, start-first, networks, ports, the labels that the hostname's template names,
+   * the {@link FloatingConstraints}, and the stack of a service with a policy, whose rules depend
+   * on it.
    */
   public static ServiceSpec of(ServiceSpec spec) {
     String hostname = spec.taskTemplate().containerSpec().hostname();
@@ -84,9 +85,15 @@ public final class SpecOutline {
         labels == null || labels.isEmpty() ? null : labels,
         of(spec.taskTemplate()),
         spec.mode(),
-        null,
+        order(spec.updateConfig()),
         null,
         spec.networks(),
         spec.endpointSpec());
+  }
+
+  private static Services.@Nullable UpdateConfig order(Services.@Nullable UpdateConfig config) {
+    return config != null && "start-first".equals(config.order())
+        ? new Services.UpdateConfig(null, null, null, null, null, config.order())
+        : null;
   }
 }

@@ -230,6 +230,28 @@ class OneTerminalTest {
 
   @Test
   @Order(9)
+  void startFirstDoesNotWaitForAStoppingWriter() {
+    // As process 1, sleep ignores its stop signal.
+    meshctl(
+        "service create -d --name slow --no-resolve-image --constraint node.hostname==n3 --mount dst=/data,src=data --update-order start-first --stop-grace-period 1h busybox sleep 100000");
+    for (int tasks : List.of(1, 2, 3)) {
+      await()
+          .untilAsserted(
+              () ->
+                  assertEquals(
+                      tasks,
+                      meshctl("service ps --format {{.CurrentState}} slow")
+                          .lines()
+                          .filter(state -> state.startsWith("Running"))
+                          .count()));
+      await()
+          .until(() -> meshctl("service ps -q -f desired-state=running slow").lines().count() == 1);
+      meshctl(tasks < 3 ? "service update -d --no-resolve-image --force slow" : "service rm slow");
+    }
+  }
+
+  @Test
+  @Order(11)
   void nodeWithoutLeaderRefusesCommands() {
     meshctl(
         "service update -d --constraint-rm node.hostname==n2 --constraint-add node.hostname==n3 other");

@@ -1,6 +1,7 @@
 package io.meshd.daemon.tasks.reconcile;
 
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.tasks.runtime.DesiredTask;
@@ -36,11 +37,20 @@ final class EarlierWriters {
           && status != null
           && !status.phase().terminal()
           && (record == null || !record.reachable())
+          && !mayOverlap(other, next, state)
           && precedes(other, next, state)) {
         return other.name();
       }
     }
     return null;
+  }
+
+  /** With start-first, the user has chosen that the service's tasks share their mounts. */
+  private static boolean mayOverlap(DesiredTask other, TaskRecord next, ClusterState state) {
+    ServiceRecord service = state.services().get(next.serviceId());
+    return service != null
+        && service.id().equals(other.serviceId())
+        && ServiceSpecs.startsFirst(service.spec());
   }
 
   /** Slots need not match for a service's only task, or in a new service of the same name. */
