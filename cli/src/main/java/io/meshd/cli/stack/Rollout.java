@@ -39,6 +39,16 @@ record Rollout(Services.Service service, List<Tasks.Task> current, List<Tasks.Ta
    */
   record Verdict(State state, String text, Duration proof, List<String> taskIds) {}
 
+  /** The update of a global service leaves the tasks of paused nodes as they are. */
+  Rollout without(Set<String> pausedNodes) {
+    return isGlobal()
+        ? new Rollout(
+            service,
+            current,
+            outdated.stream().filter(task -> !pausedNodes.contains(task.nodeId())).toList())
+        : this;
+  }
+
   Verdict judge() {
     List<Tasks.Task> replicas = replicas();
     List<String> ids = replicas.stream().map(Tasks.Task::id).toList();

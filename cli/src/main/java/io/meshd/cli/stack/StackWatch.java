@@ -1,5 +1,6 @@
 package io.meshd.cli.stack;
 
+import io.meshd.api.Nodes;
 import io.meshd.api.Paths;
 import io.meshd.api.Services;
 import io.meshd.api.SpecOutline;
@@ -116,15 +117,21 @@ final class StackWatch {
     FilterSpec label = new FilterSpec("label", SpecOutline.STACK_LABEL + "=" + stack);
     Map<String, List<Tasks.Task>> current = tasks(label, true);
     Map<String, List<Tasks.Task>> outdated = tasks(label, false);
+    Set<String> paused =
+        api.list(Paths.NODES, List.of(), Nodes.Node[].class).stream()
+            .filter(node -> node.spec().availability().equals("pause"))
+            .map(Nodes.Node::id)
+            .collect(Collectors.toSet());
     Map<String, Rollout> rollouts = new TreeMap<>();
     for (Services.Service service :
         api.list(Paths.SERVICES, List.of(label), Services.Service[].class)) {
       rollouts.put(
           service.spec().name(),
           new Rollout(
-              service,
-              current.getOrDefault(service.id(), List.of()),
-              outdated.getOrDefault(service.id(), List.of())));
+                  service,
+                  current.getOrDefault(service.id(), List.of()),
+                  outdated.getOrDefault(service.id(), List.of()))
+              .without(paused));
     }
     return rollouts;
   }

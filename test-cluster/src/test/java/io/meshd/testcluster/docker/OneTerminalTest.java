@@ -251,6 +251,27 @@ class OneTerminalTest {
   }
 
   @Test
+  @Order(10)
+  void deployOfGlobalServiceDoesNotWaitForPausedNode() {
+    String deploy =
+        """
+ meshctl stack deploy --resolve-image never -c - g <<'END'
+ version: "3.8"
+ services:
+   agent:
+     image: busybox
+     init: true
+     command: sleep 100000
+     deploy: {mode: global, update_config: {parallelism: 0, monitor: 1s}}
+ END
+ """;
+    sh(deploy);
+    meshctl("node update --availability pause n2");
+    String output = sh(deploy.replace("100000", "200000"));
+    assertTrue(output.contains("2/2 running"), output);
+  }
+
+  @Test
   @Order(11)
   void nodeWithoutLeaderRefusesCommands() {
     meshctl(
