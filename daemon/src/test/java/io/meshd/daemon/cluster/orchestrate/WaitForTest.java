@@ -2,8 +2,10 @@ package io.meshd.daemon.cluster.orchestrate;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.meshd.api.Checkups;
 import io.meshd.api.Json;
 import io.meshd.api.Services;
+import io.meshd.daemon.observe.doctor.cluster.StartOrderFindings;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
@@ -56,6 +58,12 @@ class WaitForTest {
             .toList());
   }
 
+  private List<String> findings() {
+    return StartOrderFindings.of("n1", sim.cluster.state()).stream()
+        .map(Checkups.Finding::code)
+        .toList();
+  }
+
   private void assertRunsItsSpec() {
     assertEquals(
         List.of(true, true),
@@ -96,7 +104,9 @@ class WaitForTest {
     assertEquals(
         "update in progress, waiting for service s_db, which does not exist",
         Objects.requireNonNull(sim.cluster.service("s_app").updateStatus()).message());
+    assertEquals(List.of("wait_for_invalid", "waits_for_service"), findings());
     create("db", REPLICATED, "");
+    assertEquals(List.of("wait_for_unchecked"), findings());
     assertRunsItsSpec();
 
     apply(new Command.RemoveService(sim.at(), "db"));
