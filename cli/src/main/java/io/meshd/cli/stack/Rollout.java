@@ -76,10 +76,14 @@ record Rollout(Services.Service service, List<Tasks.Task> current, List<Tasks.Ta
     }
     // As in Swarm, a one-shot task that completes quickly pauses its update.
     if (state.equals("paused") && complete < wanted) {
+      // The tasks were read first, and may not show that completion yet.
+      boolean certain =
+          complete == 0
+              && current.stream().anyMatch(task -> task.status().hasEnded() && !isComplete(task));
       return new Verdict(
           State.FAILED,
           update.message() + lastError(current),
-          complete > 0 ? STABLE : Duration.ZERO,
+          certain ? Duration.ZERO : STABLE,
           List.of());
     }
     if (good >= wanted && !state.equals("updating") && !hasOldTasks()) {

@@ -1,0 +1,37 @@
+package io.meshd.cli.stack;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.meshd.api.Json;
+import io.meshd.api.Services;
+import io.meshd.api.Tasks;
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class RolloutTest {
+  @ParameterizedTest
+  @CsvSource({"starting, FAILED, 5", "complete, DONE, 5", "failed, FAILED, 0"})
+  void pausedUpdateFailsImmediatelyOnlyWithAFailedTask(
+      String state, Rollout.State expected, long proofSeconds) throws IOException {
+    String service =
+        """
+ {"Spec": {"TaskTemplate": {"RestartPolicy": {"Condition": "none"}}},
+  "UpdateStatus": {"State": "paused"}}
+ """;
+    String task =
+        """
+ {"ID": "t", "Slot": 1, "DesiredState": "running", "Status": {"State": "%s"}}
+ """
+            .formatted(state);
+    Rollout.Verdict verdict =
+        new Rollout(
+                Json.MAPPER.readValue(service, Services.Service.class),
+                List.of(Json.MAPPER.readValue(task, Tasks.Task.class)),
+                List.of())
+            .judge();
+    assertEquals(expected, verdict.state());
+    assertEquals(proofSeconds, verdict.proof().toSeconds());
+  }
+}
