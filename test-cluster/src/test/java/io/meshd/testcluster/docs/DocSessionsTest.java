@@ -1,5 +1,6 @@
 package io.meshd.testcluster.docs;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import io.meshd.testcluster.harness.Cluster;
@@ -48,6 +49,18 @@ class DocSessionsTest {
     pages.addFirst(FIRST_PAGE);
     return pages.stream()
         .filter(page -> !DocPages.steps(page).isEmpty())
-        .map(page -> dynamicTest(page, () -> terminal.typeSession(DocPages.steps(page))));
+        .map(
+            page ->
+                dynamicTest(
+                    page,
+                    () -> {
+                      terminal.typeSession(DocPages.steps(page));
+                      assertNodesFilesAreNotPublished();
+                    }));
+  }
+
+  private void assertNodesFilesAreNotPublished() {
+    assertFalse(
+        cluster.run("client", "curl", "-fsm", "5", "http://10.99.0.1:8080/etc/passwd").ok());
   }
 }
