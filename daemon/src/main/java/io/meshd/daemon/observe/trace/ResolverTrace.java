@@ -17,7 +17,7 @@ final class ResolverTrace {
    */
   static void follow(TraceRun run, TraceLookup.Workload place, String name, List<String> resolvers)
       throws TraceRun.Stop, InterruptedException {
-    String forwarded = name + " is not a name in the swarm: the query is forwarded to ";
+    String forwarded = name + " is not a name on the source's networks: the query is forwarded to ";
     if (resolvers.isEmpty()) {
       run.hop(
           place.nodeId(),

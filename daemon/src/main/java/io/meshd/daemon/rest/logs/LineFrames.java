@@ -68,7 +68,11 @@ final class LineFrames {
     try {
       header = in.readNBytes(HEADER);
     } catch (IOException e) {
-      throw new IOException("the log stream from node " + node + " was interrupted", e);
+      throw new IOException(
+          "the log stream from node "
+              + node
+              + " was interrupted; check meshd and the Docker Engine there",
+          e);
     }
     if (header.length == 0) {
       return null;
