@@ -36,7 +36,13 @@ upgrade_scenario() {
 
 # --- helpers -------------------------------------------------------------------------------------
 
-readme_blocks() { doc_blocks README.md "Install it" "$1"; }
+readme_blocks() { doc_blocks "$TC/../README.md" "Install it" "$1"; }
+
+# The same from the README of the version that creates the cluster, which may lack today's commands.
+cluster_blocks() {
+  [ "$SCENARIO" = upgrade ] || { readme_blocks "$1"; return; }
+  git -C "$TC" show "$PREVIOUS_RELEASE:README.md" | doc_blocks - "Install it" "$1"
+}
 
 # Prints the package of the previous release, which is built once from the history, without the linter.
 previous_package() {
@@ -87,7 +93,7 @@ prepare_readme() {
   mkdir -p "$RUN/files/$release"
   (cd "$TC/.." && exec 9>"$TC/target/release.lock" && flock 9 &&
     eval "$(readme_blocks sh | head -n 1)" && cp "$release"/* "$RUN/files/$release")
-  readme_blocks yaml >"$RUN/files/stack.yml"
+  cluster_blocks yaml >"$RUN/files/stack.yml"
   make_images
   CACHES=
   if [ "$SCENARIO" = upgrade ]; then cp "$(previous_package)" "$RUN/files/previous.deb"; fi
@@ -127,7 +133,7 @@ runs_current_release() { manager version && ! runs_previous_release; }
 
 type_cluster_commands() {
   local line lines command token
-  mapfile -t lines < <(readme_blocks 'sh|' | grep -E '^[a-z0-9]+# ')
+  mapfile -t lines < <(cluster_blocks 'sh|' | grep -E '^[a-z0-9]+# ')
   for line in "${lines[@]}"; do
     echo "$line"
     command=${line#*# }

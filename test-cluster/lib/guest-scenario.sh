@@ -42,10 +42,10 @@ prints() {
   [[ $output == *"$1"* ]] || { echo "expected \"$1\" from ${*:2}, but got: $output"; return 1; }
 }
 
-# doc_blocks PAGE SECTION KINDS: the section's lines in code blocks whose kind matches the expression.
+# doc_blocks FILE SECTION KINDS: the section's lines in code blocks whose kind matches the expression.
 doc_blocks() {
   awk -v title="## $2" -v kinds="^($3)\$" '/^## / { section = $0 } section != title { next }
-    /^```/ { inside = !inside; wanted = inside && substr($0, 4) ~ kinds; next } wanted' "$TC/../$1"
+    /^```/ { inside = !inside; wanted = inside && substr($0, 4) ~ kinds; next } wanted' "$1"
 }
 
 # Every web server has the same file of 1.3 MB.
@@ -102,7 +102,7 @@ install_package() {
 open_firewall() {
   local firewall=firewalld rules
   [ "$GUEST" != debian12 ] || firewall=ufw
-  rules=$(doc_blocks docs/manual/FIREWALL.md $firewall sh | sed '/8080/ { p; s/8080/8081/p; s/8081/53/; }' | grep .)
+  rules=$(doc_blocks "$TC/../docs/manual/FIREWALL.md" $firewall sh | sed '/8080/ { p; s/8080/8081/p; s/8081/53/; }' | grep .)
   guest "set -e; $rules"
 }
 
