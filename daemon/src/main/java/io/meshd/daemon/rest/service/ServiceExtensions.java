@@ -29,6 +29,17 @@ final class ServiceExtensions {
   private static final String MESHCTL = "meshctl";
   private static final String PORTS = "/EndpointSpec/Ports";
 
+  private record Field(String name, Class<?> type, boolean extension) {}
+
+  /** Reflection would take a fifth of an update's CPU time, so it is done once for each type. */
+  private static final ClassValue<List<Field>> FIELDS =
+      new ClassValue<>() {
+        @Override
+        protected List<Field> computeValue(Class<?> type) {
+          return Arrays.stream(type.getRecordComponents()).map(ServiceExtensions::field).toList();
+        }
+      };
+
   private static final List<String> PORT_FIELDS = names(Services.PortConfig.class);
 
   /** The fields of a port that ingress mode and host mode have in common. */
@@ -38,15 +49,15 @@ final class ServiceExtensions {
   private static final List<String> NEWER_FIELDS = List.of("Allow", "FloatingIPs");
 
   private static List<String> names(Class<? extends Record> type) {
-    return Arrays.stream(type.getRecordComponents())
-        .filter(component -> component.isAnnotationPresent(Extension.class))
-        .map(ServiceExtensions::name)
-        .toList();
+    return FIELDS.get(type).stream().filter(Field::extension).map(Field::name).toList();
   }
 
-  private static String name(RecordComponent component) {
+  private static Field field(RecordComponent component) {
     JsonProperty named = component.getAccessor().getAnnotation(JsonProperty.class);
-    return named == null ? component.getName() : named.value();
+    return new Field(
+        named == null ? component.getName() : named.value(),
+        component.getType(),
+        component.isAnnotationPresent(Extension.class));
   }
 
   /** Whether the client knows every setting, and has reset those of the labels that it changed. */
@@ -76,12 +87,11 @@ final class ServiceExtensions {
 
   /** Copies the missing meshd fields of a record, and of Docker's records in it. */
   private static void copyAll(Class<?> type, JsonNode from, ObjectNode to) {
-    for (RecordComponent component : type.getRecordComponents()) {
-      String name = name(component);
-      if (component.isAnnotationPresent(Extension.class)) {
-        copy(List.of(name), from, to);
-      } else if (component.getType().isRecord() && to.path(name) instanceof ObjectNode inner) {
-        copyAll(component.getType(), from.path(name), inner);
+    for (Field field : FIELDS.get(type)) {
+      if (field.extension) {
+        copy(List.of(field.name), from, to);
+      } else if (field.type.isRecord() && to.path(field.name) instanceof ObjectNode inner) {
+        copyAll(field.type, from.path(field.name), inner);
       }
     }
   }
