@@ -136,10 +136,7 @@ final class Convergence {
     Services.UpdateConfig config =
         rollback ? service.spec().rollbackConfig() : service.spec().updateConfig();
     Services.UpdateStatus status = service.updateStatus();
-    if (config == null
-        || !"start-first".equals(config.order())
-        || status == null
-        || status.completedAt() != null) {
+    if (config == null || !config.startsFirst() || status == null || status.completedAt() != null) {
       return false;
     }
     List<FilterSpec> old =

@@ -358,7 +358,11 @@ public final class Services {
       @JsonProperty("FailureAction") @Nullable String failureAction,
       @JsonProperty("Monitor") @Nullable Long monitor,
       @JsonProperty("MaxFailureRatio") @Nullable Double maxFailureRatio,
-      @JsonProperty("Order") @Nullable String order) {}
+      @JsonProperty("Order") @Nullable String order) {
+    public boolean startsFirst() {
+      return "start-first".equals(order);
+    }
+  }
 
   /**
    * @param target ID or name of a network in requests; the ID in answers

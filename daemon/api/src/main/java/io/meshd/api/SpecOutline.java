@@ -92,7 +92,7 @@ public final class SpecOutline {
   }
 
   private static Services.@Nullable UpdateConfig order(Services.@Nullable UpdateConfig config) {
-    return config != null && "start-first".equals(config.order())
+    return config != null && config.startsFirst()
         ? new Services.UpdateConfig(null, null, null, null, null, config.order())
         : null;
   }

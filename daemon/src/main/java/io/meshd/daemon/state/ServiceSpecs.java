@@ -294,6 +294,6 @@ public final class ServiceSpecs {
   }
 
   public static boolean startsFirst(Services.ServiceSpec spec) {
-    return spec.updateConfig() != null && "start-first".equals(spec.updateConfig().order());
+    return spec.updateConfig() != null && spec.updateConfig().startsFirst();
   }
 }

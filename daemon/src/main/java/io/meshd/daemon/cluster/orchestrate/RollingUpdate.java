@@ -201,7 +201,7 @@ final class RollingUpdate {
   }
 
   private boolean startFirst() {
-    return "start-first".equals(config.order());
+    return config.startsFirst();
   }
 
   /**

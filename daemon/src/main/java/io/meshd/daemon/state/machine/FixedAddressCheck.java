@@ -91,7 +91,7 @@ final class FixedAddressCheck {
   }
 
   private static void refuseStartFirst(String kind, Services.@Nullable UpdateConfig config) {
-    if (config != null && "start-first".equals(config.order())) {
+    if (config != null && config.startsFirst()) {
       throw Refusal.invalid(
           "slot addresses need the %s order stop-first: with start-first two tasks would have one address"
               .formatted(kind));
