@@ -17,8 +17,13 @@ import java.util.stream.Stream;
  * Judges how far a deploy has brought one service.
  *
  * @param current the tasks of its spec, or of a job's present run, oldest first
+ * @param skippedNodes the number of paused nodes that keep a task of an earlier spec
  */
-record Rollout(Services.Service service, List<Tasks.Task> current, List<Tasks.Task> outdated) {
+record Rollout(
+    Services.Service service,
+    List<Tasks.Task> current,
+    List<Tasks.Task> outdated,
+    long skippedNodes) {
   /** Docker's default monitor time. The leader also reacts to a change within it. */
   private static final Duration STABLE = Duration.ofSeconds(5);
 
@@ -41,12 +46,21 @@ record Rollout(Services.Service service, List<Tasks.Task> current, List<Tasks.Ta
 
   /** The update of a global service leaves the tasks of paused nodes as they are. */
   Rollout without(Set<String> pausedNodes) {
-    return isGlobal()
-        ? new Rollout(
-            service,
-            current,
-            outdated.stream().filter(task -> !pausedNodes.contains(task.nodeId())).toList())
-        : this;
+    if (!isGlobal()) {
+      return this;
+    }
+    long skipped =
+        outdated.stream()
+            .filter(task -> task.desiredState().equals("running"))
+            .map(Tasks.Task::nodeId)
+            .filter(pausedNodes::contains)
+            .distinct()
+            .count();
+    return new Rollout(
+        service,
+        current,
+        outdated.stream().filter(task -> !pausedNodes.contains(task.nodeId())).toList(),
+        skipped);
   }
 
   Verdict judge() {
@@ -88,10 +102,7 @@ record Rollout(Services.Service service, List<Tasks.Task> current, List<Tasks.Ta
     }
     if (good >= wanted && !state.equals("updating") && !hasOldTasks()) {
       return new Verdict(
-          State.DONE,
-          isGlobal() && wanted == 0 ? "WARNING: no node is suitable for it" : count,
-          monitor().plus(recentFailure()),
-          ids);
+          State.DONE, withWarning(count, wanted), monitor().plus(recentFailure()), ids);
     }
     List<Tasks.Task> failed = replicas.stream().filter(this::hasGivenUp).toList();
     if (!failed.isEmpty() && !state.equals("updating")) {
@@ -112,6 +123,14 @@ record Rollout(Services.Service service, List<Tasks.Task> current, List<Tasks.Ta
             + (reason != null ? "; " + reason : good < wanted ? lastError(current) : ", updating"),
         Duration.ZERO,
         ids);
+  }
+
+  private String withWarning(String count, long wanted) {
+    if (skippedNodes > 0) {
+      return "%s; WARNING: not updated on %d paused node%s"
+          .formatted(count, skippedNodes, skippedNodes == 1 ? "" : "s");
+    }
+    return isGlobal() && wanted == 0 ? "WARNING: no node is suitable for it" : count;
   }
 
   /** The newest task of each slot or node, except those that the leader has stopped. */
@@ -138,7 +157,8 @@ record Rollout(Services.Service service, List<Tasks.Task> current, List<Tasks.Ta
               .map(task -> "" + task.nodeId())
               .distinct()
               .count();
-      return Math.max(nodes, isJob() || service.endpoint().ports() != null ? 1 : 0);
+      boolean needsTask = isJob() || (service.endpoint().ports() != null && skippedNodes == 0);
+      return Math.max(nodes, needsTask ? 1 : 0);
     }
     return mode()
         .map(Services.ServiceMode::replicated)

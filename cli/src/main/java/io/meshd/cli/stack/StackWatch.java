@@ -130,7 +130,8 @@ final class StackWatch {
           new Rollout(
                   service,
                   current.getOrDefault(service.id(), List.of()),
-                  outdated.getOrDefault(service.id(), List.of()))
+                  outdated.getOrDefault(service.id(), List.of()),
+                  0)
               .without(paused));
     }
     return rollouts;

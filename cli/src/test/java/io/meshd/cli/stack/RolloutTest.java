@@ -7,6 +7,7 @@ import io.meshd.api.Services;
 import io.meshd.api.Tasks;
 import java.io.IOException;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -29,9 +30,38 @@ class RolloutTest {
         new Rollout(
                 Json.MAPPER.readValue(service, Services.Service.class),
                 List.of(Json.MAPPER.readValue(task, Tasks.Task.class)),
-                List.of())
+                List.of(),
+                0)
             .judge();
     assertEquals(expected, verdict.state());
     assertEquals(proofSeconds, verdict.proof().toSeconds());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "n1, DONE, 0/0 running; WARNING: not updated on 1 paused node",
+    "n2, WAITING, 0/1 updated"
+  })
+  void globalServiceDoesNotWaitForAPausedNode(String paused, Rollout.State expected, String text)
+      throws IOException {
+    String service =
+        """
+        {"Spec": {"TaskTemplate": {}, "Mode": {"Global": {}}},
+         "Endpoint": {"Ports": [{"TargetPort": 80}]}}
+        """;
+    String old =
+        """
+        {"ID": "t", "NodeID": "n1", "DesiredState": "running", "Status": {"State": "running"}}
+        """;
+    Rollout.Verdict verdict =
+        new Rollout(
+                Json.MAPPER.readValue(service, Services.Service.class),
+                List.of(),
+                List.of(Json.MAPPER.readValue(old, Tasks.Task.class)),
+                0)
+            .without(Set.of(paused))
+            .judge();
+    assertEquals(expected, verdict.state());
+    assertEquals(text, verdict.text());
   }
 }
