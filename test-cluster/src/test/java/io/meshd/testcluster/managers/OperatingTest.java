@@ -190,7 +190,7 @@ class OperatingTest {
 
   private String daemonPids() {
     return NODES.stream()
-        .map(node -> cluster.sh(node, "pgrep -f [i]o.meshd.daemon.Meshd"))
+        .map(node -> cluster.sh(node, "pgrep -of [i]o.meshd.daemon.Meshd"))
         .collect(Collectors.joining(" "));
   }
 

@@ -138,7 +138,7 @@ class PartialFailuresTest {
       ServiceCommands services = new ServiceCommands(cluster);
       services.start("db", List.of(), "sleep", "7301");
       Task task = services.awaitTask("db");
-      String prlimit = "prlimit --pid $(pgrep -f [i]o.meshd.daemon.Meshd) --nofile";
+      String prlimit = "prlimit --pid $(pgrep -of [i]o.meshd.daemon.Meshd) --nofile";
       String limit = cluster.sh("n1", prlimit + " -o SOFT --noheadings --raw").strip();
 
       cluster.sh("n1", prlimit + "=3:");
