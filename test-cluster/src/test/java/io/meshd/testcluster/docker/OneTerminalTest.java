@@ -268,7 +268,7 @@ class OneTerminalTest {
     sh(deploy);
     meshctl("node update --availability pause n2");
     String output = sh(deploy.replace("100000", "200000"));
-    assertTrue(output.contains("2/2 running"), output);
+    assertTrue(output.contains("2/2 running; WARNING: not updated on 1 paused node"), output);
   }
 
   @Test
