@@ -231,12 +231,13 @@ class TaskViewTest {
   }
 
   @Test
-  void execOnOtherNodeNamesTaskNode() {
-    Task task = services.awaitRunning("onnet", 2).getFirst();
-    String other = task.node().equals("n1") ? "n2" : "n1";
-    CommandResult result = cluster.meshctl(other, "exec", task.id(), "true");
-    assertEquals(1, result.exitCode());
-    assertTrue(result.err().contains(task.node()), result.err());
+  void execReachesOtherNodesOnlyFromAManager() {
+    for (Task task : services.awaitRunning("onnet", 2)) {
+      assertEquals("green", cluster.meshctl(List.of("exec", task.id(), "printenv", "COLOUR")));
+      CommandResult result = cluster.meshctl("n3", "exec", task.id(), "true");
+      assertEquals(1, result.exitCode());
+      assertTrue(result.err().contains(task.node()), result.err());
+    }
   }
 
   @Test
