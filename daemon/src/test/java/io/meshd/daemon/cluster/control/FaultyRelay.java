@@ -3,6 +3,7 @@ package io.meshd.daemon.cluster.control;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -24,7 +25,8 @@ final class FaultyRelay implements AutoCloseable {
   /** {@code target}: host:port on loopback. */
   FaultyRelay(String target) throws IOException {
     this.target = Integer.parseInt(target.substring(target.lastIndexOf(':') + 1));
-    Thread.ofVirtual().start(this::accept);
+    // An earlier test may have left a carrier of virtual threads in another network namespace.
+    Thread.ofPlatform().daemon().start(this::accept);
   }
 
   String address() {
@@ -61,14 +63,16 @@ final class FaultyRelay implements AutoCloseable {
         Thread.ofVirtual().start(() -> pass(client, manager));
         Thread.ofVirtual().start(() -> pass(manager, client));
       }
-    } catch (IOException _) {
-      // closed
+    } catch (IOException e) {
+      if (!server.isClosed()) {
+        throw new UncheckedIOException("the relay has stopped", e);
+      }
     }
   }
 
   private void pass(Socket from, Socket to) {
     byte[] bytes = new byte[4096];
-    try {
+    try (to) {
       InputStream in = from.getInputStream();
       OutputStream out = to.getOutputStream();
       for (int count = in.read(bytes); count >= 0; count = in.read(bytes)) {
@@ -76,7 +80,6 @@ final class FaultyRelay implements AutoCloseable {
           out.write(bytes, 0, count);
         }
       }
-      to.close();
     } catch (IOException _) {
       // one of them was closed
     }
