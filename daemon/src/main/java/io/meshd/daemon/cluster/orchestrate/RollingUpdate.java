@@ -182,7 +182,7 @@ final class RollingUpdate {
 
   private void replace(Slot slot) {
     slot.ended.forEach(task -> plan.end(task, TaskState.SHUTDOWN));
-    if (startFirst() || slot.live.isEmpty()) {
+    if (config.startsFirst() || slot.live.isEmpty()) {
       // Ends tasks of an earlier update that never had clients.
       for (TaskRecord task : new ArrayList<>(slot.live)) {
         if (!task.status().answers()) {
@@ -198,10 +198,6 @@ final class RollingUpdate {
     }
     // An unassigned task ends at once; other tasks get a successor when they have ended.
     slot.live.clear();
-  }
-
-  private boolean startFirst() {
-    return config.startsFirst();
   }
 
   /**
@@ -222,7 +218,7 @@ final class RollingUpdate {
     Optional<TaskRecord> keep =
         slot.live.stream()
             .filter(updated::isCurrent)
-            .filter(task -> !startFirst() || canTakeOver(slot, task))
+            .filter(task -> !config.startsFirst() || canTakeOver(slot, task))
             .min(Comparator.comparing(task -> task.status().state() != TaskState.RUNNING));
     if (keep.isEmpty()) {
       return;
