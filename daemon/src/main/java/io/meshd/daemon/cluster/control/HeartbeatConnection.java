@@ -1,6 +1,7 @@
 package io.meshd.daemon.cluster.control;
 
 import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.time.Duration;
 import javax.net.ssl.SSLSocket;
 
@@ -49,13 +50,23 @@ public final class HeartbeatConnection implements AutoCloseable {
       throw new IOException("the manager leads a second cluster");
     }
     if (unanswered) {
-      if (socket.getInputStream().read() != BEAT) {
+      if (readResponse() != BEAT) {
         throw new IOException("the manager closed the heartbeat connection");
       }
       managers.prefer(manager);
     }
     unanswered = true;
     socket.getOutputStream().write(BEAT);
+  }
+
+  private int readResponse() throws IOException {
+    try {
+      return socket.getInputStream().read();
+    } catch (SocketTimeoutException e) {
+      // A second timeout at this manager would use most of the time until the node is down.
+      managers.putLast(manager);
+      throw e;
+    }
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.meshd.daemon.cluster.control;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -57,6 +58,11 @@ public final class ManagerAddresses {
       next.addFirst(address);
       known = List.copyOf(next);
     }
+  }
+
+  /** Puts a manager that is silent behind the others. */
+  synchronized void putLast(String address) {
+    known = known.stream().sorted(Comparator.comparing(address::equals)).toList();
   }
 
   /** Takes over the managers of a state; one without managers changes nothing. */

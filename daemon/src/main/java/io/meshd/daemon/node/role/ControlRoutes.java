@@ -58,6 +58,9 @@ public final class ControlRoutes {
   /** The ALPN name of the protocol that {@link #serveBeats} speaks. */
   public static final String BEATS = HeartbeatConnection.PROTOCOL;
 
+  private static final String NO_LEADER_CONTACT =
+      "the manager cannot reach the leader's control port (TCP 2377)";
+
   private static final Duration CONTACT_LIMIT = Duration.ofSeconds(1);
   private static final Duration CONTACT_POLL = Duration.ofMillis(20);
 
@@ -220,11 +223,8 @@ public final class ControlRoutes {
     String impairment = Objects.requireNonNullElse(call.impairment(), "");
     liveness.setImpairment(nodeId, impairment);
     liveness.returned(nodeId);
-    if (proposer.find() == null && hasLeader.getAsBoolean() && !impairment.isEmpty()) {
-      liveness.relayImpairment(nodeId, impairment);
-    }
-    if (proposer.find() == null && !manager) {
-      liveness.relay(nodeId); // not a manager's, which gets no state unless it reaches the leader
+    if (proposer.find() == null) {
+      keepForLeader(nodeId, manager, impairment);
     }
     var _ = proposer.require(); // a follower refuses heartbeats, so that the node finds the leader
     if (manager) {
@@ -236,6 +236,20 @@ public final class ControlRoutes {
       relayed.forEach(liveness::setImpairment);
       // They may be a second old, so they do not end a pause that the node announced since.
       relayed.keySet().forEach(liveness::heard);
+    }
+  }
+
+  /**
+   * A worker can work through a follower. A manager needs the leader, so it is impaired, although
+   * its Raft member may take some more seconds to notice.
+   */
+  private void keepForLeader(String nodeId, boolean manager, String impairment) {
+    String reason = manager && impairment.isEmpty() ? NO_LEADER_CONTACT : impairment;
+    if (hasLeader.getAsBoolean() && !reason.isEmpty()) {
+      liveness.relayImpairment(nodeId, reason);
+    }
+    if (!manager) {
+      liveness.relay(nodeId);
     }
   }
 

@@ -68,18 +68,25 @@ final class HeartbeatConnectionTest extends ManagerAndNodes {
   }
 
   @Test
-  void managerThatFallsSilentEndsIt() throws Exception {
+  void managerThatFallsSilentEndsItAndIsTriedLast() throws Exception {
     FaultyRelay relay = closing(new FaultyRelay(manager.identity.controlAddress()));
-    ManagerAddresses managers = new ManagerAddresses(List.of(relay.address()), _ -> {});
+    ManagerAddresses managers =
+        new ManagerAddresses(List.of(relay.address(), "127.0.0.1:1"), _ -> {});
     RemoteReports ordinary = new RemoteReports(managers, client(node));
     // Opened again where a busy machine exceeds the limit before the manager falls silent.
     line =
         await()
             .atMost(LIMIT)
             .ignoreExceptionsInstanceOf(IOException.class)
-            .until(() -> answeredLine(ordinary), Objects::nonNull);
+            .until(
+                () -> {
+                  managers.prefer(relay.address());
+                  return answeredLine(ordinary);
+                },
+                Objects::nonNull);
     relay.freeze();
     assertEnds();
+    assertEquals(List.of("127.0.0.1:1", relay.address()), managers.list());
   }
 
   private HeartbeatConnection answeredLine(RemoteReports reports) throws IOException {

@@ -88,6 +88,21 @@ final class NodeLivenessTest {
   }
 
   @Test
+  void followerKeepsHeartbeatOfManagerAsImpairment() {
+    manager.stepDown();
+    try (ClusterClient own = PatientClients.ofManagers(manager.credentials)) {
+      RemoteReports reports =
+          PatientClients.reports(
+              new ManagerAddresses(List.of(manager.identity.controlAddress()), _ -> {}), own);
+      assertThrows(IOException.class, () -> reports.heartbeat("", NodeLiveness.Relayed.NONE));
+    }
+    String reason = "the manager cannot reach the leader's control port (TCP 2377)";
+    assertEquals(
+        new NodeLiveness.Relayed(List.of(), Map.of(manager.identity.nodeId(), reason)),
+        manager.liveness.takeRelayed());
+  }
+
+  @Test
   void relayedHeartbeatsKeepWorkerReady() throws Exception {
     remote.send(List.of());
     awaitStatus(NodeState.DOWN);
