@@ -87,7 +87,9 @@ public final class PathQualityMeter {
     waiting = false;
     unanswered = 0;
     long sample = Math.max(1, now - sent);
-    roundTrip = roundTrip == 0 ? sample : roundTrip + (sample - roundTrip) / SMOOTHING;
+    // The first probes may wait for a daemon that is starting, and would distort the next minutes.
+    boolean restart = roundTrip == 0 || (counted < SMOOTHING && sample < roundTrip);
+    roundTrip = restart ? sample : roundTrip + (sample - roundTrip) / SMOOTHING;
     count(0);
     if (lost == 0) {
       next = sent + longPause;

@@ -53,6 +53,14 @@ class PathQualityMeterTest {
   }
 
   @Test
+  void slowFirstProbeDoesNotDistortTheRoundTrip() {
+    meter.sent(++sent, now, SECOND, SECOND);
+    meter.answered(sent, now + SECOND / 2);
+    now += SECOND;
+    assertEquals(new PathQuality(Duration.ofMillis(2), 0.0), run(1, n -> false));
+  }
+
+  @Test
   void lossCoversTheLastMinute() {
     assertEquals(0.25, lossOf(run(200, n -> n % 4 == 0)), 0.02);
     assertEquals(0.0, lossOf(run(65, n -> false)));
