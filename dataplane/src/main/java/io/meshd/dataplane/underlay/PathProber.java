@@ -427,7 +427,7 @@ public final class PathProber {
   }
 
   /** Returns the VTEPs whose last probes were lost. */
-  public synchronized Set<IpAddress> silent(int probes) {
+  public Set<IpAddress> silent(int probes) {
     return Arrays.stream(paths)
         .filter(path -> path.meter.isSilent(probes))
         .map(path -> path.address)

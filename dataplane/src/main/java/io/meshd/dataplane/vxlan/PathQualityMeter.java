@@ -13,7 +13,8 @@ import java.time.Duration;
  * #WINDOW} was lost, so that the loss is that of the last minute.
  *
  * <p>Before the first answer, the other VTEP may not know this one yet. Probes without an answer
- * then count as lost only after {@link #MAX_EARLY} of them, and the pause doubles up to eightfold.
+ * then count as lost only after {@link #EARLY_PAUSES} short pauses. The pause doubles up to
+ * eightfold, unless the long pause equals the short one: a health check then waits for the result.
  */
 public final class PathQualityMeter {
   /** Number of probes that the loss is computed from: about a minute's on a path with loss. */
@@ -22,16 +23,17 @@ public final class PathQualityMeter {
   /** A new round trip time has a weight of one in eight (RFC 6298 section 2.3). */
   private static final int SMOOTHING = 8;
 
-  /** Unanswered first probes after which the path counts as broken. */
-  private static final int MAX_EARLY = 4;
+  /** Time without a first answer after which the path counts as broken, in short pauses. */
+  private static final int EARLY_PAUSES = 15;
 
   private static final int MAX_DOUBLINGS = 3;
+
+  private final long since;
 
   /** One bit for each probe, the newest lowest; set if the probe was lost. */
   private long lost;
 
   private int counted;
-  private int early;
   private volatile int unanswered;
   private boolean waiting;
   private long nonce;
@@ -45,6 +47,7 @@ public final class PathQualityMeter {
    * @param now nanoseconds of a monotonic clock, as in all methods here
    */
   public PathQualityMeter(long now) {
+    since = now;
     next = now;
   }
 
@@ -67,7 +70,7 @@ public final class PathQualityMeter {
   public void sent(long probe, long now, long pause, long longPause) {
     if (waiting && roundTrip != 0) {
       count(1);
-    } else if (waiting && ++early == MAX_EARLY) {
+    } else if (waiting && now - since >= EARLY_PAUSES * pause) {
       quality = new PathQuality(null, 1.0);
     }
     int before = unanswered; // only one thread writes it
@@ -76,7 +79,8 @@ public final class PathQualityMeter {
     nonce = probe;
     sent = now;
     this.longPause = longPause;
-    next = now + (roundTrip == 0 ? pause << Math.min(early, MAX_DOUBLINGS) : pause);
+    boolean backsOff = roundTrip == 0 && longPause > pause;
+    next = now + (backsOff ? pause << Math.min(unanswered, MAX_DOUBLINGS) : pause);
   }
 
   /** Records an answer. Only an answer to the last probe counts. */

@@ -81,6 +81,14 @@ class PathQualityMeterTest {
   }
 
   @Test
+  void watchedPathThatNeverAnsweredIsSilentAfterFiveSeconds() {
+    assertEquals(PathQuality.UNKNOWN, run(6, n -> true));
+    assertTrue(meter.isSilent(5));
+    assertEquals(new PathQuality(null, 1.0), run(10, n -> true));
+    assertEquals(0.0, lossOf(run(1, n -> false)));
+  }
+
+  @Test
   void pathWithoutLossIsProbedRarely() {
     meter.sent(1, 0, SECOND, 5 * SECOND);
     meter.answered(1, ROUND_TRIP);
@@ -98,7 +106,7 @@ class PathQualityMeterTest {
       while (!meter.isDue(now)) {
         now += SECOND / 10;
       }
-      meter.sent(++sent, now, SECOND, SECOND);
+      meter.sent(++sent, now, SECOND, 5 * SECOND);
     }
     assertFalse(meter.isDue(now + 2 * SECOND));
   }
