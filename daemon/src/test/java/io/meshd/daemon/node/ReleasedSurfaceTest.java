@@ -8,8 +8,11 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Access;
 import io.meshd.api.Json;
 import io.meshd.api.Paths;
+import io.meshd.api.settings.DrainTimeout;
+import io.meshd.api.settings.FloatingConstraints;
 import io.meshd.api.settings.LabelKeys;
 import io.meshd.api.settings.ServiceSetting;
+import io.meshd.api.settings.WaitFor;
 import io.meshd.daemon.http.Handler;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.node.config.ConfigKey;
@@ -86,6 +89,9 @@ class ReleasedSurfaceTest {
       String key = LabelKeys.PREFIX + (setting.ofPort() ? "port.PORT." : "") + setting.word();
       lines.add("service " + key + " " + owner);
     }
+    Stream.of(DrainTimeout.KEY, FloatingConstraints.KEY, WaitFor.KEY)
+        .forEach(key -> lines.add("service " + key));
+    lines.add("payload " + LabelKeys.REPLACEABLE);
     lines.add("network " + LabelKeys.DEFAULT_POLICY);
     // By these a daemon recognizes what an earlier one has created in the Engine.
     lines.add("engine " + constant("tasks.container.CreateRequest", "LABEL"));

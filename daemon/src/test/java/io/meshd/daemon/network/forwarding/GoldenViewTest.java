@@ -7,18 +7,20 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Reads the view that 0.4 left as the only node of a throwaway swarm, with two services on the
- * network {@code net}. {@code test-cluster/lib/record-data} made the file, which never changes.
+ * Reads the views that releases left as the only node of a throwaway swarm, with two services on
+ * the network {@code net}. {@code test-cluster/lib/record-data} made the files, which never change.
  */
 class GoldenViewTest {
-  private static final Path FILE = Path.of("src/test/resources/released/records-0.4/view");
 
-  @Test
-  void releasedViewGivesForwardingTables() throws IOException {
-    StoredView view = StoredView.decode(Files.readAllBytes(FILE));
+  @ParameterizedTest
+  @ValueSource(strings = {"0.4", "0.6"})
+  void releasedViewGivesForwardingTables(String release) throws IOException {
+    Path file = Path.of("src/test/resources/released/records-" + release + "/view");
+    StoredView view = StoredView.decode(Files.readAllBytes(file));
     String nodeId = view.part().nodes().keySet().iterator().next();
     ForwardingSpec.Network net =
         view.tables(nodeId).networks().stream()

@@ -111,9 +111,17 @@ class GoldenFormatTest {
     for (Map.Entry<String, byte[]> each : now().entrySet()) {
       Path file = file(each.getKey(), CommandFormat.CURRENT);
       if (WRITE && !Files.exists(file)) {
+        assertTrue(
+            CommandFormat.CURRENT > lastReleasedFormat(),
+            file + " belongs to a released format: restore it, and raise CommandFormat.CURRENT");
         Files.write(file, each.getValue());
       }
     }
+  }
+
+  private static int lastReleasedFormat() throws IOException {
+    String release = Files.readAllLines(Path.of("../test-cluster/releases")).getLast();
+    return Integer.parseInt(release.split(" ", -1)[2]);
   }
 
   @Test
