@@ -33,7 +33,7 @@ final class ShellcheckTest {
         scripts.add(file);
       }
     }
-    assertTrue(scripts.contains("test-cluster/lib/bench-state"), scripts::toString);
+    assertTrue(scripts.contains("test-cluster/benchmarks/state"), scripts::toString);
 
     CommandResult checked =
         run(

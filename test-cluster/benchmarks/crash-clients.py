@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""crash-clients ADDRESS PORT RATE: 1,000 connections to redis, each with RATE requests a second.
+"""crash-clients.py ADDRESS PORT RATE: 1,000 connections to redis, each with RATE requests a second.
 
 Prints "open" when they are. After SIGUSR1 it prints how many of them still get the right response.
 """

@@ -1,6 +1,6 @@
 # Docker's swarm mode and meshd, asked by the same calls of Docker's API. For the benchmarks beside Docker Swarm,
 # after lib.sh.
-. "$TC/lib/bench-costs.sh"
+. "$TC/benchmarks/costs.sh"
 
 # ask NODE METHOD PATH [JSON]: of the peer's API on that node
 ask() {

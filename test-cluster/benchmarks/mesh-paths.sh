@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2016 # the nodes' shells expand what is in single quotes
-# Sourced by bench-mesh: builds a contender's cluster. The servers are on n2. n1 has the published ports, and the
+# Sourced by benchmarks/mesh: builds a contender's cluster. The servers are on n2. n1 has the published ports, and the
 # namespace `caller`, which is on the servers' overlay. $RUN/vip has the web server's virtual IP.
 PAGE_PORT=8080 STREAM_PORT=8081 ENCRYPTED_PORT=8082 PRESERVE_PORT=8083
 

@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2034 # lib.sh uses RUN
 # For benchmarks whose contenders have a cluster each, such as this build and the one in $BEFORE. Source it after lib.sh.
-# shellcheck source=bench-costs.sh
-. "$TC/lib/bench-costs.sh"
+# shellcheck source=costs.sh
+. "$TC/benchmarks/costs.sh"
 
 # use CONTENDER: the following commands go to its cluster, which runs the build in $BEFORE if the name ends in "before".
 use() {

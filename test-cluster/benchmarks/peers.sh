@@ -1,4 +1,4 @@
-# Sourced by bench-overlay: other overlays in userspace, between the same two nodes, each with its own
+# Sourced by benchmarks/overlay: other overlays in userspace, between the same two nodes, each with its own
 # addresses on the cable's n1 and n2. A peer is up for its own figures only.
 
 # Provides the PEERS, and prints their versions. wireguard-go and nebula are those of Debian unstable.
