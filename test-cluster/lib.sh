@@ -93,7 +93,7 @@ build() {
   if [ $# = 0 ] && [ -e "$stamp" ] && [ -z "$(find "$TC/.." -newer "$stamp" -type f \( -path '*/src/main/*' -o -name pom.xml \) \
     -not -path '*/target/*' -print -quit 2>/dev/null)" ]; then return; fi
   say "building meshd (the first time this downloads Maven and the libraries)"
-  (cd "$TC/.." && MAVEN_OPTS="--sun-misc-unsafe-memory-access=allow ${MAVEN_OPTS:-}" ./mvnw -q -B -T2 package -Dunchecked -Dmaven.test.skip=true "$@") >&2 || die "the build failed"
+  (cd "$TC/.." && MAVEN_OPTS="--sun-misc-unsafe-memory-access=allow ${MAVEN_OPTS:-}" "$TC/lib/incremental" ./mvnw -q -B -T2 package -Dmaven.test.skip=true "$@") >&2 || die "the build failed"
   rm -f "$TC"/target/*.aot # made with another JDK, perhaps
   touch "$stamp"
 }
