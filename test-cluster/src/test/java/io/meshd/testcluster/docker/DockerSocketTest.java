@@ -75,7 +75,8 @@ class DockerSocketTest {
 
     sh(COMMAND + " disable");
     assertEquals(file, sh("stat -c '%i %U %G %a' /run/docker.sock"));
-    assertContains(NO_SWARM, sh(request + docker + " system dial-stdio"));
+    // Not by dial-stdio: a newer Engine cancels the request when its input ends.
+    assertContains(NO_SWARM, sh("! " + docker + " node ls 2>&1"));
     assertContains("busybox", sh("docker images"));
   }
 

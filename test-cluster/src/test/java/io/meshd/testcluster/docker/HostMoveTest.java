@@ -11,14 +11,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Moves two hosts with a stack, a Compose project and plain containers from a Docker Swarm to meshd
  * and back.
  */
-@Tag("newest-engine")
 @LongTier
 class HostMoveTest {
   private static final String ENGINE = " -H unix:///run/docker.sock ";

@@ -11,14 +11,12 @@ import io.meshd.testcluster.harness.SharesCluster;
 import io.meshd.testcluster.harness.StockCli;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /** Settings that Docker has gained since API 1.45, beside whichever Engine the cluster has. */
 @SharesCluster(SharesCluster.Shape.DOCKER)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Tag("newest-engine")
 class NewerEngineTest {
   private static final String OPTION = ",driver-opt=com.docker.network.endpoint.";
 
