@@ -13,6 +13,7 @@ import io.meshd.api.Paths;
 import io.meshd.api.Secrets;
 import io.meshd.api.Services;
 import io.meshd.daemon.http.RawHttpClient.Answer;
+import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.format.StateCodec;
 import java.io.IOException;
 import java.util.Objects;
@@ -208,7 +209,7 @@ final class UserTextTest extends ApiOnSocket {
     for (String field : HostileText.fields(type)) {
       for (String text : HostileText.ALL) {
         String body = Json.text(HostileText.with(Json.MAPPER.readTree(valid), field, text));
-        long before = occurrences(text);
+        ClusterState before = machine.state();
         Answer answer = call("POST", target.get(), body);
         if (answer.status() >= 400) {
           HostileText.assertInert(answer.message(), "the error for " + field);
@@ -218,7 +219,8 @@ final class UserTextTest extends ApiOnSocket {
         if (answer.status() != 204) {
           HostileText.strings(answer.json()).forEach(one -> HostileText.assertInert(one, field));
         }
-        if (occurrences(text) > before && Stream.of(free).noneMatch(field::startsWith)) {
+        if (Stream.of(free).noneMatch(field::startsWith)
+            && occurrences(text, machine.state()) > occurrences(text, before)) {
           stored.add(field);
         }
         undo(answer, objects);
@@ -227,8 +229,8 @@ final class UserTextTest extends ApiOnSocket {
     assertEquals(Set.of(), stored, "fields that take any text");
   }
 
-  private long occurrences(String text) throws IOException {
-    return HostileText.strings(Json.MAPPER.readTree(StateCodec.encode(machine.state())))
+  private static long occurrences(String text, ClusterState state) throws IOException {
+    return HostileText.strings(Json.MAPPER.readTree(StateCodec.encode(state)))
         .filter(stored -> stored.contains(text))
         .count();
   }

@@ -113,7 +113,9 @@ final class SequenceModel {
   }
 
   void apply(SequenceStep step) {
-    if (!possibleSteps().contains(step)) {
+    boolean hasItsNode =
+        needsNode(step.kind()) ? nodes.contains(step.node()) : step.node().isEmpty();
+    if (!hasItsNode || !isPossible(step)) {
       throw new IllegalArgumentException(step + " is not one of " + possibleSteps());
     }
     String node = step.node();
