@@ -11,11 +11,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** How a meshctl process ends that others end: by closing its output, and by signals. */
 @Timeout(300)
+@Tag("slow")
 final class ProcessEndTest {
   /** More than a pipe holds. */
   private static final int EVENTS = 5000;

@@ -7,9 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.io.InputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Opens a backup that the meshctl of 0.2 encrypted. The file never changes. */
+@Tag("slow")
 final class ReleasedSealedBackupTest {
   @Test
   void opensWithItsPassphrase() throws IOException {

@@ -20,11 +20,13 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** What the limiter does with connections that their clients have closed, on real sockets. */
 @Timeout(300)
+@Tag("slow")
 final class ConnectionLimiterTest {
   private static final int DEAD_CONNECTIONS = 300;
 

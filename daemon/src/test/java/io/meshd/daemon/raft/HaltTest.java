@@ -36,12 +36,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Managers of this version and the next one share a log. */
 @Timeout(300)
+@Tag("slow")
 final class HaltTest {
   private static final String AT = "2026-01-02T03:04:05Z";
   private static final int NOW = CommandFormat.CURRENT;

@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * of its client's acknowledgements, and a read must see everything acknowledged before it.
  */
 @Timeout(900)
+@Tag("slow")
 final class HistoryTest {
   private static final int ROUNDS = Boolean.getBoolean("meshd.long") ? 100 : 6;
 

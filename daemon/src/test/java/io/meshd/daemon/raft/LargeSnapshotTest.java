@@ -15,12 +15,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Managers take, send and restore a snapshot that is larger than the heap of all of them. */
 @Timeout(600)
+@Tag("slow")
 final class LargeSnapshotTest {
   private static final int MEBIBYTES = Boolean.getBoolean("meshd.long") ? 256 : 56;
 

@@ -21,6 +21,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiPredicate;
 import org.awaitility.core.ConditionTimeoutException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * timing.
  */
 @Timeout(value = 45, unit = TimeUnit.MINUTES)
+@Tag("slow")
 final class RandomizedRaftTest {
   private static final Duration LENGTH =
       Duration.ofMinutes(Long.getLong("meshd.minutes", Boolean.getBoolean("meshd.long") ? 30 : 0));

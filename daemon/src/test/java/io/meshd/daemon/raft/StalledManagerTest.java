@@ -6,12 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Path;
 import java.util.concurrent.Semaphore;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The Raft thread blocks, as in a write to a hung disk. */
 @Timeout(300)
+@Tag("slow")
 final class StalledManagerTest {
   @TempDir Path root;
   private final Semaphore disk = new Semaphore(0);

@@ -13,6 +13,7 @@ import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class FrameLogTest {
@@ -92,6 +93,7 @@ class FrameLogTest {
 
   /** Nobody reads the watch, so its queue is full and further frames are only counted. */
   @Test
+  @Tag("slow") // needs the optimizing compiler
   void recordingAllocatesNothing() {
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     log.add(watch());

@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -203,6 +204,7 @@ class PreservedAddressTest {
   }
 
   @Test
+  @Tag("slow") // needs the optimizing compiler
   void allocatesNothingPerFrame() {
     byte[][] in = {
       tcp(9, 3, CLIENT, ip(3), THERE, 80, ACK), udp(9, 3, CLIENT, ip(3), THERE, 53, 0x2000)

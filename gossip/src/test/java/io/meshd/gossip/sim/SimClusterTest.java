@@ -21,8 +21,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class SimClusterTest {
   private static final int MANY = Boolean.getBoolean("meshd.long") ? 1_000 : 300;
 

@@ -12,9 +12,11 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Decodes the output of a simple encoder of the same format, on seeded input. */
+@Tag("slow")
 class LzwTest {
   @Test
   void decodesOutputOfSimpleEncoder() throws Exception {

@@ -22,9 +22,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("slow")
 final class RaftProposerTest {
   private static final Command COMMAND =
       new Command.RemoveTasks("2026-01-01T00:00:00Z", List.of("task1"));

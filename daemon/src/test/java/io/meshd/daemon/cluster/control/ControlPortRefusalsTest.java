@@ -47,12 +47,14 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The refusals on :2377, one for each reason, over real sockets and TLS. */
 @Timeout(300)
+@Tag("slow")
 final class ControlPortRefusalsTest {
   /** For a time limit that the test's peer exceeds on purpose. */
   private static final Duration SHORT = Duration.ofMillis(700);

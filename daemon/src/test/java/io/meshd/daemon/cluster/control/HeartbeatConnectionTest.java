@@ -21,9 +21,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A node's beats on a connection of their own, and what ends it. */
+@Tag("slow")
 final class HeartbeatConnectionTest extends ManagerAndNodes {
   private NodeIdentity node;
   private HeartbeatConnection line;

@@ -18,12 +18,14 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The node's status on the leader, from real calls; {@link LivenessRuleTest} has the rule. */
 @Timeout(300)
+@Tag("slow")
 final class NodeLivenessTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);
 

@@ -32,9 +32,11 @@ import java.util.function.Predicate;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** One bad service, node or command does not hold up the others, and is reported. */
+@Tag("slow")
 class FaultIsolationTest {
   private final TestCluster cluster = TestCluster.of(2);
   private StateMachine machine = cluster.machine();

@@ -47,11 +47,13 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Transports over real sockets on loopback, each node with its own listener and certificate. */
 @Timeout(300)
+@Tag("slow")
 final class ManagerTransportTest {
   /** Limits that a TLS handshake does not reach, which takes seconds on a busy machine. */
   private static final Limits PATIENT = new Limits(Duration.ofSeconds(30), Duration.ofSeconds(90));

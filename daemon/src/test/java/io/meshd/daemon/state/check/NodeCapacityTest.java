@@ -34,9 +34,11 @@ import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Which services a cluster admits whose worker n2 has the heap of a machine with 1 GiB. */
+@Tag("slow")
 final class NodeCapacityTest {
   private static final Map<String, ?> AFFINITY = Map.of("Affinity", "client-ip");
 

@@ -27,6 +27,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.Timeout;
  * backends really take.
  */
 @Timeout(300)
+@Tag("slow")
 final class NodeCostTest {
   @Test
   void tablesTakeNoMoreHeapThanEstimated() throws Exception {

@@ -16,12 +16,14 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs a state machine in a JVM with a heap of 48 MiB. */
 @Timeout(300)
+@Tag("slow")
 final class SmallHeapTest {
   private static final PayloadPart PART = PayloadPart.split(new byte[96 << 10]).getFirst();
 

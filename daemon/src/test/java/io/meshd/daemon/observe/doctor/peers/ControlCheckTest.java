@@ -28,8 +28,10 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class ControlCheckTest {
   private static List<NodeRecord> nodes(int count) {
     return TestCluster.of(count).state().nodes().values().stream()
