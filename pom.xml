@@ -211,7 +211,7 @@
       </build>
     </profile>
     <profile>
-      <!-- -Dunchecked, for the demo and single tests: no linter, formatter, SBOM or license check. -->
+      <!-- -Dunchecked, for the demo and the tests: no linter, formatter, SBOM or license check. -->
       <id>unchecked</id>
       <activation><property><name>unchecked</name></property></activation>
       <properties>
@@ -262,6 +262,12 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <profile>
+      <!-- -Dlint.only, with test-compile: checks the code without touching the classes that tests are using. -->
+      <id>lint-only</id>
+      <activation><property><name>lint.only</name></property></activation>
+      <build><directory>${project.basedir}/target/lint</directory></build>
     </profile>
     <profile>
       <id>source-date-epoch</id>

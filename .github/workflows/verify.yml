@@ -15,7 +15,7 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  quick:
+  no-root:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     steps:
@@ -27,7 +27,7 @@ jobs:
           distribution: temurin
           java-version: "25"
           cache: maven
-      - run: test-cluster/verify --quick
+      - run: test-cluster/verify --no-root
       - if: failure()
         uses: actions/upload-artifact@v7
         with:

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Sourced by test-cluster/verify: runs a stage with its output in a file. Prints each test that fails when it fails,
-# and the progress every half minute.
+# and the progress every half minute. An idle stage runs beside the others.
 
 report() { printf '%4d:%02d  %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$*"; }
 
@@ -50,6 +50,7 @@ with_ticks() {
 interrupt() {
   echo interrupted >>"$events"
   kill "$command" 2>/dev/null || true
+  stop_idle
   wait
   say "verify: interrupted"
   exit "$1"
@@ -80,4 +81,38 @@ stage() {
   wait $follower || status=1
   [ $status = 0 ] || { echo "This stage has failed. From its log:"; errors; }
   return $status
+}
+
+declare -A idle_stages=()
+
+# start_idle NAME COMMAND...: starts it in the background, with only the CPU time that nothing else wants. It gets a
+# session of its own, because the scheduler shares the CPU among sessions first (autogroups in sched(7)).
+start_idle() {
+  mkdir -p test-cluster/target/logs
+  # shellcheck disable=SC2016
+  setsid chrt --idle 0 sh -c '
+    { echo 19 >/proc/self/autogroup; } 2>/dev/null
+    "$@" >"$0" 2>&1 || { echo "FAILED in the background: see $0"; exit 1; }' "test-cluster/target/logs/$1.log" "${@:2}" &
+  idle_stages[$1]=$!
+}
+
+# finish_idle NAME TITLE: waits for it, and fails if its command did.
+finish_idle() {
+  local log=test-cluster/target/logs/$1.log status=0
+  printf '\n%s (log: %s)\n' "$2" "$log"
+  SECONDS=0
+  # Other work on the machine must not starve it now.
+  ! is_running "${idle_stages[$1]}" || { echo 0 >"/proc/${idle_stages[$1]}/autogroup"; } 2>/dev/null || true
+  wait "${idle_stages[$1]}" || status=$?
+  unset 'idle_stages[$1]'
+  if [ $status = 0 ]; then report finished; else echo "This stage has failed. From its log:"; errors; fi
+  return $status
+}
+
+# Asks the shell for its running jobs: the PID of one that has ended may belong to another process by now.
+is_running() { jobs -pr | grep -x "$1" >/dev/null; }
+
+stop_idle() {
+  local session
+  for session in "${idle_stages[@]}"; do ! is_running "$session" || kill -- "-$session" 2>/dev/null || true; done
 }
