@@ -74,7 +74,7 @@ final class EngineWatch implements AutoCloseable {
     this.lost = lost;
     this.names = new ContainerNames(engine, cluster, comparing::wake);
     this.hostsFiles = hostsFiles;
-    this.missedStarts = new MissedStarts(engine, overlays, cluster);
+    this.missedStarts = new MissedStarts(engine, overlays, cluster, this::compareNow);
     this.waiting = waiting;
     this.events = new EngineEvents(engine, "engine-events", EVENTS, this::present, this::onEvent);
   }
@@ -136,10 +136,22 @@ final class EngineWatch implements AutoCloseable {
       try {
         egressDevice.onDevice(device);
       } finally {
-        compare();
+        synchronized (orphans) {
+          compare();
+        }
       }
     } catch (ApiException e) {
       throw new IOException(e.getMessage(), e);
+    }
+  }
+
+  private void compareNow() {
+    synchronized (orphans) {
+      try {
+        compare();
+      } catch (IOException | ApiException _) {
+        comparing.wake(); // which retries, and reports the error
+      }
     }
   }
 

@@ -49,6 +49,7 @@ final class MissedStarts implements AutoCloseable {
   private final Engine engine;
   private final OverlayLookup overlays;
   private final ClusterCalls cluster;
+  private final Runnable freeAddresses;
 
   private final AtomicBoolean refused = new AtomicBoolean();
   private final ControlLoop loop =
@@ -59,10 +60,13 @@ final class MissedStarts implements AutoCloseable {
           .neverStuck()
           .quiet();
 
-  MissedStarts(Engine engine, OverlayLookup overlays, ClusterCalls cluster) {
+  /** {@code freeAddresses}: removes old endpoints, which may hold a container's fixed address. */
+  MissedStarts(
+      Engine engine, OverlayLookup overlays, ClusterCalls cluster, Runnable freeAddresses) {
     this.engine = engine;
     this.overlays = overlays;
     this.cluster = cluster;
+    this.freeAddresses = freeAddresses;
   }
 
   /** To be called when the Engine answers: then it has tried to start all its containers. */
@@ -101,6 +105,7 @@ final class MissedStarts implements AutoCloseable {
     while (!cluster.answers()) {
       Thread.sleep(RETRY_INTERVAL);
     }
+    freeAddresses.run();
     for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       Thread.sleep(RETRY_INTERVAL);
       for (JsonNode container : missed()) {

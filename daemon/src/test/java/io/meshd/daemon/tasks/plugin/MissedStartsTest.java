@@ -43,6 +43,9 @@ class MissedStartsTest {
   /** Number of the first question that the cluster answers. */
   private volatile int elected = 3;
 
+  /** Whether the containers' old endpoints are removed, which needs a leader. */
+  private volatile boolean addressesFree;
+
   private static ApiServer server() {
     return new ApiServer(new ApiServer.Settings(Map.of(), "1.12", "1.41", Duration.ofMinutes(1)));
   }
@@ -75,6 +78,10 @@ class MissedStartsTest {
             "/containers/{id}/start",
             call -> {
               String id = call.param("id");
+              if (!addressesFree) {
+                exited(id, "always", "Address already in use");
+                throw new ApiException(500, "Address already in use");
+              }
               started.add(id);
               if (id.equals("hopeless")) {
                 throw new ApiException(500, NO_ADDRESS);
@@ -98,7 +105,8 @@ class MissedStartsTest {
         new MissedStarts(
             there,
             new OverlayLookup(states, new Bindings(folder.resolve("bindings")), there),
-            new ClusterCalls(api));
+            new ClusterCalls(api),
+            () -> addressesFree = questions.get() >= elected);
   }
 
   @AfterEach
