@@ -5,7 +5,7 @@ import io.meshd.api.Paths;
 import io.meshd.api.Services;
 import io.meshd.api.Tasks;
 import io.meshd.cli.command.CliCommand;
-import io.meshd.cli.command.Polling;
+import io.meshd.cli.command.WaitClock;
 import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.FilterSpec;
@@ -62,7 +62,8 @@ public final class NodeDrain extends CliCommand {
           spec.put("Availability", "drain");
           return changes;
         });
-    boolean drained = Polling.until(Duration.ofNanos(timeout.nanos()), () -> isDrained(node.id()));
+    boolean drained =
+        WaitClock.until(Duration.ofNanos(timeout.nanos()), () -> isDrained(node.id()));
     warnOfMissingReplicas();
     warnOfQuorum(node);
     if (!drained) {

@@ -5,7 +5,7 @@ import io.meshd.api.Paths;
 import io.meshd.api.Rebalance;
 import io.meshd.api.Services;
 import io.meshd.api.Tasks;
-import io.meshd.cli.command.Polling;
+import io.meshd.cli.command.WaitClock;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.FilterSpec;
 import io.meshd.cli.http.ApiClient;
@@ -42,7 +42,7 @@ final class MoveWatch {
   void await(List<Rebalance.Move> moves) {
     moves.forEach(move -> slots.add(move.slot()));
     var _ =
-        Polling.until(
+        WaitClock.until(
             Duration.ZERO,
             () -> {
               List<Tasks.Task> tasks = checkedTasks();
@@ -62,7 +62,7 @@ final class MoveWatch {
   }
 
   private void watchFor(Duration time) {
-    var _ = Polling.until(time, () -> checkedTasks().isEmpty());
+    var _ = WaitClock.until(time, () -> checkedTasks().isEmpty());
   }
 
   private boolean isDone(Rebalance.Move move, List<Tasks.Task> tasks) {

@@ -3,8 +3,8 @@ package io.meshd.cli.service;
 import io.meshd.api.Paths;
 import io.meshd.api.Stats;
 import io.meshd.cli.command.CliCommand;
-import io.meshd.cli.command.Polling;
 import io.meshd.cli.command.TableFlags;
+import io.meshd.cli.command.WaitClock;
 import io.meshd.cli.format.HumanText;
 import io.meshd.cli.format.Listing;
 import io.meshd.cli.format.Row;
@@ -74,7 +74,7 @@ public final class ServiceStats extends CliCommand {
           return 0;
         }
       }
-      Polling.pause(Duration.ofSeconds(1));
+      WaitClock.pause(Duration.ofSeconds(1));
     }
   }
 

@@ -1,6 +1,7 @@
 package io.meshd.cli.stack;
 
 import io.meshd.cli.command.CliCommand;
+import io.meshd.cli.command.DockerClient;
 import io.meshd.cli.grammar.Arguments;
 import picocli.CommandLine.Command;
 

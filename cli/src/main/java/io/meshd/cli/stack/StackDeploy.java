@@ -1,6 +1,7 @@
 package io.meshd.cli.stack;
 
 import io.meshd.cli.command.CliCommand;
+import io.meshd.cli.command.DockerClient;
 import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.GoDuration;

@@ -5,7 +5,7 @@ import io.meshd.api.Paths;
 import io.meshd.api.Services;
 import io.meshd.api.SpecOutline;
 import io.meshd.api.Tasks;
-import io.meshd.cli.command.Polling;
+import io.meshd.cli.command.WaitClock;
 import io.meshd.cli.format.HumanText;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.FilterSpec;
@@ -53,7 +53,7 @@ final class StackWatch {
    * @throws Failure with the cause
    */
   void await(GoDuration timeout) {
-    if (!Polling.until(Duration.ofNanos(timeout.nanos()), this::isDone)) {
+    if (!WaitClock.until(Duration.ofNanos(timeout.nanos()), this::isDone)) {
       throw new Failure(
           "stack %s has not converged after %s, and its deploy continues:%s"
               .formatted(stack, timeout, describe(one -> !one.is(Rollout.State.DONE))));

@@ -1,4 +1,4 @@
-package io.meshd.cli.stack;
+package io.meshd.cli.command;
 
 import io.meshd.cli.grammar.Failure;
 import java.io.IOException;
@@ -10,11 +10,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Runs {@code docker stack} against meshctl's daemon, whatever the user's Docker context is. */
-record DockerClient(String host) {
+public record DockerClient(String host) {
   /**
    * Returns the exit code. {@code output}: gets the lines of standard output; null to pass them on.
    */
-  int run(String verb, List<String> arguments, @Nullable Consumer<String> output) {
+  public int run(String verb, List<String> arguments, @Nullable Consumer<String> output) {
     List<String> line = new ArrayList<>(List.of("docker", "--host", host));
     if (host.startsWith("tcp://")) {
       line.set(2, host.matches(".*:\\d+/?") ? host : host + ":2376");

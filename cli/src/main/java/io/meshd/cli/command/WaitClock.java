@@ -5,10 +5,10 @@ import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
 /** For commands that wait for the cluster. */
-public final class Polling {
+public final class WaitClock {
   private static final Duration INTERVAL = Duration.ofMillis(250);
 
-  private Polling() {}
+  private WaitClock() {}
 
   /** Asks until the answer is true; false if the limit passes first. Zero is no limit. */
   public static boolean until(Duration limit, BooleanSupplier done) {
