@@ -3,8 +3,10 @@ package io.meshd.cli;
 import io.meshd.api.Paths;
 import io.meshd.api.Version;
 import io.meshd.cli.command.CliCommand;
+import io.meshd.cli.command.DockerClient;
 import io.meshd.cli.command.Session;
 import io.meshd.cli.command.Terminals;
+import io.meshd.cli.command.WaitClock;
 import io.meshd.cli.format.Template;
 import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.Failure;
@@ -45,6 +47,8 @@ public final class Meshctl {
   private final PrintStream err;
   private final boolean terminal;
   private final @Nullable String environmentHost;
+  private WaitClock clock = new WaitClock();
+  private DockerClient docker = new DockerClient();
 
   /**
    * @param environmentHost the value of MESHD_HOST, or null
@@ -61,6 +65,13 @@ public final class Meshctl {
     this.err = new EscapedOutput(err);
     this.terminal = terminal;
     this.environmentHost = environmentHost;
+  }
+
+  /** Replaces the system's clock and the installed docker client, for a simulated cluster. */
+  public Meshctl using(WaitClock clock, DockerClient docker) {
+    this.clock = clock;
+    this.docker = docker;
+    return this;
   }
 
   public static void main(String[] args) {
@@ -177,7 +188,9 @@ public final class Meshctl {
     // A script gets the values that it asks for as they are.
     boolean coloured = terminal && format != null && Template.hasControls(format);
     boolean raw = coloured || (!terminal && (format != null || command.printsFiles()));
-    command.bind(new Session(new ApiClient(host(globals)), in, raw ? rawOut : out, err, terminal));
+    command.bind(
+        new Session(
+            new ApiClient(host(globals)), in, raw ? rawOut : out, err, terminal, clock, docker));
     return coloured ? Template.escapingValues(command::run) : command.run();
   }
 

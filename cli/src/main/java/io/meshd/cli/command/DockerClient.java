@@ -10,11 +10,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Runs {@code docker stack} against meshctl's daemon, whatever the user's Docker context is. */
-public record DockerClient(String host) {
+public class DockerClient {
   /**
    * Returns the exit code. {@code output}: gets the lines of standard output; null to pass them on.
    */
-  public int run(String verb, List<String> arguments, @Nullable Consumer<String> output) {
+  public int run(
+      String host, String verb, List<String> arguments, @Nullable Consumer<String> output) {
     List<String> line = new ArrayList<>(List.of("docker", "--host", host));
     if (host.startsWith("tcp://")) {
       line.set(2, host.matches(".*:\\d+/?") ? host : host + ":2376");

@@ -15,7 +15,13 @@ import java.nio.charset.StandardCharsets;
  * @param terminal whether {@code out} is a terminal
  */
 public record Session(
-    ApiClient api, InputStream in, PrintStream out, PrintStream err, boolean terminal) {
+    ApiClient api,
+    InputStream in,
+    PrintStream out,
+    PrintStream err,
+    boolean terminal,
+    WaitClock clock,
+    DockerClient docker) {
   /** Reads a line of what the user types, without spaces around it; empty at the end of input. */
   public String readLine() {
     try {

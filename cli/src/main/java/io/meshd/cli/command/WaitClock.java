@@ -2,19 +2,27 @@ package io.meshd.cli.command;
 
 import io.meshd.cli.grammar.Failure;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.function.BooleanSupplier;
 
-/** For commands that wait for the cluster. */
-public final class WaitClock {
+/** The clock of commands that wait for the cluster. A simulation overrides it with virtual time. */
+public class WaitClock {
   private static final Duration INTERVAL = Duration.ofMillis(250);
 
-  private WaitClock() {}
+  /** For comparisons with the daemon's timestamps. */
+  public Instant now() {
+    return Instant.now();
+  }
+
+  public long nanoTime() {
+    return System.nanoTime();
+  }
 
   /** Asks until the answer is true; false if the limit passes first. Zero is no limit. */
-  public static boolean until(Duration limit, BooleanSupplier done) {
-    long begun = System.nanoTime();
+  public final boolean until(Duration limit, BooleanSupplier done) {
+    long begun = nanoTime();
     while (!done.getAsBoolean()) {
-      if (!limit.isZero() && System.nanoTime() - begun >= limit.toNanos()) {
+      if (!limit.isZero() && nanoTime() - begun >= limit.toNanos()) {
         return false;
       }
       pause(INTERVAL);
@@ -22,7 +30,7 @@ public final class WaitClock {
     return true;
   }
 
-  public static void pause(Duration time) {
+  public void pause(Duration time) {
     try {
       Thread.sleep(time);
     } catch (InterruptedException _) {

@@ -5,7 +5,6 @@ import io.meshd.api.Paths;
 import io.meshd.api.Services;
 import io.meshd.api.Tasks;
 import io.meshd.cli.command.CliCommand;
-import io.meshd.cli.command.WaitClock;
 import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.FilterSpec;
@@ -63,7 +62,7 @@ public final class NodeDrain extends CliCommand {
           return changes;
         });
     boolean drained =
-        WaitClock.until(Duration.ofNanos(timeout.nanos()), () -> isDrained(node.id()));
+        session().clock().until(Duration.ofNanos(timeout.nanos()), () -> isDrained(node.id()));
     warnOfMissingReplicas();
     warnOfQuorum(node);
     if (!drained) {
@@ -114,7 +113,8 @@ public final class NodeDrain extends CliCommand {
     if (task.desiredState().equals("running")) {
       return new Shown(name, "running until it is replaced" + troubleOfReplacement(task));
     }
-    boolean slow = Instant.parse(task.updatedAt()).plus(SLOW_STOP).isBefore(Instant.now());
+    boolean slow =
+        Instant.parse(task.updatedAt()).plus(SLOW_STOP).isBefore(session().clock().now());
     return new Shown(
         name,
         slow ? "still stopping; if its grace period is over, run `meshctl doctor`" : "stopping");

@@ -6,6 +6,7 @@ import io.meshd.api.Services;
 import io.meshd.api.Tasks;
 import io.meshd.cli.command.Session;
 import io.meshd.cli.command.SignalHandler;
+import io.meshd.cli.command.WaitClock;
 import io.meshd.cli.format.HumanText;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.FilterSpec;
@@ -57,12 +58,12 @@ final class Convergence {
     Progress progress = Progress.of(session, quiet);
     try (SignalHandler _ =
         SignalHandler.leaving(session.out(), quiet ? null : "meshctl service ps " + reference)) {
-      new Convergence(session.api(), reference, progress).run();
+      new Convergence(session.api(), reference, progress).run(session.clock());
       return 0;
     }
   }
 
-  private void run() {
+  private void run(WaitClock clock) {
     boolean converged = false;
     long convergedAt = 0;
     @Nullable String rolledBack = null;
@@ -99,7 +100,7 @@ final class Convergence {
               ? status.waiting()
               : service.schedulingError());
       long monitor = monitor(service).toNanos();
-      if (converged && System.nanoTime() - convergedAt >= monitor) {
+      if (converged && clock.nanoTime() - convergedAt >= monitor) {
         progress.show("verify", "Service converged");
         if (rolledBack != null) {
           progress.show("rollback", rolledBack);
@@ -107,14 +108,14 @@ final class Convergence {
         return;
       }
       boolean before = converged;
-      converged = update(service) && !oldTasksServe(service);
+      converged = update(service, clock.nanoTime()) && !oldTasksServe(service);
       if (converged && service.jobStatus() != null) {
         progress.show("", "job complete");
         return;
       }
       if (converged) {
-        convergedAt = before ? convergedAt : System.nanoTime();
-        long wait = Math.max(0, monitor - (System.nanoTime() - convergedAt));
+        convergedAt = before ? convergedAt : clock.nanoTime();
+        long wait = Math.max(0, monitor - (clock.nanoTime() - convergedAt));
         progress.show(
             "verify",
             "Waiting %d seconds to verify that tasks are stable..."
@@ -122,12 +123,7 @@ final class Convergence {
       } else if (before) {
         progress.show("verify", "Detected task failure");
       }
-      try {
-        Thread.sleep(POLL);
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        return;
-      }
+      clock.pause(POLL);
     }
   }
 
@@ -166,7 +162,7 @@ final class Convergence {
   }
 
   /** Shows the state of each task. Returns whether all tasks run, or a job's are complete. */
-  private boolean update(Services.Service service) {
+  private boolean update(Services.Service service, long nowNanos) {
     List<FilterSpec> filters =
         List.of(new FilterSpec("service", service.id()), new FilterSpec("_up-to-date", "true"));
     List<Tasks.Task> tasks =
@@ -175,7 +171,7 @@ final class Convergence {
             .filter(task -> TaskStates.number(task.status().state()) > 0)
             .toList();
     if (service.jobStatus() != null) {
-      return jobProgress.update(service, tasks);
+      return jobProgress.update(service, tasks, nowNanos);
     }
     Set<String> active =
         Arrays.stream(api.get(Paths.NODES, Nodes.Node[].class))

@@ -36,7 +36,7 @@ final class JobProgress {
    * @param tasks of all runs
    * @throws Failure if every task that is not complete has failed and is not tried again
    */
-  boolean update(Services.Service service, List<Tasks.Task> tasks) {
+  boolean update(Services.Service service, List<Tasks.Task> tasks, long nowNanos) {
     Services.ServiceMode mode = service.spec().mode();
     Services.ReplicatedJob job = mode == null ? null : mode.replicatedJob();
     Map<String, Tasks.Task> shown = new LinkedHashMap<>();
@@ -63,7 +63,7 @@ final class JobProgress {
         shown.values().stream()
             .filter(task -> TaskStates.ended(state(task)) && task.desiredState().equals("shutdown"))
             .count();
-    checkGivenUp(givenUp > 0 && givenUp == total - complete, givenUp, total);
+    checkGivenUp(givenUp > 0 && givenUp == total - complete, givenUp, total, nowNanos);
     return complete == total;
   }
 
@@ -120,12 +120,12 @@ final class JobProgress {
     return ("%" + Long.toString(highest).length() + "d").formatted(number);
   }
 
-  private void checkGivenUp(boolean over, long givenUp, long total) {
+  private void checkGivenUp(boolean over, long givenUp, long total, long nowNanos) {
     if (!over) {
       givenUpSince = null;
     } else if (givenUpSince == null) {
-      givenUpSince = System.nanoTime();
-    } else if (System.nanoTime() - givenUpSince > GIVEN_UP_AFTER.toNanos()) {
+      givenUpSince = nowNanos;
+    } else if (nowNanos - givenUpSince > GIVEN_UP_AFTER.toNanos()) {
       throw new Failure(
           ("job failed: %d out of %d tasks did not complete, and the restart policy allows"
                   + " no more attempts")

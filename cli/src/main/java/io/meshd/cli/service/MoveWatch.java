@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 /** Follows the moves of one service. Each method throws a {@link Failure} if a new task fails. */
 final class MoveWatch {
   private final ApiClient api;
+  private final WaitClock clock;
   private final Services.Service service;
   private final Progress progress;
   private final Set<String> earlier;
@@ -29,8 +30,9 @@ final class MoveWatch {
   private final Set<String> seen = new HashSet<>();
   private final Map<String, String> hostnames = new HashMap<>();
 
-  MoveWatch(ApiClient api, Services.Service service, Progress progress) {
+  MoveWatch(ApiClient api, WaitClock clock, Services.Service service, Progress progress) {
     this.api = api;
+    this.clock = clock;
     this.service = service;
     this.progress = progress;
     earlier = tasks().stream().map(Tasks.Task::id).collect(Collectors.toSet());
@@ -41,13 +43,11 @@ final class MoveWatch {
   /** Waits until the old tasks have ended and the new ones are ready. */
   void await(List<Rebalance.Move> moves) {
     moves.forEach(move -> slots.add(move.slot()));
-    var _ =
-        WaitClock.until(
-            Duration.ZERO,
-            () -> {
-              List<Tasks.Task> tasks = checkedTasks();
-              return moves.stream().filter(move -> !isDone(move, tasks)).toList().isEmpty();
-            });
+    var _ = clock.until(Duration.ZERO, () -> areDone(moves, checkedTasks()));
+  }
+
+  private boolean areDone(List<Rebalance.Move> moves, List<Tasks.Task> tasks) {
+    return moves.stream().filter(move -> !isDone(move, tasks)).toList().isEmpty();
   }
 
   void delay() {
@@ -62,7 +62,7 @@ final class MoveWatch {
   }
 
   private void watchFor(Duration time) {
-    var _ = WaitClock.until(time, () -> checkedTasks().isEmpty());
+    var _ = clock.until(time, () -> checkedTasks().isEmpty());
   }
 
   private boolean isDone(Rebalance.Move move, List<Tasks.Task> tasks) {

@@ -83,7 +83,7 @@ public final class ServiceRebalance extends CliCommand {
 
   private void move(Services.Service service, int planned) {
     String name = service.spec().name();
-    MoveWatch watch = new MoveWatch(api(), service, new Progress.Plain(out()));
+    MoveWatch watch = new MoveWatch(api(), session().clock(), service, new Progress.Plain(out()));
     int moved = 0;
     while (moved < planned) {
       if (moved > 0) {

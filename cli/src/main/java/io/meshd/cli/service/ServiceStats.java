@@ -4,7 +4,6 @@ import io.meshd.api.Paths;
 import io.meshd.api.Stats;
 import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.command.TableFlags;
-import io.meshd.cli.command.WaitClock;
 import io.meshd.cli.format.HumanText;
 import io.meshd.cli.format.Listing;
 import io.meshd.cli.format.Row;
@@ -74,7 +73,7 @@ public final class ServiceStats extends CliCommand {
           return 0;
         }
       }
-      WaitClock.pause(Duration.ofSeconds(1));
+      session().clock().pause(Duration.ofSeconds(1));
     }
   }
 

@@ -63,7 +63,7 @@ record Rollout(
         skipped);
   }
 
-  Verdict judge() {
+  Verdict judge(Instant now) {
     List<Tasks.Task> replicas = replicas();
     List<String> ids = replicas.stream().map(Tasks.Task::id).toList();
     long wanted = wanted(replicas);
@@ -102,7 +102,7 @@ record Rollout(
     }
     if (good >= wanted && !state.equals("updating") && !hasOldTasks()) {
       return new Verdict(
-          State.DONE, withWarning(count, wanted), monitor().plus(recentFailure()), ids);
+          State.DONE, withWarning(count, wanted), monitor().plus(recentFailure(now)), ids);
     }
     List<Tasks.Task> failed = replicas.stream().filter(this::hasGivenUp).toList();
     if (!failed.isEmpty() && !state.equals("updating")) {
@@ -196,10 +196,10 @@ record Rollout(
   }
 
   /** The lifetime of a task that has just failed, which its successor must exceed. */
-  private Duration recentFailure() {
+  private Duration recentFailure(Instant now) {
     return current.stream()
         .filter(task -> !isJob() && task.status().state().equals("failed"))
-        .filter(task -> HumanText.instant(task.updatedAt()).isAfter(Instant.now().minus(RECENT)))
+        .filter(task -> HumanText.instant(task.updatedAt()).isAfter(now.minus(RECENT)))
         .map(
             task ->
                 Duration.between(

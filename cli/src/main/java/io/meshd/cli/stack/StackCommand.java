@@ -1,7 +1,6 @@
 package io.meshd.cli.stack;
 
 import io.meshd.cli.command.CliCommand;
-import io.meshd.cli.command.DockerClient;
 import io.meshd.cli.grammar.Arguments;
 import picocli.CommandLine.Command;
 
@@ -30,7 +29,7 @@ public abstract class StackCommand extends CliCommand {
 
   @Override
   public int run() {
-    return new DockerClient(api().host()).run(verb, arguments, null);
+    return session().docker().run(api().host(), verb, arguments, null);
   }
 
   @Command(description = {"List stacks", "", OPTIONS})

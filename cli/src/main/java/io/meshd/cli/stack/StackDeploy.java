@@ -5,7 +5,6 @@ import io.meshd.cli.command.DockerClient;
 import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.GoDuration;
-import io.meshd.cli.service.Progress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -73,10 +72,11 @@ public final class StackDeploy extends CliCommand {
     if (timeout.nanos() < 0) {
       throw new Failure("--timeout must not be negative");
     }
-    DockerClient docker = new DockerClient(api().host());
+    DockerClient docker = session().docker();
     Set<String> deployed = new TreeSet<>();
     int code =
         docker.run(
+            api().host(),
             "deploy",
             flags(docker),
             line -> {
@@ -88,7 +88,7 @@ public final class StackDeploy extends CliCommand {
               }
             });
     if (code == 0 && !detach) {
-      new StackWatch(api(), argument(0), deployed, Progress.of(session(), quiet)).await(timeout);
+      new StackWatch(session(), argument(0), deployed, quiet).await(timeout);
       out().println("Stack " + argument(0) + " is deployed");
     }
     return code;
@@ -108,7 +108,7 @@ public final class StackDeploy extends CliCommand {
             flags.add("--compose-file=" + file.replaceFirst("^/(dev|proc/self)/fd/", descriptors)));
     // Clients that have this flag warn without it.
     StringBuilder help = new StringBuilder();
-    if (docker.run("deploy", List.of("--help"), help::append) == 0
+    if (docker.run(api().host(), "deploy", List.of("--help"), help::append) == 0
         && help.indexOf("--detach") >= 0) {
       flags.add("--detach=true");
     }

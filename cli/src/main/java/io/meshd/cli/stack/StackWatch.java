@@ -5,6 +5,7 @@ import io.meshd.api.Paths;
 import io.meshd.api.Services;
 import io.meshd.api.SpecOutline;
 import io.meshd.api.Tasks;
+import io.meshd.cli.command.Session;
 import io.meshd.cli.command.WaitClock;
 import io.meshd.cli.format.HumanText;
 import io.meshd.cli.grammar.Failure;
@@ -28,35 +29,33 @@ final class StackWatch {
   private static final Duration API_OUTAGE = Duration.ofMinutes(1);
 
   private final ApiClient api;
+  private final WaitClock clock;
   private final String stack;
   private final Set<String> deployed;
   private final Progress progress;
   private final Map<String, Seen> seen = new TreeMap<>();
-  private long respondedNanos = System.nanoTime();
+  private long respondedNanos;
 
-  private record Seen(Rollout.Verdict verdict, long sinceNanos) {
-    boolean is(Rollout.State state) {
-      return verdict.state() == state
-          && System.nanoTime() - sinceNanos >= verdict.proof().toNanos();
-    }
-  }
+  private record Seen(Rollout.Verdict verdict, long sinceNanos) {}
 
   /** {@code deployed}: the services' names; empty for all of the stack. */
-  StackWatch(ApiClient api, String stack, Set<String> deployed, Progress progress) {
-    this.api = api;
+  StackWatch(Session session, String stack, Set<String> deployed, boolean quiet) {
+    this.api = session.api();
+    this.clock = session.clock();
     this.stack = stack;
     this.deployed = deployed;
-    this.progress = progress;
+    this.progress = Progress.of(session, quiet);
   }
 
   /**
    * @throws Failure with the cause
    */
   void await(GoDuration timeout) {
-    if (!WaitClock.until(Duration.ofNanos(timeout.nanos()), this::isDone)) {
+    respondedNanos = clock.nanoTime();
+    if (!clock.until(Duration.ofNanos(timeout.nanos()), this::isDone)) {
       throw new Failure(
           "stack %s has not converged after %s, and its deploy continues:%s"
-              .formatted(stack, timeout, describe(one -> !one.is(Rollout.State.DONE))));
+              .formatted(stack, timeout, describe(one -> !is(one, Rollout.State.DONE))));
     }
   }
 
@@ -64,9 +63,9 @@ final class StackWatch {
     Map<String, Rollout> rollouts;
     try {
       rollouts = read();
-      respondedNanos = System.nanoTime();
+      respondedNanos = clock.nanoTime();
     } catch (Failure e) {
-      if (System.nanoTime() - respondedNanos > API_OUTAGE.toNanos()) {
+      if (clock.nanoTime() - respondedNanos > API_OUTAGE.toNanos()) {
         throw e;
       }
       progress.show("retrying", HumanText.ellipsis(e.text(), 68));
@@ -77,10 +76,10 @@ final class StackWatch {
       if (rollout == null) {
         throw new Failure("service " + name + " was removed during the deploy");
       }
-      Rollout.Verdict verdict = rollout.judge();
+      Rollout.Verdict verdict = rollout.judge(clock.now());
       seen.merge(
           name,
-          new Seen(verdict, System.nanoTime()),
+          new Seen(verdict, clock.nanoTime()),
           (old, now) -> old.verdict.equals(verdict) ? old : now);
       progress.show(
           name,
@@ -88,11 +87,16 @@ final class StackWatch {
               ? HumanText.ellipsis(verdict.text(), Math.max(12, 76 - name.length()))
               : verdict.text());
     }
-    String failures = describe(one -> one.is(Rollout.State.FAILED));
+    String failures = describe(one -> is(one, Rollout.State.FAILED));
     if (!failures.isEmpty()) {
       throw new Failure("the deploy of stack " + stack + " has failed:" + failures);
     }
-    return seen.values().stream().allMatch(one -> one.is(Rollout.State.DONE));
+    return seen.values().stream().allMatch(one -> is(one, Rollout.State.DONE));
+  }
+
+  private boolean is(Seen one, Rollout.State state) {
+    return one.verdict.state() == state
+        && clock.nanoTime() - one.sinceNanos >= one.verdict.proof().toNanos();
   }
 
   private String describe(Predicate<Seen> which) {

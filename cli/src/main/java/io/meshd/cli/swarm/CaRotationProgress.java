@@ -3,7 +3,7 @@ package io.meshd.cli.swarm;
 import io.meshd.api.Nodes;
 import io.meshd.api.Paths;
 import io.meshd.api.Swarm;
-import io.meshd.cli.grammar.Failure;
+import io.meshd.cli.command.WaitClock;
 import io.meshd.cli.http.ApiClient;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -20,8 +20,6 @@ import org.jspecify.annotations.Nullable;
  * progress at each change. Ctrl-C ends the waiting, not the rotation.
  */
 final class CaRotationProgress {
-  private static final Duration POLL = Duration.ofMillis(200);
-
   private final ApiClient api;
   private final @Nullable PrintStream out;
   private String printed = "";
@@ -32,15 +30,8 @@ final class CaRotationProgress {
     this.out = out;
   }
 
-  void await() {
-    try {
-      while (!poll()) {
-        Thread.sleep(POLL);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new Failure("interrupted");
-    }
+  void await(WaitClock clock) {
+    var _ = clock.until(Duration.ZERO, this::poll);
   }
 
   /** Prints the progress if it changed. Returns whether the rotation is complete. */

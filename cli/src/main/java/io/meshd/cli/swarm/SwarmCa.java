@@ -89,7 +89,7 @@ public final class SwarmCa extends CliCommand {
       return 0;
     }
     try (SignalHandler _ = SignalHandler.leaving(out(), quiet ? null : PROGRESS)) {
-      new CaRotationProgress(api(), quiet ? null : out()).await();
+      new CaRotationProgress(api(), quiet ? null : out()).await(session().clock());
     }
     if (!quiet) {
       out().print(root(api().get(Paths.SWARM, Swarm.SwarmInspect.class)));

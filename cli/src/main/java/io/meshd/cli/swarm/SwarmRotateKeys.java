@@ -4,14 +4,13 @@ import io.meshd.api.Mesh;
 import io.meshd.api.Paths;
 import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.grammar.Arguments;
+import java.time.Duration;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** Rotates the keys and waits until all reachable nodes send with the new ones. */
 @Command(description = "Rotate the encryption keys for gossip and encrypted networks")
 public final class SwarmRotateKeys extends CliCommand {
-  private static final long POLL_MILLIS = 200;
-
   @Option(
       names = {"-d", "--detach"},
       description = "Exit immediately instead of waiting for the rotation to complete")
@@ -30,12 +29,7 @@ public final class SwarmRotateKeys extends CliCommand {
     }
     Mesh.Keys keys = api().get(Paths.KEYS, Mesh.Keys.class);
     while (keys.rotation() != null) {
-      try {
-        Thread.sleep(POLL_MILLIS);
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        return 1;
-      }
+      session().clock().pause(Duration.ofMillis(200));
       keys = api().get(Paths.KEYS, Mesh.Keys.class);
     }
     out().printf("Gossip is encrypted with key %s.%n", keys.gossip().getFirst());

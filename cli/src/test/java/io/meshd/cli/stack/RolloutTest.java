@@ -6,6 +6,7 @@ import io.meshd.api.Json;
 import io.meshd.api.Services;
 import io.meshd.api.Tasks;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,7 +33,7 @@ class RolloutTest {
                 List.of(Json.MAPPER.readValue(task, Tasks.Task.class)),
                 List.of(),
                 0)
-            .judge();
+            .judge(Instant.EPOCH);
     assertEquals(expected, verdict.state());
     assertEquals(proofSeconds, verdict.proof().toSeconds());
   }
@@ -60,7 +61,7 @@ class RolloutTest {
                 List.of(Json.MAPPER.readValue(old, Tasks.Task.class)),
                 0)
             .without(Set.of(paused))
-            .judge();
+            .judge(Instant.EPOCH);
     assertEquals(expected, verdict.state());
     assertEquals(text, verdict.text());
   }

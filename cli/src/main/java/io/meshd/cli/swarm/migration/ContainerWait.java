@@ -2,8 +2,7 @@ package io.meshd.cli.swarm.migration;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Paths;
-import io.meshd.cli.grammar.Failure;
-import io.meshd.cli.http.ApiClient;
+import io.meshd.cli.command.Session;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -25,7 +24,7 @@ final class ContainerWait {
    * @param overlays names of those that this import has created
    * @return the places where containers are missing, such as "front on n2"
    */
-  static List<String> await(ApiClient api, List<ImportStep> steps, Collection<String> overlays) {
+  static List<String> await(Session session, List<ImportStep> steps, Collection<String> overlays) {
     List<String> expected = new ArrayList<>();
     for (ImportStep step : steps) {
       if (step instanceof ImportStep.Container container && container.starts()) {
@@ -35,17 +34,17 @@ final class ContainerWait {
       }
     }
     List<String> missing = expected;
-    long progress = System.nanoTime();
-    while (!missing.isEmpty() && System.nanoTime() - progress < LIMIT.toNanos()) {
-      pause();
+    long progress = session.clock().nanoTime();
+    while (!missing.isEmpty() && session.clock().nanoTime() - progress < LIMIT.toNanos()) {
+      session.clock().pause(INTERVAL);
       List<String> left = new ArrayList<>(expected);
-      for (JsonNode endpoint : api.getTree(Paths.ENDPOINTS)) {
+      for (JsonNode endpoint : session.api().getTree(Paths.ENDPOINTS)) {
         left.remove(
             place(endpoint.path("NetworkName").asText(), endpoint.path("NodeName").asText()));
       }
       if (left.size() < missing.size()) {
         missing = left;
-        progress = System.nanoTime();
+        progress = session.clock().nanoTime();
       }
     }
     return missing.stream().distinct().toList();
@@ -53,14 +52,5 @@ final class ContainerWait {
 
   private static String place(String network, String node) {
     return network + " on " + node;
-  }
-
-  private static void pause() {
-    try {
-      Thread.sleep(INTERVAL);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new Failure("interrupted");
-    }
   }
 }

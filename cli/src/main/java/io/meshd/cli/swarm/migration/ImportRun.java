@@ -62,7 +62,7 @@ final class ImportRun {
   }
 
   private void awaitContainers() {
-    List<String> missing = ContainerWait.await(session.api(), steps, newOverlays);
+    List<String> missing = ContainerWait.await(session, steps, newOverlays);
     newOverlays.clear();
     if (!missing.isEmpty()) {
       session
