@@ -63,12 +63,11 @@ public record RestApi(
   }
 
   public void addTo(Routes routes) {
-    addTo(routes, PortSurvey.LIMIT);
+    addTo(routes, PortSurvey.LIMIT, Ids.random());
   }
 
   /** {@code surveyLimit}: how long nodes may take to say whether a port is free. */
-  void addTo(Routes routes, Duration surveyLimit) {
-    Ids ids = Ids.random();
+  void addTo(Routes routes, Duration surveyLimit, Ids ids) {
     SwarmControl control = cluster.control();
     new SwarmRoutes(cluster, ids).addTo(routes);
     new KeyRoutes(cluster).addTo(routes);

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Nodes;
+import io.meshd.daemon.cluster.command.Ids;
 import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.host.linux.Sysctls;
 import io.meshd.daemon.http.ApiServer;
@@ -80,7 +81,7 @@ public abstract class ApiOnSocket {
             events,
             Clock.systemUTC())
         // A busy node would be skipped after a second.
-        .addTo(server.routes(), Duration.ofSeconds(90));
+        .addTo(server.routes(), Duration.ofSeconds(90), Ids.random());
     server.openUnix(socket);
   }
 

@@ -52,7 +52,7 @@ public final class Orchestrator {
   private final Proposer proposer;
   private final InstantSource clock;
   private final Supplier<Decisions> newDecisions;
-  private final ServiceProblems problems = new ServiceProblems();
+  final ServiceProblems problems = new ServiceProblems();
   private final CreationBurst burst = new CreationBurst(System.nanoTime());
 
   /** Null while this node does not lead. Changed under this object's lock. */
@@ -164,7 +164,7 @@ public final class Orchestrator {
    * @return false if a command reached no majority. It may still take effect, so the rest is
    *     dropped
    */
-  private boolean propose(List<Batches.Batch> batches) throws InterruptedException {
+  boolean propose(List<Batches.Batch> batches) throws InterruptedException {
     Map<Step, Set<String>> refusedServices = new EnumMap<>(Step.class);
     for (Batches.Batch batch : batches) {
       if (Thread.interrupted()) {
