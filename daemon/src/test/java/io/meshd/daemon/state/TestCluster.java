@@ -4,6 +4,7 @@ import io.meshd.api.Json;
 import io.meshd.api.Networks;
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
+import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.state.format.StateCodec;
 import io.meshd.daemon.state.machine.StateMachine;
@@ -12,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Drives a state machine through encoded entries, as the log does, with short IDs. */
@@ -99,6 +101,26 @@ public final class TestCluster {
   public Outcome apply(Command command) {
     byte[] entry = StateCodec.encode(command, CommandFormat.agreed(state()));
     return StateCodec.decodeOutcome(machine.apply(entry));
+  }
+
+  /** A leader's proposer without a log, which gives each command to {@code apply}. */
+  public Proposer proposer(Function<Command, Outcome> apply) {
+    return new Proposer() {
+      @Override
+      public boolean confirm() {
+        return true;
+      }
+
+      @Override
+      public Outcome propose(Command command) {
+        return apply.apply(command);
+      }
+
+      @Override
+      public ClusterState state() {
+        return machine.state();
+      }
+    };
   }
 
   public Outcome.Done done(Command command) {

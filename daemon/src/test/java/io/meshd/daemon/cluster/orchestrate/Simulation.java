@@ -3,9 +3,10 @@ package io.meshd.daemon.cluster.orchestrate;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.meshd.api.Services;
+import com.google.common.collect.Comparators;
 import io.meshd.daemon.cluster.command.Ids;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TaskState;
@@ -17,21 +18,26 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
  * Simulates a cluster in virtual time: applies the leader's decisions until there are none, while
- * ready nodes start and end their tasks as told.
+ * ready nodes start and end their tasks as their {@link TaskScript}s say. One thread at a time may
+ * use it.
  */
-final class Simulation {
+public final class Simulation {
   private static final int MOST_ROUNDS = 500;
 
   final TestCluster cluster;
-  Instant now = Instant.parse("2026-01-02T03:04:05Z");
+  volatile Instant now = Instant.parse("2026-01-02T03:04:05Z");
 
   /** Tasks that their node ignores. */
   Predicate<TaskRecord> stuck = task -> false;
@@ -42,25 +48,67 @@ final class Simulation {
   /** Tasks that end with exit code 0 as soon as they run. */
   Predicate<TaskRecord> completing = task -> false;
 
+  /** What the other tasks do. It is asked again at every step, so a test can change it. */
+  public Function<TaskRecord, TaskScript> scripts = TaskScript::of;
+
+  /** Whether the state machine may refuse the leader's commands without failing the test. */
+  public boolean allowsRefusals;
+
   /** Highest number of missing running tasks of any service after any round. */
   int mostDown;
 
   private int next;
-  private final Ids ids = () -> String.format("task%04d", next++);
-  private final ServiceProblems problems = new ServiceProblems();
+  private final Ids ids;
+  private final ScriptedNodes scriptedNodes;
+
+  /** Never started: the simulation runs the rounds in place of its thread. */
+  private final Orchestrator orchestrator;
+
+  private final ServiceProblems problems;
   private TaskStarts starts = new TaskStarts();
   private RemovedPorts removedPorts = new RemovedPorts();
   private RecentFailures failures = new RecentFailures();
-  private Decisions leader = decisions();
+  private Decisions leader;
 
+  /** When the leader or a node has something to do next, as of the last round. */
+  private Instant wakeAt = Instant.MAX;
+
+  /** A cluster with numbered task IDs, whose nodes react immediately. */
   Simulation(int nodes) {
-    cluster = TestCluster.of(nodes);
+    this(TestCluster.of(nodes), "task%04d"::formatted, () -> Duration.ZERO);
+  }
+
+  /**
+   * @param taskIds gives the ID of the nth task, and the same ID when it is asked again
+   * @param latency gives the time that is added to each step of a task
+   */
+  public Simulation(TestCluster cluster, IntFunction<String> taskIds, Supplier<Duration> latency) {
+    this.cluster = cluster;
+    ids = () -> taskIds.apply(next++);
+    scriptedNodes = new ScriptedNodes(cluster, latency);
+    orchestrator = new Orchestrator(cluster.proposer(this::apply), _ -> {}, this::now, ids);
+    problems = orchestrator.problems;
+    leader = decisions();
     cluster.machine().subscribe(starts);
     cluster.machine().subscribe(removedPorts);
   }
 
+  private Outcome apply(Command command) {
+    return allowsRefusals ? cluster.apply(command) : cluster.done(command);
+  }
+
+  public Instant now() {
+    return now;
+  }
+
+  /** See {@link Orchestrator#problems()}. */
+  public Map<String, String> problems() {
+    return orchestrator.problems();
+  }
+
   /** Replaces the leader by one that knows the current state only, not its history. */
-  void newLeader() {
+  public void newLeader() {
+    problems.clear();
     cluster.machine().unsubscribe(starts);
     cluster.machine().unsubscribe(removedPorts);
     starts = new TaskStarts();
@@ -75,7 +123,7 @@ final class Simulation {
     return new Decisions(ids, starts, removedPorts, failures, problems);
   }
 
-  String at() {
+  public String at() {
     return Times.format(now);
   }
 
@@ -96,28 +144,32 @@ final class Simulation {
   /** Runs until neither the leader nor a node has anything to do at this time. */
   void settle() {
     for (int round = 0; round < MOST_ROUNDS; round++) {
-      List<Command> commands = decide().commands();
-      commands.forEach(cluster::done);
+      Decisions.Decision decision = decide();
+      try {
+        var _ = orchestrator.propose(decision.batches());
+      } catch (InterruptedException e) {
+        throw new AssertionError("interrupted", e);
+      }
+      wakeAt = Objects.requireNonNullElse(decision.wakeAt(), Instant.MAX);
       boolean moved = nodes();
-      if (commands.isEmpty() && !moved) {
+      if (decision.batches().isEmpty() && !moved) {
         return;
       }
     }
     throw new AssertionError("does not settle: " + decide().commands());
   }
 
-  /** Advances the time, and settles whenever the leader wants to decide again. */
-  void run(Duration time) {
+  /** Advances the time, and settles whenever the leader or a node has something to do. */
+  public void run(Duration time) {
     Instant end = now.plus(time);
     settle();
     for (int round = 0; round < MOST_ROUNDS; round++) {
-      Instant wake = decide().wakeAt();
-      if (wake == null || wake.isAfter(end)) {
+      if (wakeAt.isAfter(end)) {
         now = end;
         settle();
         return;
       }
-      now = wake.isAfter(now) ? wake : now.plusMillis(1);
+      now = wakeAt.isAfter(now) ? wakeAt : now.plusMillis(1);
       settle();
     }
     throw new AssertionError("wakes too often");
@@ -130,20 +182,9 @@ final class Simulation {
       if (node == null || node.status() != NodeRecord.NodeState.READY || stuck.test(task)) {
         continue;
       }
-      TaskState state = task.status().state();
-      if (task.desiredState().compareTo(TaskState.RUNNING) > 0) {
-        cluster.report(at(), TaskState.SHUTDOWN, task.id());
-        moved = true;
-      } else if (state != TaskState.RUNNING) {
-        cluster.done(started(task));
-        moved = true;
-      } else if (crashing.test(task)) {
-        cluster.report(at(), TaskState.FAILED, task.id());
-        moved = true;
-      } else if (completing.test(task)) {
-        cluster.report(at(), TaskState.COMPLETE, task.id());
-        moved = true;
-      }
+      Instant due = scriptedNodes.advance(task, script(task), now);
+      moved |= !due.isAfter(now);
+      wakeAt = Comparators.min(wakeAt, due);
     }
     long wanted =
         cluster.state().services().values().stream()
@@ -154,32 +195,19 @@ final class Simulation {
     return moved;
   }
 
-  /**
-   * The report of a task that runs, with its host-mode ports unless it is on the host's network.
-   */
-  private Command started(TaskRecord task) {
-    List<Services.PortConfig> ports =
-        Objects.requireNonNull(cluster.state().services().get(task.serviceId())).ports().stream()
-            .filter(port -> ServiceSpecs.host(port) && !ServiceSpecs.onHostNetwork(task.spec()))
-            .toList();
-    TaskRecord.Status running =
-        new TaskRecord.Status(
-            TaskState.RUNNING,
-            at(),
-            "running",
-            null,
-            17,
-            null,
-            ports.isEmpty() ? null : ports,
-            null,
-            null,
-            null,
-            0);
-    return new Command.ReportTasks(
-        at(), List.of(new Command.Report(task.id(), running).knownTo(cluster.state())));
+  private TaskScript script(TaskRecord task) {
+    if (task.status().state() == TaskState.RUNNING && task.running()) {
+      if (crashing.test(task)) {
+        return TaskScript.parse("exit=1");
+      }
+      if (completing.test(task)) {
+        return TaskScript.parse("exit=0");
+      }
+    }
+    return scripts.apply(task);
   }
 
-  List<TaskRecord> tasks(Predicate<TaskRecord> which) {
+  public List<TaskRecord> tasks(Predicate<TaskRecord> which) {
     return cluster.state().tasks().values().stream()
         .filter(which)
         .sorted(Comparator.comparing(TaskRecord::id))

@@ -1,0 +1,93 @@
+package io.meshd.daemon.cluster.orchestrate;
+
+import io.meshd.api.Services;
+import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.TaskState;
+import io.meshd.daemon.state.TestCluster;
+import io.meshd.daemon.state.Times;
+import io.meshd.daemon.state.format.Command;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reports the states of tasks as their {@link TaskScript}s say, in place of the nodes' runtimes.
+ */
+final class ScriptedNodes {
+  private final TestCluster cluster;
+  private final Supplier<Duration> latency;
+
+  /** When each step began, by task ID and the state that the step leads to. */
+  private final Map<String, Instant> began = new HashMap<>();
+
+  private record Transition(TaskState state, Duration delay) {}
+
+  /** {@code latency}: gives the time that is added to each step of a task. */
+  ScriptedNodes(TestCluster cluster, Supplier<Duration> latency) {
+    this.cluster = cluster;
+    this.latency = latency;
+  }
+
+  /** Reports the task's next state if it is due, and returns the time at which it is due. */
+  Instant advance(TaskRecord task, TaskScript script, Instant now) {
+    Transition next = next(task, script);
+    Instant due =
+        began
+            .computeIfAbsent(task.id() + next.state(), _ -> now.plus(latency.get()))
+            .plus(next.delay());
+    if (!due.isAfter(now)) {
+      String at = Times.format(now);
+      Command.Report report =
+          new Command.Report(task.id(), status(task, next.state(), script.exitCode(), at));
+      cluster.done(new Command.ReportTasks(at, List.of(report.knownTo(cluster.state()))));
+    }
+    return due;
+  }
+
+  private static Transition next(TaskRecord task, TaskScript script) {
+    TaskState state = task.status().state();
+    if (task.desiredState().terminal()) {
+      return new Transition(TaskState.SHUTDOWN, script.stop());
+    }
+    if (state == TaskState.RUNNING) {
+      return new Transition(
+          script.exitCode() == 0 ? TaskState.COMPLETE : TaskState.FAILED, script.run());
+    }
+    if (script.rejected()) {
+      return new Transition(TaskState.REJECTED, script.start());
+    }
+    return state == TaskState.STARTING || script.start().isZero()
+        ? new Transition(TaskState.RUNNING, script.start())
+        : new Transition(TaskState.STARTING, Duration.ZERO);
+  }
+
+  private TaskRecord.Status status(TaskRecord task, TaskState state, int exitCode, String at) {
+    String message = state.name().toLowerCase(Locale.ROOT);
+    return switch (state) {
+      case RUNNING ->
+          new TaskRecord.Status(
+              state, at, message, null, 17, null, hostPorts(task), null, null, null, 0);
+      case FAILED ->
+          new TaskRecord.Status(
+              state, at, message, "task: non-zero exit (" + exitCode + ")", null, exitCode);
+      case REJECTED -> new TaskRecord.Status(state, at, message, "No such image", null, null);
+      default -> new TaskRecord.Status(state, at, message, null, null, null);
+    };
+  }
+
+  /** A task on the host's network reports no ports. */
+  private @Nullable List<Services.PortConfig> hostPorts(TaskRecord task) {
+    List<Services.PortConfig> ports =
+        Objects.requireNonNull(cluster.state().services().get(task.serviceId())).ports().stream()
+            .filter(port -> ServiceSpecs.host(port) && !ServiceSpecs.onHostNetwork(task.spec()))
+            .toList();
+    return ports.isEmpty() ? null : ports;
+  }
+}

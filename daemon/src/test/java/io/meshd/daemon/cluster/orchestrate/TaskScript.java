@@ -1,0 +1,60 @@
+package io.meshd.daemon.cluster.orchestrate;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.meshd.daemon.state.TaskRecord;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * What a task does in a {@link Simulation}.
+ *
+ * @param rejected whether its node rejects it, as for a missing image
+ * @param start how long it takes to become healthy
+ * @param run how long it then runs before it exits by itself
+ * @param stop how long it takes to stop when it is told to
+ */
+public record TaskScript(
+    boolean rejected, Duration start, Duration run, int exitCode, Duration stop) {
+  private static final Duration NEVER = Duration.ofDays(100_000);
+  private static final TaskScript DEFAULT = parse("");
+
+  /** Reads the script from the task's arguments, so that an update or a rollback changes it. */
+  public static TaskScript of(TaskRecord task) {
+    List<String> args = task.spec().containerSpec().args();
+    return args == null ? DEFAULT : parse(String.join(" ", args));
+  }
+
+  /**
+   * Parses words such as {@code start=10s run=2s exit=3}. Without any, a task starts and stops
+   * immediately, and never exits by itself.
+   *
+   * <ul>
+   *   <li>{@code start=}, {@code run=}, {@code stop=}: a duration, or {@code never} for a step that
+   *       never finishes
+   *   <li>{@code exit=}: the exit code; without {@code run=}, the task exits as soon as it runs
+   *   <li>{@code rejected}
+   *   <li>{@code v1}, {@code v2} and so on only make specs differ
+   * </ul>
+   */
+  public static TaskScript parse(String text) {
+    Map<String, String> words = new HashMap<>();
+    for (String word : text.split(" ", -1)) {
+      assertTrue(word.matches("(start|run|stop|exit)=.+|rejected|v\\d+|"), "unknown word " + word);
+      String[] parts = word.split("=", 2);
+      words.put(parts[0], parts[parts.length - 1]);
+    }
+    return new TaskScript(
+        words.containsKey("rejected"),
+        duration(words.getOrDefault("start", "0s")),
+        duration(words.getOrDefault("run", words.containsKey("exit") ? "0s" : "never")),
+        Integer.parseInt(words.getOrDefault("exit", "0")),
+        duration(words.getOrDefault("stop", "0s")));
+  }
+
+  private static Duration duration(String text) {
+    return text.equals("never") ? NEVER : Duration.parse("PT" + text);
+  }
+}
