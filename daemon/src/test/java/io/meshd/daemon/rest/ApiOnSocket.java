@@ -24,11 +24,14 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFileAttributes;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.StreamSupport;
@@ -48,12 +51,20 @@ public abstract class ApiOnSocket {
       {"Protocol":"tcp","TargetPort":80,"PublishedPort":8080,"PublishMode":"ingress"}]}}
       """;
   @TempDir public Path folder;
-  public final TestCluster machine = TestCluster.of(3, authority());
+  public final TestCluster machine;
   public final TestTasks tasks = new TestTasks();
   public final ClusterEvents events = new ClusterEvents(Clock.systemUTC());
   public Path socket = Path.of("unset");
   public ApiServer server =
       new ApiServer(RestApi.serverSettings(HostFacts.read("0.1.0", Sysctls.hostname())));
+
+  protected ApiOnSocket() {
+    this(TestCluster.of(3, authority()));
+  }
+
+  protected ApiOnSocket(TestCluster machine) {
+    this.machine = machine;
+  }
 
   static Authority authority() {
     ClusterCa ca = ClusterCa.create();
@@ -61,12 +72,16 @@ public abstract class ApiOnSocket {
   }
 
   @BeforeEach
-  void open() throws IOException {
+  public void open() throws IOException {
     socket = folder.resolve("s");
     serve(TestSwarm.leader(machine));
   }
 
   public void serve(TestSwarm swarm) throws IOException {
+    serve(swarm, Clock.systemUTC(), Ids.random());
+  }
+
+  protected void serve(TestSwarm swarm, Clock clock, Ids ids) throws IOException {
     server.close();
     server = new ApiServer(RestApi.serverSettings(HostFacts.read("0.1.0", Sysctls.hostname())));
     new RestApi(
@@ -74,15 +89,22 @@ public abstract class ApiOnSocket {
                 swarm,
                 exchange -> exchange.respond(200, Map.of("forwarded", exchange.path())),
                 this::fromNode,
-                Clock.systemUTC()),
+                clock),
             localNode(),
             HostFacts.read("0.1.0", Sysctls.hostname()),
             new Engine(folder.resolve("engine"), socket),
             events,
-            Clock.systemUTC())
+            clock)
         // A busy node would be skipped after a second.
-        .addTo(server.routes(), Duration.ofSeconds(90), Ids.random());
-    server.openUnix(socket);
+        .addTo(server.routes(), Duration.ofSeconds(90), ids);
+    openForThisUser(server, socket);
+  }
+
+  /** Opens the socket for the group of its directory, so that the test needs no root. */
+  static void openForThisUser(ApiServer server, Path socket) throws IOException {
+    Path directory = Objects.requireNonNull(socket.getParent());
+    server.openUnix(
+        socket, Files.readAttributes(directory, PosixFileAttributes.class).group().getName());
   }
 
   private LocalNode localNode() {
@@ -111,7 +133,7 @@ public abstract class ApiOnSocket {
   }
 
   @AfterEach
-  void close() throws IOException {
+  public void close() throws IOException {
     server.close();
   }
 

@@ -103,7 +103,7 @@ final class TestEngine implements AutoCloseable {
         exchange -> {
           throw new ApiException(404, "No such image: " + exchange.param("id"));
         });
-    server.openUnix(socket);
+    ApiOnSocket.openForThisUser(server, socket);
   }
 
   /** Answers with the request too, so that tests see what has arrived. */

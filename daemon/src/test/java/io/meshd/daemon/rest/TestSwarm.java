@@ -6,10 +6,7 @@ import io.meshd.daemon.cluster.control.Managers;
 import io.meshd.daemon.cluster.control.SwarmControl;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.TestCluster;
-import io.meshd.daemon.state.format.Command;
-import io.meshd.daemon.state.machine.StateMachine;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -17,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A node of a cluster of three, which applies commands without a log; or a node without a cluster.
  */
-public final class TestSwarm implements SwarmControl {
-  private final StateMachine stateMachine;
+public class TestSwarm implements SwarmControl {
+  private final TestCluster cluster;
   private volatile boolean active;
   private final boolean leads;
   private final boolean manages;
@@ -26,37 +23,37 @@ public final class TestSwarm implements SwarmControl {
   /** The request that created the cluster, or null. */
   public volatile Swarm.@Nullable InitRequest initRequest;
 
-  private TestSwarm(StateMachine stateMachine, boolean active, boolean leads) {
-    this(stateMachine, active, leads, leads);
+  protected TestSwarm(TestCluster cluster, boolean active, boolean leads) {
+    this(cluster, active, leads, leads);
   }
 
-  private TestSwarm(StateMachine stateMachine, boolean active, boolean leads, boolean manages) {
+  private TestSwarm(TestCluster cluster, boolean active, boolean leads, boolean manages) {
     this.manages = manages;
-    this.stateMachine = stateMachine;
+    this.cluster = cluster;
     this.active = active;
     this.leads = leads;
   }
 
   public static TestSwarm leader(TestCluster cluster) {
-    return new TestSwarm(cluster.machine(), true, true);
+    return new TestSwarm(cluster, true, true);
   }
 
   static TestSwarm worker(TestCluster cluster) {
-    return new TestSwarm(cluster.machine(), true, false);
+    return new TestSwarm(cluster, true, false);
   }
 
   /** A manager that does not lead. */
   static TestSwarm follower(TestCluster cluster) {
-    return new TestSwarm(cluster.machine(), true, false, true);
+    return new TestSwarm(cluster, true, false, true);
   }
 
   /** A node without a cluster, which leads the given one after {@code init}. */
   public static TestSwarm beforeInit(TestCluster cluster) {
-    return new TestSwarm(cluster.machine(), false, true);
+    return new TestSwarm(cluster, false, true);
   }
 
   static TestSwarm inactive() {
-    return new TestSwarm(new StateMachine(), false, false);
+    return new TestSwarm(new TestCluster(), false, false);
   }
 
   @Override
@@ -119,29 +116,12 @@ public final class TestSwarm implements SwarmControl {
 
   @Override
   public ClusterState state() {
-    return stateMachine.state();
+    return cluster.state();
   }
 
   @Override
   public @Nullable Proposer proposer() {
-    return !leads
-        ? null
-        : new Proposer() {
-          @Override
-          public boolean confirm() {
-            return true;
-          }
-
-          @Override
-          public Outcome propose(Command command) {
-            return stateMachine.apply(command);
-          }
-
-          @Override
-          public ClusterState state() {
-            return stateMachine.state();
-          }
-        };
+    return leads ? cluster.proposer(cluster.machine()::apply) : null;
   }
 
   @Override
