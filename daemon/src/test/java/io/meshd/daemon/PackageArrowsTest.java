@@ -50,6 +50,7 @@ class PackageArrowsTest {
   private static final JavaClasses CLASSES =
       new ClassFileImporter()
           .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+          .withImportOption(location -> !location.contains("/io/meshd/cli/"))
           .importPackages("io.meshd");
 
   @Test

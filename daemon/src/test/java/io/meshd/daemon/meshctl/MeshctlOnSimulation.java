@@ -1,0 +1,202 @@
+package io.meshd.daemon.meshctl;
+
+import com.google.common.hash.Hashing;
+import io.meshd.cli.Meshctl;
+import io.meshd.daemon.cluster.orchestrate.Simulation;
+import io.meshd.daemon.cluster.orchestrate.TaskScript;
+import io.meshd.daemon.rest.ApiOnSocket;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.TestCluster;
+import io.meshd.daemon.state.format.Command;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+
+/**
+ * Base of tests that run meshctl against the API of a {@link Simulation}. Each test gets a new
+ * cluster of the manager host1 and the workers host2 and host3. A task's arguments are its {@link
+ * io.meshd.daemon.cluster.orchestrate.TaskScript}.
+ *
+ * <p>Time passes only while meshctl waits or sends a request, and in {@link #pass}. To disturb a
+ * waiting command, schedule an action with {@link #after} before you run it.
+ *
+ * <p>The seed, 1 or {@code -Dmeshd.seed}, decides the IDs and the latencies of requests and tasks,
+ * and repeats a run exactly. Only generated service names and ages such as "2 minutes ago" do not
+ * follow it.
+ *
+ * <p>There is no Raft log, TLS, Engine or traffic, and no route of {@code observe}. The test sets
+ * the nodes' status in place of heartbeats.
+ */
+abstract class MeshctlOnSimulation extends ApiOnSocket {
+  final Simulation simulation;
+  final SimulatedSwarm leader;
+  private final VirtualClock clock;
+  private final Random random;
+
+  MeshctlOnSimulation() {
+    this(Long.getLong("meshd.seed", 1));
+  }
+
+  MeshctlOnSimulation(long seed) {
+    super(TestCluster.of(3));
+    machine.engines();
+    random = new Random(seed);
+    simulation =
+        new Simulation(machine, number -> id(seed + "/" + number), () -> millisBetween(50, 300));
+    simulation.allowsRefusals = true;
+    leader = new SimulatedSwarm(machine, simulation, () -> millisBetween(1, 10));
+    clock = new VirtualClock(simulation, machine);
+  }
+
+  private Duration millisBetween(long least, long most) {
+    return Duration.ofNanos(random.nextLong(least * 1_000_000, most * 1_000_000));
+  }
+
+  private static String id(String source) {
+    return Hashing.sha256().hashUnencodedChars(source).toString().substring(0, 25);
+  }
+
+  @BeforeEach
+  @Override
+  public void open() throws IOException {
+    socket = folder.resolve("s");
+    InstantSource time = simulation::now;
+    serve(leader, time.withZone(ZoneOffset.UTC), () -> id("" + random.nextLong()));
+  }
+
+  /** Runs a command line, whose words are separated by spaces. */
+  MeshctlResult run(String line) {
+    return run(line, "");
+  }
+
+  private MeshctlResult run(String line, String stackFile) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    ByteArrayOutputStream err = new ByteArrayOutputStream();
+    Meshctl meshctl =
+        new Meshctl(
+                InputStream.nullInputStream(),
+                new PrintStream(out, true, StandardCharsets.UTF_8),
+                new PrintStream(err, true, StandardCharsets.UTF_8),
+                false,
+                "unix://" + socket)
+            .using(clock, new StackClient(stackFile));
+    Instant began = clock.now();
+    try {
+      int exitCode = clock.limited(() -> meshctl.run(List.of(line.strip().split(" +", -1))));
+      leader.rethrowFailure();
+      return new MeshctlResult(
+          line, exitCode, text(out), text(err), Duration.between(began, clock.now()));
+    } catch (AssertionError e) {
+      throw new AssertionError(
+          "%s: %s%n%s%n%s".formatted(line, e.getMessage(), text(out), text(err)), e);
+    }
+  }
+
+  private static String text(ByteArrayOutputStream bytes) {
+    return bytes.toString(StandardCharsets.UTF_8).stripTrailing();
+  }
+
+  /** Runs a command that must succeed, and returns its output. */
+  String meshctl(String line) {
+    return run(line).orFail();
+  }
+
+  /** Deploys the stack {@code s} from a file of {@link StackClient}. */
+  MeshctlResult deploy(String file, String... flags) {
+    return run("stack deploy -c - " + String.join(" ", flags) + " s", file);
+  }
+
+  /** Deploys a stack and lets a minute pass, as the setup of a test. */
+  void givenStack(String file) {
+    deploy(file, "--detach").orFail();
+    pass(60);
+  }
+
+  /** Creates a service and lets a minute pass, as the setup of a test. */
+  void givenService(String name, String flags, String script) {
+    meshctl(
+        "service create -d --no-resolve-image --name %s %s image %s"
+            .formatted(name, flags, script));
+    pass(60);
+  }
+
+  void pass(int seconds) {
+    clock.advance(Duration.ofSeconds(seconds));
+  }
+
+  void after(int seconds, Runnable action) {
+    clock.schedule(Duration.ofSeconds(seconds), action);
+  }
+
+  /** Gives this script to the tasks that are created from now on, whatever their spec says. */
+  void scriptNewTasks(String script) {
+    Set<String> existing = machine.state().tasks().keySet();
+    Function<TaskRecord, TaskScript> earlier = simulation.scripts;
+    simulation.scripts =
+        task -> existing.contains(task.id()) ? earlier.apply(task) : TaskScript.parse(script);
+  }
+
+  /** The node misses its heartbeats and reports nothing, but the leader has not given it up yet. */
+  void silenceNode(int number) {
+    setStatus(number, NodeRecord.NodeState.UNKNOWN);
+  }
+
+  /** The leader marks the node as down. */
+  void loseNode(int number) {
+    setStatus(number, NodeRecord.NodeState.DOWN);
+  }
+
+  /** The node is ready again, and still has its tasks. */
+  void returnNode(int number) {
+    setStatus(number, NodeRecord.NodeState.READY);
+  }
+
+  private void setStatus(int number, NodeRecord.NodeState status) {
+    machine.done(new Command.SetNodeStatus(simulation.at(), "n" + number, status, null));
+  }
+
+  /**
+   * The IDs of the service's tasks that last reported to run, read from the state and not by
+   * meshctl.
+   */
+  List<String> running(String service) {
+    return runningTasks(service).map(TaskRecord::id).toList();
+  }
+
+  /** How many of those tasks each node has, such as {@code 2/1/0}. */
+  String spread(String service) {
+    return machine.state().nodes().keySet().stream()
+        .sorted()
+        .map(node -> "" + runningTasks(service).filter(task -> task.nodeId().equals(node)).count())
+        .collect(Collectors.joining("/"));
+  }
+
+  /** The arguments of each of those tasks, sorted. */
+  List<String> runningScripts(String service) {
+    return runningTasks(service)
+        .map(task -> String.join(" ", Objects.requireNonNull(task.spec().containerSpec().args())))
+        .sorted()
+        .toList();
+  }
+
+  private Stream<TaskRecord> runningTasks(String service) {
+    return simulation
+        .tasks(task -> task.serviceName().equals(service) && task.status().started())
+        .stream();
+  }
+}
