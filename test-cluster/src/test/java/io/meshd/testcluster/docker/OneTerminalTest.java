@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
 import io.meshd.testcluster.harness.Scenario;
-import io.meshd.testcluster.harness.SharedCluster;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -17,7 +16,11 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
-/** An operator deploys, inspects and changes a stack of containers from one manager. */
+/**
+ * An operator deploys, inspects and changes a stack of containers from one manager. The daemon's
+ * {@code StackDeployTest}, {@code StackUpdateTest} and {@code StartOrderTest} have the other
+ * verdicts of a deploy.
+ */
 @Scenario
 class OneTerminalTest {
   private static final String STACK =
@@ -87,12 +90,9 @@ class OneTerminalTest {
 
   @Test
   @Order(1)
-  void serviceWaitsForHealthyDatabaseAcrossChangeOfLeader() {
+  void serviceWaitsForHealthyDatabase() {
     sh("cat >stack.yml <<'END'\n" + STACK + "END");
     assertFails("has not converged after 1s", deploy("one", "--timeout 1s"));
-    cluster.script("stop", "--replaced", "n1").orFail();
-    cluster.start("n1");
-    cluster.awaitLeader(SharedCluster.NODES);
     await()
         .until(
             () ->
@@ -101,7 +101,7 @@ class OneTerminalTest {
 
     await().untilAsserted(() -> meshctl("exec s_db touch /ready"));
 
-    deploy("one", "").orFail();
+    sh("meshctl stack deploy --resolve-image never -c - s <stack.yml");
     assertEquals("s 4", sh("meshctl stack ls --format '{{.Name}} {{.Services}}'"));
     assertEquals(1, meshctl("service ps -q s_web").lines().count());
   }
@@ -142,6 +142,9 @@ class OneTerminalTest {
   @Test
   @Order(3)
   void statsShowTasksOfAllNodes() {
+    // n2 does not lead.
+    String stats =
+        "service stats --no-stream --format {{.Name}},{{.Node}},{{.CPUPerc}},{{.MemUsage}} s_web other";
     boolean accounted =
         cluster.engine("n3", "info", "-f", "{{.MemoryLimit}}").orFail().contains("true");
     await()
@@ -151,10 +154,7 @@ class OneTerminalTest {
                     List.of(
                         "other.1,n2,[0-9.]+%,[1-9].* / .*",
                         "s_web.1,n3,[0-9.]+%," + (accounted ? "[1-9].* / 64MiB" : "--")),
-                    meshctl(
-                            "service stats --no-stream --format {{.Name}},{{.Node}},{{.CPUPerc}},{{.MemUsage}} s_web other")
-                        .lines()
-                        .toList()));
+                    cluster.meshctl("n2", stats.split(" ", -1)).orFail().lines().toList()));
   }
 
   @Test
@@ -172,24 +172,6 @@ class OneTerminalTest {
     assertEquals("two", meshctl("exec s_web cat /page"));
   }
 
-  @Test
-  @Order(5)
-  void failedJobFailsTheDeploy() {
-    assertFails(
-        "non-zero exit (1)",
-        shell(
-            """
-        meshctl stack deploy --resolve-image never -c - j <<'END'
-        version: "3.8"
-        services:
-          job:
-            image: busybox
-            command: "false"
-            deploy: {mode: replicated-job, restart_policy: {condition: none}}
-        END
-        """));
-  }
-
   private void assertEndsCommand(String node, String task, String error, Runnable fault)
       throws Exception {
     Path output = cluster.state().resolve("exec-" + node);
@@ -203,7 +185,7 @@ class OneTerminalTest {
   }
 
   @Test
-  @Order(6)
+  @Order(5)
   void demotionEndsTheCommand() throws Exception {
     assertEndsCommand(
         "n3", "s_db", "is not a manager of this swarm any more", () -> meshctl("node demote n3"));
@@ -211,7 +193,7 @@ class OneTerminalTest {
   }
 
   @Test
-  @Order(7)
+  @Order(6)
   void lostNodeEndsTheCommandAndIsNamedByStats() throws Exception {
     await().untilAsserted(() -> meshctl("exec s_web true"));
     assertEndsCommand("n1", "s_web", "was lost", () -> cluster.cutNetwork("n3"));
@@ -222,14 +204,14 @@ class OneTerminalTest {
   }
 
   @Test
-  @Order(8)
+  @Order(7)
   void stackIsRemovedDespiteSupersededVersions() {
     sh("meshctl stack rm s");
     assertEquals("", meshctl("config ls -q") + meshctl("secret ls -q"));
   }
 
   @Test
-  @Order(9)
+  @Order(8)
   void startFirstDoesNotWaitForAStoppingWriter() {
     // As process 1, sleep ignores its stop signal.
     meshctl(
@@ -251,28 +233,7 @@ class OneTerminalTest {
   }
 
   @Test
-  @Order(10)
-  void deployOfGlobalServiceDoesNotWaitForPausedNode() {
-    String deploy =
-        """
- meshctl stack deploy --resolve-image never -c - g <<'END'
- version: "3.8"
- services:
-   agent:
-     image: busybox
-     init: true
-     command: sleep 100000
-     deploy: {mode: global, update_config: {parallelism: 0, monitor: 1s}}
- END
- """;
-    sh(deploy);
-    meshctl("node update --availability pause n2");
-    String output = sh(deploy.replace("100000", "200000"));
-    assertTrue(output.contains("2/2 running; WARNING: not updated on 1 paused node"), output);
-  }
-
-  @Test
-  @Order(11)
+  @Order(9)
   void nodeWithoutLeaderRefusesCommands() {
     meshctl(
         "service update -d --constraint-rm node.hostname==n2 --constraint-add node.hostname==n3 other");

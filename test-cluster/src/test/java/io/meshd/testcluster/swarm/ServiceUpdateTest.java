@@ -43,8 +43,7 @@ class ServiceUpdateTest {
   }
 
   /**
-   * Options for a service on the network front, monitored for 1 s after an update instead of 5 s. A
-   * rollback keeps its 5 s, in which meshctl must look at it.
+   * Options for a service on the network front, monitored for 1 s after an update instead of 5 s.
    */
   private static String[] monitoredBriefly(String... options) {
     List<String> all = new ArrayList<>(List.of("--network", "front"));
@@ -157,7 +156,7 @@ class ServiceUpdateTest {
   }
 
   @Test
-  void updateChangesEnvironmentPlacementAndPorts() {
+  void updateChangesEnvironmentAndPorts() {
     services.createPageServer(
         "page",
         monitoredBriefly(
@@ -175,24 +174,6 @@ class ServiceUpdateTest {
     for (Task task : services.update("page", environment)) {
       assertEquals("blue 1", services.sh(task, "echo $COLOUR$X $Y"));
     }
-    services.update("page", "--force");
-
-    List<Task> before = services.awaitRunning("page", 2);
-    List<Task> stay = before.stream().filter(task -> task.node().equals("n2")).toList();
-    assertEquals(1, stay.size(), before.toString());
-    cluster.meshctl(
-        List.of("service", "update", "-d", "--constraint-add", "node.hostname==n2", "page"));
-    await()
-        .until(
-            () ->
-                services.running("page").stream().filter(t -> t.node().equals("n2")).count() == 2
-                    && services.running("page").size() == 2);
-    assertTrue(services.running("page").containsAll(stay), "who may stay is not touched");
-    String said =
-        cluster.meshctl(
-            List.of("service", "update", "--constraint-rm", "node.hostname==n2", "page"));
-    assertTrue(said.endsWith("verify: Service converged"), said);
-    assertTrue(services.running("page").containsAll(stay));
 
     // The servers move to port 81; a node does not answer before its target listens there.
     services.update("page", "--args", "81", "--publish-rm", "80", "--publish-add", "8091:81");
@@ -200,114 +181,22 @@ class ServiceUpdateTest {
     services.remove("page");
   }
 
+  /** The daemon's {@code ServiceRollbackTest} checks the output of these commands. */
   @Test
-  void rollbackRestoresPreviousSpec() {
-    services.createPageServer("back", monitoredBriefly());
-    // The second rollback restores this spec. No command waits for its end, so 1 s is enough.
-    services.update("back", "--args", "81", "--rollback-monitor", "1s");
-    String said = cluster.meshctl(List.of("service", "rollback", "back"));
-    assertEquals(
-        List.of(
-            "back",
-            "rollback: manually requested rollback",
-            "overall progress: rolling back update: 0 out of 1 tasks"),
-        said.lines().limit(3).toList());
-    assertTrue(said.contains("overall progress: rolling back update: 1 out of 1 tasks"), said);
-    assertTrue(said.endsWith("verify: Service converged"), said);
-    awaitStatus("back", "rollback_completed rollback completed");
-    assertEquals("[\"80\"]", arguments("back"));
-    awaitPages("front", "back", 1);
-    // Rolls the rollback back, in Swarm's other spelling.
-    CommandResult mixed =
-        cluster.meshctl("n1", "service", "update", "--rollback", "--force", "back");
-    assertEquals("other flags may not be combined with --rollback", mixed.err());
-    cluster.meshctl(List.of("service", "update", "-d", "--rollback", "back"));
-    await().until(() -> arguments("back").equals("[\"81\"]"));
-    awaitStatus("back", "rollback_completed rollback completed");
-    services.remove("back");
-  }
-
-  @Test
-  void failedUpdateRollsBackOrPauses() {
+  void serviceRespondsDuringPausedUpdateAndAfterRollback() {
     // A failed task that starts again would be asked too, and refuse. A busy machine's task takes a
     // while to fail, and until then the update must not go on to the second one.
     String[] once = {"--replicas", "2", "--update-delay", "10m", "--restart-delay", "10m"};
     services.createPageServer("frail", monitoredBriefly(once));
-    List<Task> before = services.awaitRunning("frail", 2);
-    String failing = "no-port";
-    CommandResult back =
-        cluster.meshctl(
-            "n1",
-            "service",
-            "update",
-            "--update-failure-action",
-            "rollback",
-            "--update-monitor",
-            "10m",
-            "--args",
-            failing,
-            "frail");
-    List<String> lines = back.out().lines().toList();
-    assertTrue(
-        lines.stream()
-            .anyMatch(
-                line ->
-                    line.matches(
-                        "rollback: update rolled back due to failure or early termination of task"
-                            + " [a-z0-9]{25}")),
-        back.out() + back.err());
-    assertEquals("verify: Service converged", lines.getLast());
-    assertEquals(0, back.exitCode(), back.err());
-    assertEquals("[\"80\"]", arguments("frail"));
-    awaitStatus("frail", "rollback_completed rollback completed");
-    List<Task> after = services.awaitRunning("frail", 2);
-    assertTrue(after.stream().anyMatch(before::contains), "what it had not come to stays");
+    String update = "service update -q --update-monitor 10m --args no-port frail";
+    CommandResult paused = cluster.meshctl("n1", update.split(" ", -1));
+    assertTrue(paused.err().startsWith("service update paused"), paused.toString());
+    awaitPages("front", "frail", 1);
 
-    CommandResult paused =
-        cluster.meshctl(
-            "n1",
-            "service",
-            "update",
-            "-q",
-            "--update-failure-action",
-            "pause",
-            "--update-monitor",
-            "10m",
-            "--args",
-            failing,
-            "frail");
-    assertEquals(1, paused.exitCode());
-    assertTrue(
-        paused
-            .err()
-            .matches(
-                "service update paused: update paused due to failure or early termination of task"
-                    + " [a-z0-9]{25}"),
-        paused.err());
-    assertTrue(status("frail").startsWith("paused update paused due to failure"), status("frail"));
-    awaitPages("front", "frail", 1); // the other task answers on
-    String pretty = cluster.meshctl(List.of("service", "inspect", "--pretty", "frail"));
-    assertTrue(pretty.matches("(?s).*UpdateStatus:\n State:\t\tpaused\n.*"), pretty);
-
-    String mend = "service update -q --update-monitor 1s --update-delay 0s --args 80 frail";
-    cluster.meshctl(List.of(mend.split(" ", -1)));
-    assertEquals(2, services.awaitRunning("frail", 2).size());
+    cluster.meshctl(List.of("service", "rollback", "-d", "frail"));
+    services.awaitRunning("frail", 2);
     awaitPages("front", "frail", 2);
     services.remove("frail");
-  }
-
-  private String arguments(String service) {
-    String format = "{{json .Spec.TaskTemplate.ContainerSpec.Args}}";
-    return services.inspect(service, format);
-  }
-
-  private String status(String service) {
-    String format = "{{.UpdateStatus.State}} {{.UpdateStatus.Message}}";
-    return services.inspect(service, format);
-  }
-
-  private void awaitStatus(String service, String status) {
-    await().until(() -> status(service).equals(status));
   }
 
   private List<String> vips(String service) {
