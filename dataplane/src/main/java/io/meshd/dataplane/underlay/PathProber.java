@@ -12,7 +12,6 @@ import io.meshd.dataplane.sys.socket.ErrorQueue;
 import io.meshd.dataplane.sys.socket.Iovecs;
 import io.meshd.dataplane.sys.socket.MessageHeaders;
 import io.meshd.dataplane.sys.socket.UdpSocket;
-import io.meshd.dataplane.vxlan.BatchCheck;
 import io.meshd.dataplane.vxlan.OffloadCheck;
 import io.meshd.dataplane.vxlan.PathQualityMeter;
 import io.meshd.dataplane.vxlan.PathSearch;
@@ -49,10 +48,9 @@ import org.slf4j.LoggerFactory;
  * port, so that they pass wherever VXLAN does. An answer must have the nonce that only the probed
  * VTEP has seen. Only VTEPs of the tables are answered.
  *
- * <p>It also exchanges the messages of each path's {@link OffloadCheck} and {@link BatchCheck},
- * which take turns. Batches are checked whenever the MTU is confirmed, so at a size that has just
- * passed, and only while the peer responds. Thread-safe: the first loop sends probes, and any loop
- * may receive one.
+ * <p>Each path's {@link OffloadProber} shares the socket, the timer and the lock. Batches are
+ * checked whenever the MTU is confirmed, so at a size that has just passed, and only while the peer
+ * responds. Thread-safe: the first loop sends probes, and any loop may receive one.
  */
 public final class PathProber {
   private static final Logger LOG = LoggerFactory.getLogger(PathProber.class);
@@ -80,11 +78,6 @@ public final class PathProber {
   /** Most probes of a path in one tick; the own interface has refused all but the last. */
   private static final int STEPS_PER_TICK = 8;
 
-  /**
-   * Timeouts without a sign that a new peer checks offload probes, after which it is untestable.
-   */
-  private static final int SILENT_TIMEOUTS = 3;
-
   private final int fd;
   private final int port;
   private final Underlay link;
@@ -97,10 +90,9 @@ public final class PathProber {
   private final int qualityProbeSize;
 
   private final boolean sendsBatches;
-  private final BatchProbe batchProbe;
+  private final OffloadProber.Shared shared;
   private final PathTiming timing;
   private final Consumer<PathTable> changed;
-  private final FastPath fastPath;
   private final LoopCounters counters;
   private final FrameView segment = new FrameView();
   private final RandomGenerator random = new SplittableRandom(new SecureRandom().nextLong());
@@ -132,22 +124,8 @@ public final class PathProber {
 
     final PathSearch search;
     final PathQualityMeter meter;
-    final long since = System.nanoTime();
-    final OffloadCheck offloads = new OffloadCheck(since);
-    final BatchCheck batches;
-
-    // The last batch probe.
-    int batchNonce;
-    int batchBytesEach;
-
-    /** Whether the peer checks offload probes; an older one would count them as drops. */
-    boolean checksOffloads;
-
+    final OffloadProber checks;
     boolean acceptsPadding;
-
-    // The peer's last offload probe.
-    int peerNonce;
-    int peerBytes;
 
     /** Of the last MTU probe. The upper half never changes, and so identifies late answers. */
     long nonce;
@@ -156,21 +134,20 @@ public final class PathProber {
     int logged;
 
     int answers;
-    long answersSince = since;
+    long answersSince = System.nanoTime();
 
     // Read by other threads.
     volatile int mtu;
     volatile long confirmedAt;
-    volatile boolean losesBatches;
 
     Path(
         IpAddress address,
         PathSearch search,
         PathQualityMeter meter,
-        BatchCheck batches,
+        OffloadProber checks,
         long nonce) {
       this.nonce = nonce;
-      this.batches = batches;
+      this.checks = checks;
       this.address = address;
       vtep = address.vtepKey();
       this.search = search;
@@ -196,7 +173,6 @@ public final class PathProber {
       Consumer<PathTable> changed,
       FastPath fastPath,
       LoopCounters counters) {
-    this.fastPath = fastPath;
     fd = socket.fd();
     this.port = port;
     this.link = link;
@@ -205,7 +181,15 @@ public final class PathProber {
     qualityProbeSize = PathProbe.LENGTH + headers;
     message = new MessageHeaders(1, link.ipv6());
     this.sendsBatches = sendsBatches;
-    batchProbe = new BatchProbe(fd, port, addresses);
+    shared =
+        new OffloadProber.Shared(
+            (vtep, kind, size, nonce) -> send(vtep, kind, size, nonce, PathProbe.LENGTH),
+            new BatchProbe(fd, port, addresses),
+            link.ipv6(),
+            fastPath,
+            random,
+            this::readErrors,
+            this::publish);
     this.timing = timing;
     this.changed = changed;
     this.counters = counters;
@@ -227,7 +211,7 @@ public final class PathProber {
                           vtep,
                           new PathSearch(timing, random, now),
                           new PathQualityMeter(now),
-                          new BatchCheck(timing),
+                          new OffloadProber(vtep, timing, shared),
                           random.nextLong());
                 })
             .sorted(Comparator.comparingInt(path -> path.vtep))
@@ -238,7 +222,7 @@ public final class PathProber {
       tick(now);
     } else {
       for (Path path : renewed) {
-        checkOffloads(path, now); // the fast path may have got its first entry for this peer
+        path.checks.checkOffloads(now); // the fast path may now have an entry for this peer
       }
     }
   }
@@ -276,83 +260,19 @@ public final class PathProber {
       if (path.meter.isDue(now)) {
         sendQualityProbe(path, all.length);
       }
-      checkBatches(path, now);
-      checkOffloads(path, now);
+      path.checks.checkBatches(path.mtu, now);
+      path.checks.checkOffloads(now);
     }
   }
 
-  /** Starts one at most, which limits the probes' bandwidth in a large cluster. */
+  /** Starts at most one batch check per tick, to limit their bandwidth in a large cluster. */
   private void startBatchCheck(Path[] all, long now) {
     for (int i = 0; i < all.length; i++) {
       int index = (batchTurn + i) % all.length;
-      if (mayStartBatchCheck(all[index])) {
-        all[index].batches.start(now);
+      if (all[index].checks.mayStartBatchCheck()) {
+        all[index].checks.batches.start(now);
         batchTurn = index + 1;
         return;
-      }
-    }
-  }
-
-  private static boolean mayStartBatchCheck(Path path) {
-    return path.batches.isRequested() && !path.offloads.isInRound();
-  }
-
-  private void checkBatches(Path path, long now) {
-    switch (path.batches.next(now)) {
-      case NOTHING -> {}
-      case PROBE -> {
-        readErrors(now);
-        path.batchNonce = random.nextInt();
-        path.batchBytesEach = BatchProbe.bytesEach(path.mtu, link.ipv6());
-        boolean singles = path.batches.withSingles();
-        if (!batchProbe.send(path.vtep, path.batchNonce, path.batchBytesEach, singles)) {
-          path.batches.refused();
-          publishBatches(path);
-        }
-      }
-      case QUESTION -> {
-        readErrors(now);
-        send(path.vtep, PathProbe.OFFLOAD_QUESTION, 0, path.batchNonce, PathProbe.LENGTH);
-      }
-    }
-  }
-
-  private void batchAnswered(Path path, int intact, long now) {
-    int each = path.batchBytesEach;
-    int lostSingles = path.batches.withSingles() ? BatchProbe.lostSingles(intact, each) : 0;
-    path.batches.answered(BatchProbe.lostInBatch(intact, each), lostSingles, now);
-    publishBatches(path);
-    checkBatches(path, now);
-  }
-
-  private void publishBatches(Path path) {
-    boolean broken = path.batches.isBroken();
-    if (broken == path.losesBatches) {
-      return;
-    }
-    path.losesBatches = broken;
-    publish();
-    if (broken) {
-      LOG.warn(
-          "batches of UDP datagrams (GSO) do not arrive intact at {}: sending single datagrams",
-          path.address);
-    } else {
-      LOG.info("batches of UDP datagrams (GSO) to {} are no longer lost", path.address);
-    }
-  }
-
-  private void checkOffloads(Path path, long now) {
-    OffloadCheck check = path.offloads;
-    boolean mayProbe = path.checksOffloads && !path.batches.isRunning();
-    switch (mayProbe ? check.next(now) : OffloadCheck.Step.NOTHING) {
-      case NOTHING -> {}
-      case PROBE -> {
-        int nonce = random.nextInt();
-        check.probed(nonce, fastPath.probe(path.vtep, nonce), now);
-      }
-      case QUESTION -> {
-        readErrors(now);
-        send(path.vtep, PathProbe.OFFLOAD_QUESTION, 0, check.nonce(), PathProbe.LENGTH);
       }
     }
   }
@@ -361,24 +281,16 @@ public final class PathProber {
   public synchronized boolean receivedSegment(int vtep, MemorySegment m, long frame, int length) {
     Path path = find(paths, vtep);
     if (path != null && segment.parse(m, frame, length) == FrameView.Verdict.OK) {
-      int bytes = OffloadProbe.intactBytes(segment);
-      if (bytes > 0) {
-        int before = segment.ports() == path.peerNonce ? path.peerBytes : 0;
-        path.peerNonce = segment.ports();
-        path.peerBytes = Math.min(before + bytes, 0xffff);
-      }
+      path.checks.receivedSegment(segment);
     }
     return path != null;
   }
 
   /** How packets of the eBPF fast path arrive at each VTEP. */
   public synchronized Map<IpAddress, OffloadCheck.Result> offloadResults(long now) {
-    long patience = SILENT_TIMEOUTS * timing.answerWithin().toNanos();
     Map<IpAddress, OffloadCheck.Result> results = new HashMap<>();
     for (Path path : paths) {
-      boolean untestable = !path.checksOffloads && now - path.since > patience;
-      results.put(
-          path.address, untestable ? OffloadCheck.Result.UNTESTABLE : path.offloads.result());
+      results.put(path.address, path.checks.result(now));
     }
     return results;
   }
@@ -392,11 +304,7 @@ public final class PathProber {
   public synchronized long next(long now) {
     long soonest = now + MIN_QUALITY_PAUSE;
     for (Path path : paths) {
-      boolean waits =
-          path.search.waits()
-              || (path.checksOffloads && path.offloads.asksEarly())
-              || path.batches.isRunning()
-              || mayStartBatchCheck(path);
+      boolean waits = path.search.waits() || path.checks.waits();
       long due = waits ? now + WAITING_TICK : path.search.next();
       soonest = earlier(soonest, earlier(due, path.meter.next()));
     }
@@ -438,7 +346,7 @@ public final class PathProber {
   public synchronized void hurry(long now) {
     for (Path path : paths) {
       path.search.hurry(now);
-      path.offloads.hurry(now);
+      path.checks.offloads.hurry(now);
     }
     tick(now);
   }
@@ -457,10 +365,10 @@ public final class PathProber {
     }
     int mtu = path.search.known();
     if (sendsBatches
-        && path.checksOffloads
+        && path.checks.peerChecks
         && mtu > 0
         && path.confirmedAt != path.search.confirmedAt()) {
-      path.batches.request();
+      path.checks.batches.request();
     }
     path.confirmedAt = path.search.confirmedAt();
     if (mtu != path.mtu) {
@@ -542,21 +450,11 @@ public final class PathProber {
     long nonce = PathProbe.nonce(m, at);
     int kind = PathProbe.kind(m, at);
     if (kind == PathProbe.OFFLOAD_QUESTION && mayAnswer(path, now)) {
-      int intact = (int) nonce == path.peerNonce ? path.peerBytes : 0;
-      readErrors(now);
-      send(vtep, PathProbe.OFFLOAD_ANSWER, intact, nonce, PathProbe.LENGTH);
+      path.checks.receivedQuestion(nonce, now);
       return true;
     }
     if (kind == PathProbe.OFFLOAD_ANSWER) {
-      if (path.batches.isRunning() && nonce == path.batchNonce) {
-        batchAnswered(path, size, now);
-      }
-      OffloadCheck.Result before = path.offloads.result();
-      path.offloads.answered((int) nonce, size, now);
-      if (path.offloads.result() != before) {
-        offloadsChanged.run();
-      }
-      checkOffloads(path, now);
+      path.checks.receivedAnswer(nonce, size, path.mtu, now, offloadsChanged);
       return true;
     }
     if (kind == PathProbe.QUESTION) {
@@ -571,7 +469,7 @@ public final class PathProber {
     }
     if (size == qualityProbeSize && kind == PathProbe.ANSWER) {
       path.meter.answered(nonce, now); // ignored if late: that probe counts as lost
-      path.checksOffloads = length > PathProbe.LENGTH;
+      path.checks.peerChecks = length > PathProbe.LENGTH;
       return true;
     }
     if (kind != PathProbe.ANSWER || nonce >>> Integer.SIZE != path.nonce >>> Integer.SIZE) {
@@ -580,7 +478,7 @@ public final class PathProber {
     if (nonce != path.nonce || size != path.nonceSize || size != path.search.size()) {
       return true; // late, as when a busy peer answers a probe and its repetitions together
     }
-    path.checksOffloads = length > PathProbe.LENGTH;
+    path.checks.peerChecks = length > PathProbe.LENGTH;
     readFlags(path, m, at, length);
     path.search.answered(now);
     path.nonceSize = 0;
@@ -614,7 +512,10 @@ public final class PathProber {
       acceptsPadding[i] = all[i].acceptsPadding;
     }
     int[] losingBatches =
-        Arrays.stream(all).filter(path -> path.losesBatches).mapToInt(path -> path.vtep).toArray();
+        Arrays.stream(all)
+            .filter(path -> path.checks.losesBatches)
+            .mapToInt(path -> path.vtep)
+            .toArray();
     changed.accept(new PathTable(vteps, mtus, acceptsPadding, losingBatches, link));
   }
 
@@ -629,7 +530,7 @@ public final class PathProber {
               mtu,
               mtu == 0 ? null : Duration.ofNanos(Math.max(0, now - path.confirmedAt)),
               path.meter.quality(),
-              path.losesBatches));
+              path.checks.losesBatches));
     }
     return known;
   }
