@@ -29,7 +29,7 @@ public final class Tasks {
       @JsonProperty("NetworksAttachments") @Nullable List<NetworkAttachment> networksAttachments,
       @JsonProperty("JobIteration") Services.@Nullable Version jobIteration) {}
 
-  /** {@code state}: a {@code io.meshd.daemon.state.TaskState} in lower case. */
+  /** {@code state}: a {@code io.meshd.api.TaskState} in lower case. */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record TaskStatus(
       @JsonProperty("Timestamp") String timestamp,

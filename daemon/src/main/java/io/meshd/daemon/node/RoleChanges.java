@@ -1,5 +1,6 @@
 package io.meshd.daemon.node;
 
+import io.meshd.api.NodeRole;
 import io.meshd.api.Swarm;
 import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.cluster.control.SwarmControl;
@@ -16,7 +17,6 @@ import io.meshd.daemon.node.role.SwarmRequests;
 import io.meshd.daemon.security.IdentityStore;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.NodeIdentity;
-import io.meshd.daemon.security.NodeRole;
 import io.meshd.daemon.security.UnlockKey;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.format.Command;

@@ -2,6 +2,7 @@ package io.meshd.daemon.security;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.meshd.api.Json;
+import io.meshd.api.NodeRole;
 import io.meshd.daemon.host.disk.DataKeys;
 import io.meshd.daemon.host.disk.DurableFiles;
 import java.io.IOException;

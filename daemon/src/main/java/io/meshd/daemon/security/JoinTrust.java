@@ -1,5 +1,6 @@
 package io.meshd.daemon.security;
 
+import io.meshd.api.NodeRole;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 

@@ -1,5 +1,6 @@
 package io.meshd.daemon.security;
 
+import io.meshd.api.NodeRole;
 import java.io.IOException;
 import java.security.KeyPair;
 import java.security.PrivateKey;

@@ -1,5 +1,6 @@
 package io.meshd.daemon.security;
 
+import io.meshd.api.NodeRole;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.util.List;

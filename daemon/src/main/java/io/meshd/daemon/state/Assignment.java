@@ -6,6 +6,7 @@ import io.meshd.api.Nodes;
 import io.meshd.api.Services.NetworkAttachmentConfig;
 import io.meshd.api.Services.PortConfig;
 import io.meshd.api.SpecOutline;
+import io.meshd.api.TaskState;
 import io.meshd.ipam.Ipv4;
 import io.meshd.ipam.Mac;
 import java.time.Instant;

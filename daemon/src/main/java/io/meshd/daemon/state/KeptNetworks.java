@@ -1,5 +1,6 @@
 package io.meshd.daemon.state;
 
+import io.meshd.api.TaskState;
 import io.meshd.ipam.Cidr;
 import java.util.HashSet;
 import java.util.List;

@@ -1,6 +1,7 @@
 package io.meshd.daemon.state;
 
 import io.meshd.api.Services;
+import io.meshd.api.TaskState;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

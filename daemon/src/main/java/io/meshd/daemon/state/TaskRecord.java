@@ -2,6 +2,7 @@ package io.meshd.daemon.state;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.meshd.api.Services;
+import io.meshd.api.TaskState;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;

@@ -2,9 +2,9 @@ package io.meshd.daemon.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.meshd.api.NodeRole;
 import io.meshd.daemon.security.ClusterCa;
 import io.meshd.daemon.security.NodeIdentity;
-import io.meshd.daemon.security.NodeRole;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.security.cert.X509Certificate;

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Nodes;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.cluster.command.Ids;
 import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.host.linux.Sysctls;
@@ -16,7 +17,6 @@ import io.meshd.daemon.security.ClusterCa;
 import io.meshd.daemon.state.Authority;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.tasks.engine.Engine;

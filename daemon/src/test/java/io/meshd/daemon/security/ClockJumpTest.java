@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.api.NodeRole;
 import io.meshd.daemon.cluster.certs.CertificateRenewal;
 import io.meshd.daemon.state.TestCluster;
 import java.io.IOException;

@@ -1,6 +1,7 @@
 package io.meshd.daemon.sim;
 
 import io.meshd.api.Nodes;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.cluster.orchestrate.SimulatedLeader;
 import io.meshd.daemon.cluster.watch.SimulatedWatch;
 import io.meshd.daemon.network.forwarding.SimulatedNode;
@@ -12,7 +13,6 @@ import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.state.format.StateCodec;

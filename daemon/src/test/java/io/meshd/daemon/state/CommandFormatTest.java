@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.meshd.api.Json;
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.raft.ReplicatedLog;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.state.format.StateCodec;

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 
+import io.meshd.api.TaskState;
 import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.format.Command;
 import java.io.IOException;

@@ -2,6 +2,7 @@ package io.meshd.daemon.state;
 
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.state.machine.NetworkTransitions;
 import java.time.Instant;

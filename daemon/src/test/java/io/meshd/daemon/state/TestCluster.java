@@ -4,6 +4,7 @@ import io.meshd.api.Json;
 import io.meshd.api.Networks;
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.state.format.StateCodec;

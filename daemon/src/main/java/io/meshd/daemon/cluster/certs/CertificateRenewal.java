@@ -1,10 +1,10 @@
 package io.meshd.daemon.cluster.certs;
 
 import com.google.common.collect.Comparators;
+import io.meshd.api.NodeRole;
 import io.meshd.daemon.cluster.control.ErrorText;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.NodeKeys;
-import io.meshd.daemon.security.NodeRole;
 import io.meshd.daemon.security.RenewalTime;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;

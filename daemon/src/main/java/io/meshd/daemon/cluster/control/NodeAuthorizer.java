@@ -1,9 +1,9 @@
 package io.meshd.daemon.cluster.control;
 
+import io.meshd.api.NodeRole;
 import io.meshd.daemon.http.PeerAuthorizer;
 import io.meshd.daemon.http.RefusalReason;
 import io.meshd.daemon.security.CertifiedNode;
-import io.meshd.daemon.security.NodeRole;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;

@@ -1,5 +1,6 @@
 package io.meshd.daemon.cluster.join;
 
+import io.meshd.api.NodeRole;
 import io.meshd.api.Nodes;
 import io.meshd.daemon.cluster.certs.KeyRotator;
 import io.meshd.daemon.cluster.command.Ids;
@@ -8,7 +9,6 @@ import io.meshd.daemon.security.ClusterCa;
 import io.meshd.daemon.security.JoinToken;
 import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.daemon.security.NodeKeys;
-import io.meshd.daemon.security.NodeRole;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ControlAddress;
 import io.meshd.daemon.state.format.Command;

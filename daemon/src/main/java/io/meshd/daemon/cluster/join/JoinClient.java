@@ -1,6 +1,7 @@
 package io.meshd.daemon.cluster.join;
 
 import io.meshd.api.Json;
+import io.meshd.api.NodeRole;
 import io.meshd.api.Nodes;
 import io.meshd.api.http.HttpAnswer;
 import io.meshd.api.http.RequestHead;
@@ -12,7 +13,6 @@ import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.security.JoinToken;
 import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.daemon.security.NodeKeys;
-import io.meshd.daemon.security.NodeRole;
 import io.meshd.daemon.security.Pem;
 import io.meshd.daemon.security.TlsContexts;
 import io.meshd.dataplane.sys.thread.Backoff;

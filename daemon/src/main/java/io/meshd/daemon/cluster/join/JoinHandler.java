@@ -1,5 +1,6 @@
 package io.meshd.daemon.cluster.join;
 
+import io.meshd.api.NodeRole;
 import io.meshd.api.Nodes;
 import io.meshd.daemon.cluster.command.AuditedProposer;
 import io.meshd.daemon.cluster.command.Change;
@@ -15,7 +16,6 @@ import io.meshd.daemon.cluster.control.NodeInput;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.security.ClusterCa;
 import io.meshd.daemon.security.JoinToken;
-import io.meshd.daemon.security.NodeRole;
 import io.meshd.daemon.security.Pem;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ControlAddress;

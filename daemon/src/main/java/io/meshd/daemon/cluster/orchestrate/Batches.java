@@ -1,8 +1,8 @@
 package io.meshd.daemon.cluster.orchestrate;
 
 import io.meshd.api.Json;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.state.ServiceRecord;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.format.Command;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,6 +1,7 @@
 package io.meshd.daemon.cluster.orchestrate;
 
 import com.google.common.collect.Sets;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.cluster.command.Ids;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
@@ -10,7 +11,6 @@ import io.meshd.daemon.state.RecordMap;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.Times;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.state.view.StartOrder;

@@ -1,10 +1,10 @@
 package io.meshd.daemon.cluster.orchestrate;
 
+import io.meshd.api.TaskState;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,10 +1,10 @@
 package io.meshd.daemon.cluster.orchestrate;
 
 import io.meshd.api.Services;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.state.GenericResources;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

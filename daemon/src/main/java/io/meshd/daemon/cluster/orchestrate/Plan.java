@@ -1,11 +1,11 @@
 package io.meshd.daemon.cluster.orchestrate;
 
 import io.meshd.api.Services;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.cluster.command.Ids;
 import io.meshd.daemon.state.AwaitedNode;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.Times;
 import io.meshd.daemon.state.format.Command;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package io.meshd.daemon.cluster.orchestrate;
 
+import io.meshd.api.TaskState;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,11 +1,11 @@
 package io.meshd.daemon.cluster.orchestrate;
 
 import com.google.common.collect.Comparators;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.Times;
 import java.time.Duration;
 import java.time.Instant;

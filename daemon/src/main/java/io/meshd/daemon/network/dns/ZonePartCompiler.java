@@ -1,5 +1,6 @@
 package io.meshd.daemon.network.dns;
 
+import io.meshd.api.TaskState;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
@@ -8,7 +9,6 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.template.TaskTemplates;
 import io.meshd.daemon.state.view.NamedBackends;
 import io.meshd.dataplane.sys.thread.Failures;

@@ -1,5 +1,6 @@
 package io.meshd.daemon.network.forwarding;
 
+import io.meshd.api.TaskState;
 import io.meshd.daemon.network.peers.Presence;
 import io.meshd.daemon.network.peers.Presence.Answers;
 import io.meshd.daemon.state.Attachment;
@@ -7,7 +8,6 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.NodeAddress;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.view.OwnTasks;
 import io.meshd.dataplane.ForwardingSpec;
 import java.util.HashMap;

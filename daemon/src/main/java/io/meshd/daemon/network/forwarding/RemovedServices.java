@@ -1,5 +1,6 @@
 package io.meshd.daemon.network.forwarding;
 
+import io.meshd.api.TaskState;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.KeptNetworks;
@@ -7,7 +8,6 @@ import io.meshd.daemon.state.PayloadStore;
 import io.meshd.daemon.state.RecordMap;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

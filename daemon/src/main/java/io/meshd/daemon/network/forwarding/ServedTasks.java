@@ -1,5 +1,6 @@
 package io.meshd.daemon.network.forwarding;
 
+import io.meshd.api.TaskState;
 import io.meshd.daemon.network.peers.Presence.Answers;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
@@ -7,7 +8,6 @@ import io.meshd.daemon.state.RecordGroups;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.view.OwnTasks;
 import java.util.HashMap;
 import java.util.List;

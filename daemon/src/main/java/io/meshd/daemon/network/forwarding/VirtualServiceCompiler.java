@@ -1,6 +1,7 @@
 package io.meshd.daemon.network.forwarding;
 
 import io.meshd.api.Services;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.state.AdoptedNetwork;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
@@ -10,7 +11,6 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.view.NamedBackends;
 import io.meshd.dataplane.ForwardingSpec.Address;
 import io.meshd.dataplane.ForwardingSpec.Balancing;

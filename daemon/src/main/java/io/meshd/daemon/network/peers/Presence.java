@@ -1,7 +1,7 @@
 package io.meshd.daemon.network.peers;
 
+import io.meshd.api.TaskState;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.gossip.wire.Bytes;
 import java.time.Instant;
 

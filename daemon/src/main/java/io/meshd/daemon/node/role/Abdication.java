@@ -1,9 +1,9 @@
 package io.meshd.daemon.node.role;
 
+import io.meshd.api.NodeRole;
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.history.Rival;
 import io.meshd.daemon.cluster.history.RivalSearch;
-import io.meshd.daemon.security.NodeRole;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;

@@ -1,5 +1,6 @@
 package io.meshd.daemon.node.role;
 
+import io.meshd.api.NodeRole;
 import io.meshd.api.Nodes;
 import io.meshd.daemon.cluster.command.AuditLog;
 import io.meshd.daemon.cluster.command.Change;
@@ -30,7 +31,6 @@ import io.meshd.daemon.http.Caller;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
-import io.meshd.daemon.security.NodeRole;
 import io.meshd.daemon.security.Pem;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;

@@ -1,5 +1,6 @@
 package io.meshd.daemon.node.role;
 
+import io.meshd.api.NodeRole;
 import io.meshd.daemon.cluster.certs.AuthorityFollower;
 import io.meshd.daemon.cluster.certs.CertificateRenewal;
 import io.meshd.daemon.cluster.control.Authorities;
@@ -7,7 +8,6 @@ import io.meshd.daemon.cluster.control.RemoteReports;
 import io.meshd.daemon.raft.ReplicatedLog;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.NodeIdentity;
-import io.meshd.daemon.security.NodeRole;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.machine.StateMachine;
 import io.meshd.dataplane.sys.OpenParts;

@@ -1,12 +1,12 @@
 package io.meshd.daemon.node.role;
 
+import io.meshd.api.NodeRole;
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.control.ClusterClient;
 import io.meshd.daemon.cluster.control.ManagerAddresses;
 import io.meshd.daemon.cluster.control.Managers;
 import io.meshd.daemon.cluster.history.RivalSearch;
 import io.meshd.daemon.raft.ReplicatedLog;
-import io.meshd.daemon.security.NodeRole;
 import io.meshd.daemon.state.NodeRecord;
 import java.util.function.Consumer;
 

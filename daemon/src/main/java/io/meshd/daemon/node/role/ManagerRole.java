@@ -1,5 +1,6 @@
 package io.meshd.daemon.node.role;
 
+import io.meshd.api.NodeRole;
 import io.meshd.api.Nodes;
 import io.meshd.daemon.cluster.backup.Backup;
 import io.meshd.daemon.cluster.certs.ManagerLock;
@@ -26,7 +27,6 @@ import io.meshd.daemon.observe.metrics.MetricsSnapshot;
 import io.meshd.daemon.raft.RaftTransport;
 import io.meshd.daemon.raft.ReplicatedLog;
 import io.meshd.daemon.raft.Strain;
-import io.meshd.daemon.security.NodeRole;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Outcome;

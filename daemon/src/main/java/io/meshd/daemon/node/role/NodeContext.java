@@ -1,12 +1,12 @@
 package io.meshd.daemon.node.role;
 
+import io.meshd.api.NodeRole;
 import io.meshd.daemon.cluster.control.SelfDescription;
 import io.meshd.daemon.cluster.watch.StateCache;
 import io.meshd.daemon.cluster.watch.StateFiles;
 import io.meshd.daemon.security.IdentityStore;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.NodeIdentity;
-import io.meshd.daemon.security.NodeRole;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;

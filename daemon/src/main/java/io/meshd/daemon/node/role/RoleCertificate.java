@@ -1,10 +1,10 @@
 package io.meshd.daemon.node.role;
 
+import io.meshd.api.NodeRole;
 import io.meshd.daemon.cluster.control.RemovedNodeException;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.daemon.security.NodeKeys;
-import io.meshd.daemon.security.NodeRole;
 import java.io.IOException;
 import java.security.KeyPair;
 import java.security.cert.X509Certificate;

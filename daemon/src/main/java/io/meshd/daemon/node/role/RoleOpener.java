@@ -1,5 +1,6 @@
 package io.meshd.daemon.node.role;
 
+import io.meshd.api.NodeRole;
 import io.meshd.daemon.cluster.control.ClusterClient;
 import io.meshd.daemon.cluster.control.ManagerAddresses;
 import io.meshd.daemon.cluster.control.RemoteReports;
@@ -12,7 +13,6 @@ import io.meshd.daemon.raft.DamagedLogs;
 import io.meshd.daemon.security.IdentityStore;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.NodeIdentity;
-import io.meshd.daemon.security.NodeRole;
 import io.meshd.daemon.state.ControlAddress;
 import java.io.IOException;
 import java.net.InetAddress;

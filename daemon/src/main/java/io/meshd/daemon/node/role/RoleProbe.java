@@ -1,5 +1,6 @@
 package io.meshd.daemon.node.role;
 
+import io.meshd.api.NodeRole;
 import io.meshd.daemon.cluster.control.ErrorText;
 import io.meshd.daemon.cluster.control.RemovedNodeException;
 import io.meshd.daemon.cluster.history.Rival;
@@ -7,7 +8,6 @@ import io.meshd.daemon.cluster.history.RivalSearch;
 import io.meshd.daemon.raft.ReplicatedLog;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.NodeKeys;
-import io.meshd.daemon.security.NodeRole;
 import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
 import java.time.Duration;

@@ -1,6 +1,7 @@
 package io.meshd.daemon.observe.metrics;
 
 import io.meshd.api.Mesh;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.cluster.command.CommitTimes;
 import io.meshd.daemon.network.ingress.PortStatus;
 import io.meshd.daemon.observe.service.ServiceCondition;
@@ -8,7 +9,6 @@ import io.meshd.daemon.raft.LogStatus;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.format.StateLimit;
 import io.meshd.daemon.state.format.StateSize;
 import io.meshd.daemon.state.view.AddressUsage;

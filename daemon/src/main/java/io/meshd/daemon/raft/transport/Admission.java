@@ -1,7 +1,7 @@
 package io.meshd.daemon.raft.transport;
 
+import io.meshd.api.NodeRole;
 import io.meshd.daemon.security.CertifiedNode;
-import io.meshd.daemon.security.NodeRole;
 import io.meshd.daemon.security.TlsContexts;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;

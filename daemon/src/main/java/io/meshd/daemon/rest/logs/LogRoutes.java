@@ -2,6 +2,7 @@ package io.meshd.daemon.rest.logs;
 
 import io.meshd.api.Paths;
 import io.meshd.api.Services;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.cluster.control.WhileActive;
@@ -14,7 +15,6 @@ import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.tasks.runtime.TaskLogs;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -1,5 +1,6 @@
 package io.meshd.daemon.rest.request;
 
+import io.meshd.api.TaskState;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
@@ -8,7 +9,6 @@ import io.meshd.daemon.state.PayloadKind;
 import io.meshd.daemon.state.PayloadRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;

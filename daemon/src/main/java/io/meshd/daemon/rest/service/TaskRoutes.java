@@ -2,6 +2,7 @@ package io.meshd.daemon.rest.service;
 
 import com.google.common.collect.Lists;
 import io.meshd.api.Paths;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.http.Exchange;
@@ -13,7 +14,6 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Constraint;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;

@@ -1,6 +1,7 @@
 package io.meshd.daemon.rest.service;
 
 import io.meshd.api.Services;
+import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
 import io.meshd.daemon.rest.network.NetworkView;
 import io.meshd.daemon.state.Attachment;
@@ -10,7 +11,6 @@ import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeLocalNetwork;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

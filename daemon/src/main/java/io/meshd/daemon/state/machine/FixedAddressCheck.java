@@ -1,6 +1,7 @@
 package io.meshd.daemon.state.machine;
 
 import io.meshd.api.Services;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ChosenAddresses;
 import io.meshd.daemon.state.CommandFormat;
@@ -12,7 +13,6 @@ import io.meshd.daemon.state.Refusal;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.ipam.Cidr;
 import io.meshd.ipam.Ipv4;
 import java.util.HashMap;

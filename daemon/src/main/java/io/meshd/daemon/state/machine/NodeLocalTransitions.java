@@ -1,11 +1,11 @@
 package io.meshd.daemon.state.machine;
 
 import io.meshd.api.Networks;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.state.NodeLocalNetwork;
 import io.meshd.daemon.state.Refusal;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.check.NetworkRequestCheck;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.ipam.Cidr;

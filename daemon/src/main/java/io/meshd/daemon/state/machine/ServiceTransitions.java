@@ -1,6 +1,7 @@
 package io.meshd.daemon.state.machine;
 
 import io.meshd.api.Services;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.NetworkRecord;
@@ -13,7 +14,6 @@ import io.meshd.daemon.state.ServiceAccess;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.check.EndpointSpecCheck;
 import io.meshd.daemon.state.check.PolicyCheck;
 import io.meshd.daemon.state.check.ServiceSpecCheck;

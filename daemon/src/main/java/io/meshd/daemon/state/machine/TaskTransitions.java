@@ -1,5 +1,6 @@
 package io.meshd.daemon.state.machine;
 
+import io.meshd.api.TaskState;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.GenericResources;
 import io.meshd.daemon.state.NetworkRecord;
@@ -10,7 +11,6 @@ import io.meshd.daemon.state.RegistryAuth;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.format.Command;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,9 +1,9 @@
 package io.meshd.daemon.state.view;
 
+import io.meshd.api.TaskState;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import java.util.HashSet;
 import java.util.Set;
 

@@ -1,6 +1,7 @@
 package io.meshd.daemon.state.view;
 
 import io.meshd.api.Services;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.state.Assignment;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
@@ -11,7 +12,6 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.meshd.daemon.state.view;
 
+import io.meshd.api.TaskState;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.TaskState;
 
 /** What the state knows of a node's containers, for the times when its Engine cannot be asked. */
 public final class NodeContainers {

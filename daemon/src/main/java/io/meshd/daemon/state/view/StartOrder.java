@@ -2,6 +2,7 @@ package io.meshd.daemon.state.view;
 
 import io.meshd.api.Containers;
 import io.meshd.api.SpecOutline;
+import io.meshd.api.TaskState;
 import io.meshd.api.settings.WaitFor;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.FixedText;
@@ -10,7 +11,6 @@ import io.meshd.daemon.state.RestartTiming;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;

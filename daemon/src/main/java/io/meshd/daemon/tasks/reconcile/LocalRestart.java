@@ -1,10 +1,10 @@
 package io.meshd.daemon.tasks.reconcile;
 
+import io.meshd.api.TaskState;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.RestartTiming;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.Times;
 import io.meshd.daemon.tasks.runtime.TaskRun;
 import java.time.Instant;

@@ -1,5 +1,6 @@
 package io.meshd.daemon.tasks.reconcile;
 
+import io.meshd.api.TaskState;
 import io.meshd.api.settings.DrainTimeout;
 import io.meshd.daemon.host.link.NodeBridges;
 import io.meshd.daemon.host.linux.ErrorList;
@@ -10,7 +11,6 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.view.OwnTasks;
 import io.meshd.daemon.tasks.runtime.DesiredTask;
 import io.meshd.daemon.tasks.runtime.TaskRuntime;

@@ -2,8 +2,8 @@ package io.meshd.daemon.tasks.reconcile;
 
 import io.meshd.api.Json;
 import io.meshd.api.Services.PortConfig;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.tasks.runtime.HostPort;
 import io.meshd.daemon.tasks.runtime.TaskStatus;

@@ -2,11 +2,11 @@ package io.meshd.daemon.cluster.certs;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.meshd.api.NodeRole;
 import io.meshd.daemon.security.ClusterCa;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.daemon.security.NodeKeys;
-import io.meshd.daemon.security.NodeRole;
 import io.meshd.daemon.security.Pem;
 import io.meshd.daemon.security.TrustedRoots;
 import io.meshd.daemon.state.Authority;

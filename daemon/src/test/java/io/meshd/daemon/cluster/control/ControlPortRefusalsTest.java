@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.api.NodeRole;
 import io.meshd.daemon.cluster.join.JoinClient;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.ConnectionLimits;
@@ -18,7 +19,6 @@ import io.meshd.daemon.security.JoinToken;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.daemon.security.NodeKeys;
-import io.meshd.daemon.security.NodeRole;
 import io.meshd.daemon.security.TlsContexts;
 import io.meshd.daemon.state.format.Command;
 import java.io.BufferedReader;

@@ -3,11 +3,11 @@ package io.meshd.daemon.cluster.control;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
+import io.meshd.api.NodeRole;
 import io.meshd.daemon.http.PeerAuthorizer.Verdict;
 import io.meshd.daemon.http.RefusalReason;
 import io.meshd.daemon.security.ClusterCa;
 import io.meshd.daemon.security.NodeKeys;
-import io.meshd.daemon.security.NodeRole;
 import io.meshd.daemon.state.TestCluster;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;

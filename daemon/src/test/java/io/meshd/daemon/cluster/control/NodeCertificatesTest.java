@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.api.NodeRole;
 import io.meshd.api.Nodes;
 import io.meshd.daemon.cluster.certs.CertificateRenewal;
 import io.meshd.daemon.cluster.join.JoinClient;
@@ -23,7 +24,6 @@ import io.meshd.daemon.security.JoinToken;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.daemon.security.NodeKeys;
-import io.meshd.daemon.security.NodeRole;
 import io.meshd.daemon.security.TlsContexts;
 import io.meshd.daemon.state.Authority;
 import io.meshd.daemon.state.ClusterState;

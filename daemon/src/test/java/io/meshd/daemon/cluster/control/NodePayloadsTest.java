@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.api.Json;
 import io.meshd.api.Services;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.cluster.watch.StateWatch;
 import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.daemon.state.PayloadKind;
 import io.meshd.daemon.state.PayloadPart;
 import io.meshd.daemon.state.PayloadStore;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.format.Command;
 import java.util.List;
 import java.util.Map;

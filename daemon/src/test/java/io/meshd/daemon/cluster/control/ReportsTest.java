@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.meshd.api.Json;
 import io.meshd.api.Services;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.cluster.command.Ids;
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.command.RaftProposer;
@@ -18,7 +19,6 @@ import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.SwarmSettings;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.tasks.reconcile.TaskReports;
 import io.meshd.daemon.tasks.runtime.TaskStatus;

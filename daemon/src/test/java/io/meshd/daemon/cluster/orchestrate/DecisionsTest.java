@@ -11,12 +11,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
+import io.meshd.api.TaskState;
 import io.meshd.api.settings.DrainTimeout;
 import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.RestartTiming;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.format.Command;
 import java.time.Duration;

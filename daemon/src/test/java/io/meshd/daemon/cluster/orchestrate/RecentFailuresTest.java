@@ -6,7 +6,7 @@ import static io.meshd.daemon.state.TestCluster.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.api.Services;
-import io.meshd.daemon.state.TaskState;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.format.Command;
 import java.time.Duration;

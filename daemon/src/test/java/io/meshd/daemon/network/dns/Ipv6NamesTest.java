@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Networks;
 import io.meshd.api.Services.NetworkAttachmentConfig;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.network.dns.TestQuery.Answer;
 import io.meshd.daemon.state.Attachment;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.format.Command;
 import io.netty.handler.codec.dns.DnsRecordType;

@@ -3,11 +3,11 @@ package io.meshd.daemon.network.dns;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.api.Services;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.network.peers.PeerFacts;
 import io.meshd.daemon.network.peers.WholeLiveState;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.format.Command;
 import io.netty.handler.codec.dns.DnsRecordType;

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Services;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.network.ingress.IngressPort;
 import io.meshd.daemon.network.ingress.PreservationConfig;
 import io.meshd.daemon.network.ingress.TestPorts;
@@ -14,7 +15,6 @@ import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.tasks.reconcile.LeaderState;
 import io.meshd.dataplane.ForwardingSpec;
 import io.meshd.dataplane.IpAddress;

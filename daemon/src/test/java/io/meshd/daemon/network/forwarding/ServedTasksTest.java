@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Services;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.network.ingress.IngressPort;
 import io.meshd.daemon.network.peers.PeerFacts;
 import io.meshd.daemon.network.peers.PeerFacts.Announcer;
@@ -14,7 +15,6 @@ import io.meshd.daemon.network.peers.Presence.Answers;
 import io.meshd.daemon.network.peers.WholeLiveState;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.tasks.reconcile.LeaderState;
 import java.util.HashMap;
 import java.util.List;

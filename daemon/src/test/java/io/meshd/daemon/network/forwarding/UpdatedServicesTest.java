@@ -3,8 +3,8 @@ package io.meshd.daemon.network.forwarding;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.api.Services;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.network.ingress.IngressPort;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.dataplane.ForwardingSpec.VirtualService;

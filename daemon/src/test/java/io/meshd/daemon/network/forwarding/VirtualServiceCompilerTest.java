@@ -3,7 +3,7 @@ package io.meshd.daemon.network.forwarding;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.api.Services;
-import io.meshd.daemon.state.TaskState;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.tasks.reconcile.LeaderState;
 import io.meshd.dataplane.ForwardingSpec;
 import java.util.HashMap;

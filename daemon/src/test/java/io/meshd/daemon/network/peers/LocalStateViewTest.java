@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.api.TaskState;
 import io.meshd.daemon.network.peers.PeerFacts.Announcer;
 import io.meshd.daemon.network.peers.PeerFacts.Life;
 import io.meshd.daemon.network.peers.Presence.Answers;
@@ -12,7 +13,6 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.RandomCommands;
 import io.meshd.daemon.state.RecordMap;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.machine.StateMachine;
 import io.meshd.daemon.state.view.NodePart;

@@ -3,8 +3,8 @@ package io.meshd.daemon.node.role;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.api.NodeRole;
 import io.meshd.daemon.security.CertifiedNode;
-import io.meshd.daemon.security.NodeRole;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.TestCluster;
 import java.time.Instant;

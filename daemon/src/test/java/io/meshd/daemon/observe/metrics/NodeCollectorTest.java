@@ -2,11 +2,11 @@ package io.meshd.daemon.observe.metrics;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.meshd.api.TaskState;
 import io.meshd.daemon.network.ingress.PortStatus;
 import io.meshd.daemon.network.ingress.PortStatus.Usage;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord.NodeState;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.tasks.reconcile.PassStatus;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;

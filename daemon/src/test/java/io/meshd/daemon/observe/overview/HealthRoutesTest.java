@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Nodes;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.host.linux.Sysctls;
 import io.meshd.daemon.http.ApiServer;
 import io.meshd.daemon.network.forwarding.CutOffTasks;
@@ -22,7 +23,6 @@ import io.meshd.daemon.state.NodeCondition;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.NodeRecord.NodeState;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.dataplane.IpAddress;

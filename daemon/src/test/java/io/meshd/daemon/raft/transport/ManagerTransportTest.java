@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.api.NodeRole;
 import io.meshd.daemon.http.ApiServer;
 import io.meshd.daemon.http.PatientLimits;
 import io.meshd.daemon.http.PeerAuthorizer;
@@ -17,7 +18,6 @@ import io.meshd.daemon.security.ClusterCa;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.daemon.security.NodeKeys;
-import io.meshd.daemon.security.NodeRole;
 import io.meshd.daemon.security.TlsContexts;
 import io.netty.channel.Channel;
 import java.io.IOException;

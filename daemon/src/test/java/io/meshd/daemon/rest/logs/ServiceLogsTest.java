@@ -4,11 +4,11 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.api.TaskState;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.RawHttpClient;
 import io.meshd.daemon.rest.ApiOnSocket;
 import io.meshd.daemon.state.NodeRecord;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.tasks.runtime.TaskLogs;

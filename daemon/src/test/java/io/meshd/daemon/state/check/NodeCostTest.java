@@ -6,6 +6,7 @@ import static io.meshd.daemon.state.LargeSpecs.times;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.api.Services.ServiceSpec;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.network.dns.TestZones;
 import io.meshd.daemon.network.forwarding.ForwardingCompiler;
 import io.meshd.daemon.network.forwarding.TestForwarding;
@@ -15,7 +16,6 @@ import io.meshd.daemon.state.LargeSpecs;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.dataplane.ForwardingSpec;

@@ -8,9 +8,9 @@ import static io.meshd.daemon.state.TestCluster.spec;
 import static io.meshd.daemon.state.TestCluster.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.meshd.api.TaskState;
 import io.meshd.daemon.state.NodeAddress;
 import io.meshd.daemon.state.NodeRecord;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.format.Command;
 import java.util.List;

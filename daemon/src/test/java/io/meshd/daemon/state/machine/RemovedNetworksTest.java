@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.meshd.api.Services;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.state.FixedText;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.format.Command;
 import java.util.List;

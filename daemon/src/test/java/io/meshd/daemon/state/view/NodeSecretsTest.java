@@ -9,12 +9,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Json;
 import io.meshd.api.Services;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.PayloadStore;
 import io.meshd.daemon.state.RegistryAuth;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.state.format.StateCodec;

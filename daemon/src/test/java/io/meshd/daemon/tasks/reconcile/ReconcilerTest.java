@@ -8,13 +8,13 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Services;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.host.link.BridgePort;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.ScratchNamespaces;
 import io.meshd.daemon.network.forwarding.OverlayNetwork;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.tasks.runtime.TaskLogs;
 import io.meshd.daemon.tasks.runtime.TaskStatus;
 import io.meshd.dataplane.sys.Netns;

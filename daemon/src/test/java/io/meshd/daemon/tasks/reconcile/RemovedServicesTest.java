@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.api.Services;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.ScratchNamespaces;
 import io.meshd.daemon.network.forwarding.OverlayNetwork;
@@ -11,7 +12,6 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeAddress;
 import io.meshd.daemon.state.PayloadStore;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.dataplane.sys.Netns;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;

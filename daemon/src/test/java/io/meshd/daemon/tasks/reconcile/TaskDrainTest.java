@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.meshd.api.Services;
+import io.meshd.api.TaskState;
 import io.meshd.api.settings.DrainTimeout;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.ScratchNamespaces;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TaskState;
 import io.meshd.daemon.tasks.runtime.TaskStatus.Phase;
 import io.meshd.dataplane.sys.Netns;
 import java.net.InetSocketAddress;

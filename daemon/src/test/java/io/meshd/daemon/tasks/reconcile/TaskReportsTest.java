@@ -2,7 +2,7 @@ package io.meshd.daemon.tasks.reconcile;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.meshd.daemon.state.TaskState;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.tasks.runtime.TaskStatus;
 import io.meshd.daemon.tasks.runtime.TaskStatus.Phase;

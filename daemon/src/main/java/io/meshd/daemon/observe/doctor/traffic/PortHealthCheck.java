@@ -2,13 +2,13 @@ package io.meshd.daemon.observe.doctor.traffic;
 
 import io.meshd.api.Checkups.Result;
 import io.meshd.api.FindingCode;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.network.ingress.PortProblem;
 import io.meshd.daemon.network.ingress.PortStatus;
 import io.meshd.daemon.observe.doctor.check.Check;
 import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
-import io.meshd.daemon.state.TaskState;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;

@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Checkups.Finding;
 import io.meshd.api.Json;
 import io.meshd.api.Services;
-import io.meshd.daemon.state.TaskState;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.state.TestCluster;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -2,7 +2,7 @@ package io.meshd.daemon.observe.doctor.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.meshd.daemon.state.TaskState;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.format.Command;
 import java.util.List;

@@ -1,4 +1,4 @@
-package io.meshd.daemon.state;
+package io.meshd.api;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 

@@ -1,4 +1,4 @@
-package io.meshd.daemon.security;
+package io.meshd.api;
 
 import org.jspecify.annotations.Nullable;
 
@@ -24,7 +24,7 @@ public enum NodeRole {
   }
 
   /** Finds a role by its OU; null for any other text. */
-  static @Nullable NodeRole ofUnit(@Nullable String unit) {
+  public static @Nullable NodeRole ofUnit(@Nullable String unit) {
     for (NodeRole role : values()) {
       if (role.unit().equals(unit)) {
         return role;
