@@ -12,7 +12,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 
@@ -38,7 +37,7 @@ final class CheckupText {
     List<Row> rows = new ArrayList<>();
     for (List<Finding> group : groups) {
       Finding first = group.getFirst();
-      String result = first.result().name().toLowerCase(Locale.ROOT);
+      String result = first.result().word();
       rows.add(row(nodes(group), first.check(), result, text(group)));
       if (first.mend() != null) {
         rows.add(row("", "", "", "fix: " + first.mend()));

@@ -7,7 +7,6 @@ import io.meshd.cli.format.TabWriter;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -38,7 +37,7 @@ final class AccessText {
 
   private static String name(Way way) {
     Access.Port port = way.port();
-    return way.kind().name().toLowerCase(Locale.ROOT)
+    return way.kind().word()
         + " "
         + (port == null ? way.networks().getFirst() : port.describe())
         + (way.flags().isEmpty() ? "" : " (!)");

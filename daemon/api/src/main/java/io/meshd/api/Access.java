@@ -20,18 +20,13 @@ public final class Access {
   public record Report(
       @JsonProperty("Ways") List<Way> ways, @JsonProperty("StaleNodes") List<String> staleNodes) {}
 
-  public enum Kind {
-    @JsonProperty("overlay")
+  public enum Kind implements ApiEnum {
     OVERLAY,
-    @JsonProperty("ingress")
     INGRESS,
-    @JsonProperty("floating")
     FLOATING,
     /** A port in host mode. */
-    @JsonProperty("host")
     HOST,
     /** The host's network, or a macvlan, ipvlan or bridge network. */
-    @JsonProperty("local")
     LOCAL
   }
 

@@ -11,17 +11,13 @@ public final class Checkups {
   private Checkups() {}
 
   /** Severity, in ascending order. */
-  public enum Result {
-    @JsonProperty("ok")
+  public enum Result implements ApiEnum {
     OK,
     /** Worth knowing, but needs no action now. */
-    @JsonProperty("note")
     NOTE,
     /** Works, but badly or not for long. */
-    @JsonProperty("warning")
     WARNING,
     /** Does not work. */
-    @JsonProperty("error")
     ERROR;
 
     public boolean faulty() {

@@ -1,12 +1,10 @@
 package io.meshd.api;
 
-import java.util.Locale;
-
 /**
  * What a finding of the doctor is, for programs; {@code meshctl doctor --codes} lists them. Texts
  * may change between versions, but a code keeps its word and its meaning.
  */
-public enum FindingCode {
+public enum FindingCode implements ApiEnum {
   OK("The check passed"),
   UNKNOWN("The finding comes from a node with 0.4, which has no codes"),
   CHECK_FAILED("The check itself could not be completed"),
@@ -133,11 +131,6 @@ public enum FindingCode {
 
   FindingCode(String meaning) {
     this.meaning = meaning;
-  }
-
-  /** As in JSON, such as {@code disk_full}. */
-  public String word() {
-    return name().toLowerCase(Locale.ROOT);
   }
 
   public String meaning() {

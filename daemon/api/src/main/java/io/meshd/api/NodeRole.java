@@ -2,18 +2,14 @@ package io.meshd.api;
 
 import org.jspecify.annotations.Nullable;
 
-/** The role in a node's certificate, its permissions (swarmkit ca/certificates.go). */
-public enum NodeRole {
-  WORKER("worker"),
-  MANAGER("manager");
+/** A node's role, in its spec and in its certificate (swarmkit ca/certificates.go). */
+public enum NodeRole implements ApiEnum {
+  WORKER,
+  MANAGER;
 
-  private final String word;
+  private final String word = ApiEnum.super.word();
 
-  NodeRole(String word) {
-    this.word = word;
-  }
-
-  /** The role's name in the API. */
+  @Override
   public String word() {
     return word;
   }

@@ -21,13 +21,21 @@ public final class Nodes {
       @JsonProperty("Status") NodeStatus status,
       @JsonProperty("ManagerStatus") @Nullable ManagerStatus managerStatus) {}
 
-  /** {@code role}: worker or manager; {@code availability}: active, pause or drain. */
+  /** {@code role}: a {@link NodeRole}; {@code availability}: an {@link Availability}. */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record NodeSpec(
       @JsonProperty("Name") @Nullable String name,
       @JsonProperty("Labels") @Nullable Map<String, String> labels,
       @JsonProperty("Role") String role,
-      @JsonProperty("Availability") String availability) {}
+      @JsonProperty("Availability") String availability) {
+    public boolean is(NodeRole other) {
+      return role.equals(other.word());
+    }
+
+    public boolean is(Availability other) {
+      return availability.equals(other.word());
+    }
+  }
 
   /** {@code tlsInfo}: null until the node has reported it. */
   @JsonInclude(JsonInclude.Include.NON_NULL)

@@ -302,7 +302,11 @@ public final class Services {
       @JsonProperty("Condition") @Nullable String condition,
       @JsonProperty("Delay") @Nullable Long delay,
       @JsonProperty("MaxAttempts") @Nullable Long maxAttempts,
-      @JsonProperty("Window") @Nullable Long window) {}
+      @JsonProperty("Window") @Nullable Long window) {
+    public boolean is(RestartCondition other) {
+      return other.matches(condition);
+    }
+  }
 
   /**
    * @param constraints node.id, node.hostname, node.role or node.labels.K, with == or !=
@@ -622,9 +626,23 @@ public final class Services {
       @JsonProperty("StartedAt") @Nullable String startedAt,
       @JsonProperty("CompletedAt") @Nullable String completedAt,
       @JsonProperty("Message") @Nullable String message) {
+    public boolean is(UpdateState other) {
+      return other.matches(state);
+    }
+
+    /** Whether this is any state of a rollback, including one that a newer version adds. */
+    public boolean rollback() {
+      return state != null && state.startsWith("rollback");
+    }
+
+    /** Whether this is any paused state, including one that a newer version adds. */
+    public boolean paused() {
+      return state != null && state.endsWith("paused");
+    }
+
     /** The message of a running update, if it says more than Docker's; otherwise null. */
     public @Nullable String waiting() {
-      return "updating".equals(state) && !"update in progress".equals(message) ? message : null;
+      return is(UpdateState.UPDATING) && !"update in progress".equals(message) ? message : null;
     }
   }
 

@@ -29,7 +29,7 @@ public final class Tasks {
       @JsonProperty("NetworksAttachments") @Nullable List<NetworkAttachment> networksAttachments,
       @JsonProperty("JobIteration") Services.@Nullable Version jobIteration) {}
 
-  /** {@code state}: a {@code io.meshd.api.TaskState} in lower case. */
+  /** {@code state}: a {@link TaskState}. */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record TaskStatus(
       @JsonProperty("Timestamp") String timestamp,
@@ -40,8 +40,8 @@ public final class Tasks {
       @JsonProperty("PortStatus") @Nullable PortStatus portStatus) {
     /** Whether the task has ended for good. */
     public boolean hasEnded() {
-      return List.of("complete", "shutdown", "failed", "rejected", "remove", "orphaned")
-          .contains(state);
+      TaskState known = ApiEnum.find(TaskState.values(), state);
+      return known != null && known.terminal();
     }
   }
 

@@ -12,15 +12,12 @@ public final class Traces {
   private Traces() {}
 
   /** Result of a trace. */
-  public enum Outcome {
+  public enum Outcome implements ApiEnum {
     /** The packet and the answer to it arrive. */
-    @JsonProperty("arrives")
     ARRIVES,
     /** The packet or its answer ends on the way. */
-    @JsonProperty("ends")
     ENDS,
     /** The packet leaves the overlay by NAT; meshd cannot follow it outside. */
-    @JsonProperty("leaves")
     LEAVES
   }
 

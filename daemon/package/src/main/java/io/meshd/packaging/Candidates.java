@@ -1,5 +1,6 @@
 package io.meshd.packaging;
 
+import io.meshd.api.ApiEnum;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -7,7 +8,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /** Words that shells offer to complete an argument or option, mostly names from the cluster. */
-enum Candidates {
+enum Candidates implements ApiEnum {
   SERVICE("meshctl service ls --format '{{.Name}}'"),
   NODE("meshctl node ls --format '{{.Hostname}}'"),
   NETWORK("meshctl network ls --format '{{.Name}}'"),
@@ -25,10 +26,6 @@ enum Candidates {
 
   Candidates(String command) {
     this.command = command;
-  }
-
-  String word() {
-    return name().toLowerCase(Locale.ROOT);
   }
 
   /**

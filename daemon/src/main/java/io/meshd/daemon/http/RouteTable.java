@@ -1,6 +1,7 @@
 package io.meshd.daemon.http;
 
 import io.meshd.api.Access;
+import io.meshd.api.NodeRole;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
@@ -131,7 +132,7 @@ final class RouteTable implements Routes {
                     ? "this endpoint requires a node certificate of this cluster"
                     : null;
             case MANAGERS ->
-                "manager".equals(remote.role())
+                NodeRole.MANAGER.matches(remote.role())
                     ? null
                     : "this endpoint is available only to managers";
           };

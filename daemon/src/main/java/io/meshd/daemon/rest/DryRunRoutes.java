@@ -2,8 +2,10 @@ package io.meshd.daemon.rest;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.api.Availability;
 import io.meshd.api.DryRuns;
 import io.meshd.api.Json;
+import io.meshd.api.NodeRole;
 import io.meshd.api.Nodes;
 import io.meshd.api.Paths;
 import io.meshd.api.Services;
@@ -144,7 +146,8 @@ final class DryRunRoutes {
             new Command.UpsertNode(
                 at,
                 "node",
-                new Nodes.NodeSpec(null, Map.of(), "manager", "active"),
+                new Nodes.NodeSpec(
+                    null, Map.of(), NodeRole.MANAGER.word(), Availability.ACTIVE.word()),
                 new Nodes.NodeDescription(
                     host.hostname(),
                     new Nodes.Platform(host.architecture(), "linux"),

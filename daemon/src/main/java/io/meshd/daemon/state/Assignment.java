@@ -2,6 +2,8 @@ package io.meshd.daemon.state;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
+import io.meshd.api.Availability;
+import io.meshd.api.NodeRole;
 import io.meshd.api.Nodes;
 import io.meshd.api.Services.NetworkAttachmentConfig;
 import io.meshd.api.Services.PortConfig;
@@ -239,7 +241,7 @@ public record Assignment(
         version,
         LONG_AGO,
         LONG_AGO,
-        new Nodes.NodeSpec(null, Map.of(), "worker", "active"),
+        new Nodes.NodeSpec(null, Map.of(), NodeRole.WORKER.word(), Availability.ACTIVE.word()),
         new Nodes.NodeDescription(
             node.hostname,
             new Nodes.Platform("", "linux"),

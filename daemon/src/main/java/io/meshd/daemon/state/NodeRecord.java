@@ -1,6 +1,8 @@
 package io.meshd.daemon.state;
 
 import io.meshd.api.ApiVersion;
+import io.meshd.api.Availability;
+import io.meshd.api.NodeRole;
 import io.meshd.api.Nodes;
 import java.util.List;
 import java.util.Map;
@@ -184,7 +186,16 @@ public record NodeRecord(
   }
 
   public boolean manager() {
-    return spec.role().equals("manager");
+    return spec.is(NodeRole.MANAGER);
+  }
+
+  /** Whether its availability lets it take new tasks. */
+  public boolean active() {
+    return spec.is(Availability.ACTIVE);
+  }
+
+  public boolean drained() {
+    return spec.is(Availability.DRAIN);
   }
 
   /** This node with another state. */

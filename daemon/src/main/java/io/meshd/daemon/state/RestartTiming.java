@@ -1,5 +1,6 @@
 package io.meshd.daemon.state;
 
+import io.meshd.api.RestartCondition;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
 import java.time.Duration;
@@ -88,7 +89,7 @@ public final class RestartTiming {
 
   /** Whether such a task is never replaced, even if it lost its node. */
   public static boolean neverRestarts(Services.TaskSpec spec) {
-    return spec.restartPolicy() != null && "none".equals(spec.restartPolicy().condition());
+    return spec.restartPolicy() != null && spec.restartPolicy().is(RestartCondition.NONE);
   }
 
   /** Whether the policy's condition and attempts allow a restart after a slot's newest task. */
@@ -101,7 +102,7 @@ public final class RestartTiming {
     if (neverRestarts(ended.spec())) {
       return false;
     }
-    if ("on-failure".equals(policy.condition()) && ended.status().state() == TaskState.COMPLETE) {
+    if (policy.is(RestartCondition.ON_FAILURE) && ended.status().state() == TaskState.COMPLETE) {
       return false;
     }
     long maxAttempts = maxAttempts(policy);

@@ -2,6 +2,7 @@ package io.meshd.daemon.state;
 
 import com.google.common.collect.MapMaker;
 import io.meshd.api.Services;
+import io.meshd.api.UpdateState;
 import io.meshd.ipam.Ipv4;
 import java.util.List;
 import java.util.Map;
@@ -116,15 +117,24 @@ public record ServiceRecord(
     return rolledBack() && spec.equals(previousSpec) ? null : previousSpec;
   }
 
-  private boolean rolledBack() {
-    String state = updateStatus == null ? null : updateStatus.state();
-    return state != null && state.startsWith("rollback");
+  public boolean updateIs(UpdateState state) {
+    return updateStatus != null && updateStatus.is(state);
+  }
+
+  /** Whether the last update is a rollback, in any state. */
+  public boolean rolledBack() {
+    return updateStatus != null && updateStatus.rollback();
+  }
+
+  /** Whether an update or a rollback waits for the operator. */
+  public boolean updatePaused() {
+    return updateStatus != null && updateStatus.paused();
   }
 
   /** Whether {@code previousSpec} is a failed update's, which the leader has rolled back. */
   public boolean keepsFailedSpec() {
     return updateStatus != null
-        && "rollback_started".equals(updateStatus.state())
+        && updateStatus.is(UpdateState.ROLLBACK_STARTED)
         && !FixedText.ROLLBACK_BY_USER.matches(updateStatus.message())
         && !spec.equals(previousSpec);
   }

@@ -2,6 +2,7 @@ package io.meshd.daemon.state;
 
 import io.meshd.api.Containers;
 import io.meshd.api.Nodes;
+import io.meshd.api.RestartCondition;
 import io.meshd.api.Services;
 import java.util.List;
 import java.util.Map;
@@ -131,11 +132,12 @@ public final class ServiceSpecs {
     if (!job(spec) || RestartTiming.neverRestarts(task)) {
       return task;
     }
+    String onFailure = RestartCondition.ON_FAILURE.word();
     return task.withRestartPolicy(
         policy == null
-            ? new Services.RestartPolicy("on-failure", null, null, null)
+            ? new Services.RestartPolicy(onFailure, null, null, null)
             : new Services.RestartPolicy(
-                "on-failure", policy.delay(), policy.maxAttempts(), policy.window()));
+                onFailure, policy.delay(), policy.maxAttempts(), policy.window()));
   }
 
   /** Whether the service is to have tasks, so that one is to be expected where none is ready. */

@@ -236,7 +236,7 @@ final class NodePicker {
     return nodes().stream()
         .filter(node -> node.status() != NodeRecord.NodeState.READY)
         .filter(node -> node.status() != NodeRecord.NodeState.DOWN)
-        .filter(node -> node.spec().availability().equals("active"))
+        .filter(node -> node.active())
         .filter(node -> matchesOrFails(service, node))
         .toList();
   }
@@ -256,8 +256,7 @@ final class NodePicker {
   }
 
   private static boolean available(NodeRecord node) {
-    return node.status() == NodeRecord.NodeState.READY
-        && node.spec().availability().equals("active");
+    return node.status() == NodeRecord.NodeState.READY && node.active();
   }
 
   /**

@@ -2,6 +2,7 @@ package io.meshd.daemon.cluster.orchestrate;
 
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
+import io.meshd.api.UpdateState;
 import io.meshd.daemon.cluster.command.Ids;
 import io.meshd.daemon.state.AwaitedNode;
 import io.meshd.daemon.state.ServiceRecord;
@@ -211,8 +212,8 @@ final class Plan {
   /** Sets the message of an update in progress, unless the state has the same one. */
   void explain(ServiceRecord service, String message) {
     Services.UpdateStatus status = service.updateStatus();
-    if (status != null && "updating".equals(status.state()) && !message.equals(status.message())) {
-      updateStatus(service, "updating", message, false);
+    if (status != null && status.is(UpdateState.UPDATING) && !message.equals(status.message())) {
+      updateStatus(service, UpdateState.UPDATING, message);
     }
   }
 
@@ -221,7 +222,8 @@ final class Plan {
     report(task.id(), task.status().in(TaskState.ORPHANED, at()));
   }
 
-  void updateStatus(ServiceRecord service, String state, String message, boolean done) {
+  void updateStatus(ServiceRecord service, UpdateState state, String message) {
+    boolean done = state == UpdateState.COMPLETED || state == UpdateState.ROLLBACK_COMPLETED;
     String at = at();
     Services.UpdateStatus old = service.updateStatus();
     add(
@@ -229,7 +231,7 @@ final class Plan {
             at,
             service.id(),
             new Services.UpdateStatus(
-                state,
+                state.word(),
                 old == null || old.startedAt() == null || old.completedAt() != null
                     ? at
                     : old.startedAt(),
@@ -245,7 +247,10 @@ final class Plan {
         at,
         service.id(),
         new Services.UpdateStatus(
-            "paused", started, null, "update paused because it cannot be rolled back: " + refusal));
+            UpdateState.PAUSED.word(),
+            started,
+            null,
+            "update paused because it cannot be rolled back: " + refusal));
   }
 
   void rollBack(ServiceRecord service, Services.ServiceSpec previous, String why) {

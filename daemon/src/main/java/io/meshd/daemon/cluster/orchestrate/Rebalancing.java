@@ -43,14 +43,13 @@ public final class Rebalancing {
   /** Why no task of the service may move, or null. {@code force} allows writable mounts. */
   public @Nullable String obstacle(boolean force) {
     Services.ServiceSpec spec = service.spec();
-    Services.UpdateStatus update = service.updateStatus();
     if (!ServiceSpecs.mode(spec).equals("replicated")) {
       return ServiceSpecs.job(spec) ? "it is a job" : "it is global";
     }
     if (RestartTiming.neverRestarts(spec.taskTemplate())) {
       return "its tasks may not restart";
     }
-    if (update != null && String.valueOf(update.state()).endsWith("paused")) {
+    if (service.updatePaused()) {
       return "its update is paused";
     }
     if (RollingUpdate.active(service)

@@ -2,6 +2,7 @@ package io.meshd.daemon.cluster.orchestrate;
 
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
+import io.meshd.api.UpdateState;
 import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.RestartTiming;
 import io.meshd.daemon.state.ServiceRecord;
@@ -32,7 +33,7 @@ final class RollingUpdate {
   /** Swarm's default time within which the end of a new task counts as a failure of the update. */
   private static final Duration DEFAULT_MONITOR = Duration.ofSeconds(5);
 
-  /** The status message of an update that goes on. */
+  /** The status message of a running update. */
   static final String IN_PROGRESS = "update in progress";
 
   private final ServiceRecord service;
@@ -40,7 +41,6 @@ final class RollingUpdate {
   private final TaskStarts starts;
   private final Consumer<Slot> create;
   private final Services.UpdateConfig config;
-  private final String status;
   private final UpdatedTasks updated;
   private final Succession succession;
 
@@ -60,25 +60,14 @@ final class RollingUpdate {
     this.create = create;
     this.updated = updated;
     this.succession = succession;
-    status = status(service);
     Services.UpdateConfig chosen =
-        rollingBack() ? service.spec().rollbackConfig() : service.spec().updateConfig();
+        service.rolledBack() ? service.spec().rollbackConfig() : service.spec().updateConfig();
     config = chosen == null ? new Services.UpdateConfig(1L, null, null, null, null, null) : chosen;
-  }
-
-  private boolean rollingBack() {
-    return status.startsWith("rollback");
-  }
-
-  private static String status(ServiceRecord service) {
-    Services.UpdateStatus update = service.updateStatus();
-    return update == null || update.state() == null ? "" : update.state();
   }
 
   /** Whether an update or rollback of the service is in progress. */
   static boolean active(ServiceRecord service) {
-    String status = status(service);
-    return status.equals("updating") || status.equals("rollback_started");
+    return service.updateIs(UpdateState.UPDATING) || service.updateIs(UpdateState.ROLLBACK_STARTED);
   }
 
   /** {@code awaitedService}: why an update may not take the next slot, or null. */
@@ -88,25 +77,26 @@ final class RollingUpdate {
       return;
     }
     slots.forEach(this::endReplaced);
-    if (status.endsWith("paused")) {
-      return;
-    }
-    if (slots.stream().noneMatch(this::needsUpdate)) {
-      if (active) {
-        complete(slots);
-      } else if (status.isEmpty() && changesEndpoint()) {
-        plan.updateStatus(service, "updating", IN_PROGRESS, false);
-      }
-      return;
-    }
-    if (status.isEmpty() && slots.stream().anyMatch(this::startsUpdate)) {
-      plan.updateStatus(service, "updating", IN_PROGRESS, false);
-    }
-    if (awaitedService != null && !rollingBack()) {
-      plan.explain(service, FixedText.UPDATE_AWAITS_SERVICE.text(awaitedService));
+    if (service.updatePaused()) {
       return;
     }
     Services.UpdateStatus shown = service.updateStatus();
+    boolean notStarted = shown == null || shown.state() == null || shown.state().isEmpty();
+    if (slots.stream().noneMatch(this::needsUpdate)) {
+      if (active) {
+        complete(slots);
+      } else if (notStarted && changesEndpoint()) {
+        plan.updateStatus(service, UpdateState.UPDATING, IN_PROGRESS);
+      }
+      return;
+    }
+    if (notStarted && slots.stream().anyMatch(this::startsUpdate)) {
+      plan.updateStatus(service, UpdateState.UPDATING, IN_PROGRESS);
+    }
+    if (awaitedService != null && !service.rolledBack()) {
+      plan.explain(service, FixedText.UPDATE_AWAITS_SERVICE.text(awaitedService));
+      return;
+    }
     if (shown != null && FixedText.UPDATE_AWAITS_SERVICE.matches(shown.message())) {
       plan.explain(service, IN_PROGRESS);
     }
@@ -328,9 +318,8 @@ final class RollingUpdate {
     if (elapsed) {
       plan.updateStatus(
           service,
-          rollingBack() ? "rollback_completed" : "completed",
-          rollingBack() ? "rollback completed" : "update completed",
-          true);
+          service.rolledBack() ? UpdateState.ROLLBACK_COMPLETED : UpdateState.COMPLETED,
+          service.rolledBack() ? "rollback completed" : "update completed");
     }
   }
 
@@ -358,12 +347,12 @@ final class RollingUpdate {
     failed.sort(plan.newestFirst());
     String cause = "due to failure or early termination of task " + failed.getFirst().id();
     Services.ServiceSpec previous = service.previousSpec();
-    if (rollingBack()) {
-      plan.updateStatus(service, "rollback_paused", "rollback paused " + cause, false);
+    if (service.rolledBack()) {
+      plan.updateStatus(service, UpdateState.ROLLBACK_PAUSED, "rollback paused " + cause);
     } else if ("rollback".equals(config.failureAction()) && previous != null) {
       plan.rollBack(service, previous, "update rolled back " + cause);
     } else {
-      plan.updateStatus(service, "paused", "update paused " + cause, false);
+      plan.updateStatus(service, UpdateState.PAUSED, "update paused " + cause);
     }
     return true;
   }

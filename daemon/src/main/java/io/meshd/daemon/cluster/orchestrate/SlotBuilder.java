@@ -1,5 +1,6 @@
 package io.meshd.daemon.cluster.orchestrate;
 
+import io.meshd.api.Availability;
 import io.meshd.api.Containers;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
@@ -119,7 +120,7 @@ final class SlotBuilder {
     NodeRecord node = state.nodes().get(task.nodeId());
     return node != null
         && reachable(task)
-        && node.spec().availability().equals("drain")
+        && node.drained()
         && node.knows(CommandFormat.TERMS) // an older one may be drained because it ignores a rule
         && HostAccessCheck.allows(node, task.spec())
         && task.status().answers()
@@ -133,10 +134,7 @@ final class SlotBuilder {
   /** Whether the task is a job's on a drained node. It runs to its end there, as in Swarm. */
   private boolean mayFinish(TaskRecord task) {
     NodeRecord node = state.nodes().get(task.nodeId());
-    return task.jobIteration() != null
-        && node != null
-        && reachable(task)
-        && node.spec().availability().equals("drain");
+    return task.jobIteration() != null && node != null && reachable(task) && node.drained();
   }
 
   /** Ends a task that cannot stay on its node; replaced unless the restart policy is "none". */
@@ -180,7 +178,7 @@ final class SlotBuilder {
     NodeRecord node = state.nodes().get(task.nodeId());
     return node != null
         && node.status() != NodeRecord.NodeState.DOWN
-        && !node.spec().availability().equals("drain")
+        && !node.drained()
         && HostAccessCheck.allows(node, task.spec())
         && (Constraint.allowStay(service, task, node)
             || Constraint.newlyExclude(state, service, task)
@@ -191,7 +189,7 @@ final class SlotBuilder {
    * Whether a paused node no longer meets the task's constraints; it keeps its tasks, as in Swarm.
    */
   private static boolean changedWhilePaused(TaskRecord task, NodeRecord node) {
-    return node.spec().availability().equals("pause")
+    return node.spec().is(Availability.PAUSE)
         && !Constraint.allMatch(Constraint.of(task.spec()), node);
   }
 

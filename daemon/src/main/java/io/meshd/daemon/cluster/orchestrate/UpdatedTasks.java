@@ -115,7 +115,7 @@ final class UpdatedTasks {
   private boolean hasLostNode(TaskRecord task) {
     NodeRecord node = state.nodes().get(task.nodeId());
     return node == null
-        || node.spec().availability().equals("drain")
+        || node.drained()
         || (node.status() == NodeRecord.NodeState.DOWN
             && task.status().state() != TaskState.SHUTDOWN);
   }

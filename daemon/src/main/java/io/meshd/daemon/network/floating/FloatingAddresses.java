@@ -165,7 +165,7 @@ public final class FloatingAddresses implements StateListener, AutoCloseable {
     Set<String> silent = silentNodes(nodes);
     Contact contact = contact(nodes, silent);
     NodeRecord own = nodes.get(self);
-    boolean drained = own == null || own.spec().availability().equals("drain");
+    boolean drained = own == null || own.drained();
     Map<String, String> claims = new HashMap<>();
     List<FloatingStatus> reports = new ArrayList<>();
     Set<String> moving = new TreeSet<>();

@@ -1,5 +1,6 @@
 package io.meshd.daemon.node.role;
 
+import io.meshd.api.Availability;
 import io.meshd.api.Nodes;
 import io.meshd.api.Swarm;
 import io.meshd.daemon.cluster.backup.Backup;
@@ -23,7 +24,6 @@ public final class SwarmRequests {
   private static final int VXLAN_PORT = 4789;
   private static final List<String> DEFAULT_POOLS = List.of("10.0.0.0/8");
   private static final int DEFAULT_SUBNET_SIZE = 24;
-  private static final String DEFAULT_AVAILABILITY = "active";
   private static final String CLIENT_DEFAULT = "0.0.0.0:2377";
 
   private SwarmRequests() {}
@@ -252,7 +252,9 @@ public final class SwarmRequests {
 
   /** Lower case; Swarm accepts any. */
   private static String availability(@Nullable String asked) {
-    return asked == null || asked.isBlank() ? DEFAULT_AVAILABILITY : asked.toLowerCase(Locale.ROOT);
+    return asked == null || asked.isBlank()
+        ? Availability.ACTIVE.word()
+        : asked.toLowerCase(Locale.ROOT);
   }
 
   private static <T> List<T> orDefault(@Nullable List<T> given, List<T> otherwise) {

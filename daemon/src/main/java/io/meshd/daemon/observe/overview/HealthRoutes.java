@@ -76,7 +76,7 @@ public final class HealthRoutes {
   /** Whether the node is not drained. A paused node takes no new tasks, but serves. */
   private static boolean isActive(Served served) {
     NodeRecord record = served.state.nodes().get(served.nodeId);
-    return record != null && !record.spec().availability().equals("drain");
+    return record != null && !record.drained();
   }
 
   private void ofService(Exchange exchange) {

@@ -180,9 +180,7 @@ final class Replicas {
     }
     NodeRecord node = state.nodes().get(AwaitedNode.shownNodeId(newest));
     return isWanted(newest)
-        || (newest.desiredState() == TaskState.COMPLETE
-            && node != null
-            && !node.spec().availability().equals("drain"));
+        || (newest.desiredState() == TaskState.COMPLETE && node != null && !node.drained());
   }
 
   private Gap gap(List<TaskRecord> replica) {

@@ -2,7 +2,6 @@ package io.meshd.daemon.observe.service;
 
 import static java.util.stream.Collectors.groupingBy;
 
-import io.meshd.api.Services;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
@@ -61,7 +60,6 @@ public record ServiceCondition(
 
   /** Whether an update or a rollback waits for the operator. */
   public boolean paused() {
-    Services.UpdateStatus update = service.updateStatus();
-    return update != null && update.state() != null && update.state().endsWith("paused");
+    return service.updatePaused();
   }
 }

@@ -97,7 +97,7 @@ public final class Filters {
    * @param known in lower case
    * @throws ApiException 400 in Docker's words
    */
-  public Set<String> words(String key, Set<String> known) {
+  public Set<String> words(String key, List<String> known) {
     Set<String> words = new HashSet<>();
     for (String value : get(key)) {
       String word = value.toLowerCase(Locale.ROOT);

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.LongNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
+import io.meshd.api.RestartCondition;
 import io.meshd.api.Services;
 import io.meshd.daemon.http.JsonBody;
 import java.util.Map;
@@ -29,7 +30,7 @@ final class CanonicalTaskTemplate {
   private static final Map<String, JsonNode> DEFAULTS =
       Map.of(
           "Runtime", NODES.textNode("container"),
-          "RestartPolicy.Condition", NODES.textNode("any"),
+          "RestartPolicy.Condition", NODES.textNode(RestartCondition.ANY.word()),
           "RestartPolicy.Delay", NODES.numberNode(5_000_000_000L),
           "ContainerSpec.StopGracePeriod", NODES.numberNode(10_000_000_000L),
           "Resources.MemorySwappiness", NODES.numberNode(-1L),

@@ -1,5 +1,6 @@
 package io.meshd.daemon.rest.service;
 
+import io.meshd.api.RestartCondition;
 import io.meshd.api.Services;
 import java.util.Objects;
 import java.util.regex.Pattern;
@@ -39,7 +40,7 @@ public final class ProcessImage {
       shown =
           shown.withRestartPolicy(
               new Services.RestartPolicy(
-                  ServiceView.orElse(policy.condition(), "any"),
+                  ServiceView.orElse(policy.condition(), RestartCondition.ANY.word()),
                   policy.delay(),
                   Objects.requireNonNullElse(policy.maxAttempts(), 0L),
                   policy.window()));

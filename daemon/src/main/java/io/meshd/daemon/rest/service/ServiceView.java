@@ -1,5 +1,6 @@
 package io.meshd.daemon.rest.service;
 
+import io.meshd.api.RestartCondition;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
 import io.meshd.daemon.state.ClusterState;
@@ -147,7 +148,7 @@ final class ServiceView {
                 task.runtime())
             .withRestartPolicy(
                 restart == null
-                    ? new Services.RestartPolicy("any", 5 * SECOND, 0L, null)
+                    ? new Services.RestartPolicy(RestartCondition.ANY.word(), 5 * SECOND, 0L, null)
                     : new Services.RestartPolicy(
                         restart.condition(),
                         Objects.requireNonNullElse(restart.delay(), 5 * SECOND),

@@ -1,6 +1,7 @@
 package io.meshd.daemon.rest.service;
 
 import com.google.common.collect.Lists;
+import io.meshd.api.ApiEnum;
 import io.meshd.api.Paths;
 import io.meshd.api.TaskState;
 import io.meshd.daemon.cluster.command.Proposer;
@@ -14,7 +15,6 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Constraint;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -26,10 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class TaskRoutes {
   private static final Set<String> FILTERS =
       Set.of("id", "name", "service", "node", "label", "desired-state", "_up-to-date", "runtime");
-  private static final Set<String> STATES =
-      Arrays.stream(TaskState.values())
-          .map(TaskState::word)
-          .collect(Collectors.toUnmodifiableSet());
+  private static final List<String> STATES = ApiEnum.words(TaskState.values());
 
   private final ClusterAccess cluster;
 

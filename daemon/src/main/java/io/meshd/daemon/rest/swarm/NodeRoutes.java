@@ -1,5 +1,7 @@
 package io.meshd.daemon.rest.swarm;
 
+import io.meshd.api.ApiEnum;
+import io.meshd.api.NodeRole;
 import io.meshd.api.Nodes;
 import io.meshd.api.Paths;
 import io.meshd.daemon.cluster.command.Proposer;
@@ -43,9 +45,9 @@ public final class NodeRoutes {
 
   private void list(Exchange exchange, Proposer proposer) {
     Filters filters = Filters.of(exchange, FILTERS);
-    Set<String> roles = filters.words("role", Set.of("worker", "manager"));
+    Set<String> roles = filters.words("role", ApiEnum.words(NodeRole.values()));
     // Every node of the state is a member.
-    Set<String> memberships = filters.words("membership", Set.of("accepted", "pending"));
+    Set<String> memberships = filters.words("membership", List.of("accepted", "pending"));
     boolean members = memberships.isEmpty() || memberships.contains("accepted");
     SwarmControl control = cluster.control();
     Managers managers = control.managers();
@@ -79,7 +81,7 @@ public final class NodeRoutes {
     NodeRecord node = Lookup.node(proposer.state(), exchange.param("id"));
     Managers managers = cluster.control().managers();
     if (node.manager()
-        && "worker".equals(spec.role())
+        && spec.is(NodeRole.WORKER)
         && managers != null
         && managers.isMember(node.id())
         && hasOtherManager(proposer.state(), node)

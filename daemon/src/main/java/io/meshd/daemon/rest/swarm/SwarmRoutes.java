@@ -1,6 +1,7 @@
 package io.meshd.daemon.rest.swarm;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.api.NodeRole;
 import io.meshd.api.Paths;
 import io.meshd.api.Swarm;
 import io.meshd.daemon.cluster.certs.AuthorityRotation;
@@ -225,10 +226,10 @@ public final class SwarmRoutes {
     SwarmSettings settings = SwarmSpec.settings(SwarmSpec.settings(record), requested);
     Authority.Next next = nextAuthority(record, requested);
     if (worker) {
-      rotate(proposer, "worker", record.workerToken());
+      rotate(proposer, NodeRole.WORKER, record.workerToken());
     }
     if (manager) {
-      rotate(proposer, "manager", record.managerToken());
+      rotate(proposer, NodeRole.MANAGER, record.managerToken());
     }
     boolean kept = !settings.equals(SwarmSpec.settings(record));
     if (limit != record.taskHistoryLimit() || expiry != record.nodeCertExpiry() || kept) {
@@ -274,10 +275,11 @@ public final class SwarmRoutes {
   }
 
   /** Replaces the secret in {@code SWMTKN-1-<digest of the CA>-<secret>}. */
-  private void rotate(Proposer proposer, String role, String token) {
+  private void rotate(Proposer proposer, NodeRole role, String token) {
     int secret = token.lastIndexOf('-') + 1;
     ClusterAccess.propose(
         proposer,
-        new Command.RotateToken(cluster.now(), role, token.substring(0, secret) + ids.next()));
+        new Command.RotateToken(
+            cluster.now(), role.word(), token.substring(0, secret) + ids.next()));
   }
 }

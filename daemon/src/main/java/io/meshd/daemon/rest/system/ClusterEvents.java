@@ -1,6 +1,7 @@
 package io.meshd.daemon.rest.system;
 
 import io.meshd.api.Overviews;
+import io.meshd.api.UpdateState;
 import io.meshd.daemon.cluster.command.SettingChanges;
 import io.meshd.daemon.rest.service.ProcessImage;
 import io.meshd.daemon.state.ClusterState;
@@ -92,7 +93,7 @@ public final class ClusterEvents implements StateListener {
     attributes.forEach(
         (key, value) -> {
           if (key.equals("updatestate" + NEW)) {
-            changes.add(value.equals("updating") ? "started" : value.replace('_', ' '));
+            changes.add(UpdateState.UPDATING.matches(value) ? "started" : value.replace('_', ' '));
           } else if (key.endsWith(NEW)) {
             String word = key.substring(0, key.length() - NEW.length());
             String old = attributes.get(word + OLD);

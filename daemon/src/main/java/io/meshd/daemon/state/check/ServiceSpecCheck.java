@@ -1,5 +1,7 @@
 package io.meshd.daemon.state.check;
 
+import io.meshd.api.ApiEnum;
+import io.meshd.api.RestartCondition;
 import io.meshd.api.Services;
 import io.meshd.daemon.state.Constraint;
 import io.meshd.daemon.state.HostAccessCheck;
@@ -15,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public final class ServiceSpecCheck {
   private ServiceSpecCheck() {}
 
-  private static final Set<String> CONDITIONS = Set.of("any", "on-failure", "none");
+  private static final List<String> CONDITIONS = ApiEnum.words(RestartCondition.values());
   private static final Set<String> FAILURE_ACTIONS = Set.of("pause", "continue", "rollback");
   private static final Set<String> ORDERS = Set.of("stop-first", "start-first");
 

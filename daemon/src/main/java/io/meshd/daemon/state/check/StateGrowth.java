@@ -1,6 +1,7 @@
 package io.meshd.daemon.state.check;
 
 import com.google.common.math.LongMath;
+import io.meshd.api.NodeRole;
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
 import io.meshd.daemon.state.AdoptedNetwork;
@@ -150,7 +151,7 @@ public final class StateGrowth {
   }
 
   private static boolean isManager(Nodes.NodeSpec spec) {
-    return "manager".equals(spec.role());
+    return NodeRole.MANAGER.matches(spec.role());
   }
 
   private static Admission admitManager(ClusterState state, Nodes.NodeDescription node) {

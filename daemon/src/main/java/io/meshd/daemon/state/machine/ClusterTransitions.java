@@ -1,5 +1,6 @@
 package io.meshd.daemon.state.machine;
 
+import io.meshd.api.NodeRole;
 import io.meshd.daemon.state.Authority;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.NetworkRecord;
@@ -116,8 +117,8 @@ final class ClusterTransitions {
 
   static String rotate(Draft draft, Command.RotateToken command) {
     ClusterRecord old = draft.requireCluster();
-    boolean worker = command.role().equals("worker");
-    if (!worker && !command.role().equals("manager")) {
+    boolean worker = command.role().equals(NodeRole.WORKER.word());
+    if (!worker && !command.role().equals(NodeRole.MANAGER.word())) {
       throw Refusal.invalid("invalid role: " + command.role());
     }
     ClusterRecord.Edit edit = old.new Edit();

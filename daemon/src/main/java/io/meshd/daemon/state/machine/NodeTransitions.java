@@ -1,5 +1,8 @@
 package io.meshd.daemon.state.machine;
 
+import io.meshd.api.ApiEnum;
+import io.meshd.api.Availability;
+import io.meshd.api.NodeRole;
 import io.meshd.api.Nodes;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.Constraint;
@@ -9,19 +12,14 @@ import io.meshd.daemon.state.Refusal;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.format.Command;
 import java.util.Objects;
-import java.util.Set;
 
 /** Applies commands that add, change and remove nodes. */
 final class NodeTransitions {
   private NodeTransitions() {}
 
-  private static final String MANAGER = "manager";
-  private static final String WORKER = "worker";
-  private static final Set<String> AVAILABILITIES = Set.of("active", "pause", "drain");
-
   static String upsert(Draft draft, Command.UpsertNode command) {
     NodeRecord old = draft.nodes.get(command.nodeId());
-    if (old == null ? command.spec().role().equals(MANAGER) : old.manager()) {
+    if (old == null ? command.spec().is(NodeRole.MANAGER) : old.manager()) {
       CommandFormat.requireManager(draft.nodes.values(), command.description());
     }
     if (old == null) {
@@ -100,11 +98,11 @@ final class NodeTransitions {
       throw Refusal.outOfSequence();
     }
     Nodes.NodeSpec spec = checked(command.spec());
-    if (old.manager() && spec.role().equals(WORKER) && managers(draft) == 1) {
+    if (old.manager() && spec.is(NodeRole.WORKER) && managers(draft) == 1) {
       // swarmkit manager/controlapi/node.go
       throw Refusal.precondition("attempting to demote the last manager of the swarm");
     }
-    if (!old.manager() && spec.role().equals(MANAGER)) {
+    if (!old.manager() && spec.is(NodeRole.MANAGER)) {
       CommandFormat.requireManager(draft.nodes.values(), old.description());
     }
     NodeRecord.Edit edit = old.new Edit();
@@ -129,11 +127,11 @@ final class NodeTransitions {
     draft.skipVersions(0);
     for (NodeRecord node : Draft.sorted(draft.nodes)) {
       boolean isSelf = node.id().equals(self.id());
-      String role = isSelf ? MANAGER : WORKER;
+      NodeRole role = isSelf ? NodeRole.MANAGER : NodeRole.WORKER;
       Nodes.NodeSpec old = node.spec();
-      if (isSelf || !role.equals(old.role())) {
+      if (isSelf || !role.matches(old.role())) {
         NodeRecord.Edit edit = node.new Edit();
-        edit.spec = new Nodes.NodeSpec(old.name(), old.labels(), role, old.availability());
+        edit.spec = new Nodes.NodeSpec(old.name(), old.labels(), role.word(), old.availability());
         edit.statusMessage = isSelf ? null : node.statusMessage();
         put(draft, edit.build(draft));
       }
@@ -146,10 +144,10 @@ final class NodeTransitions {
   }
 
   private static Nodes.NodeSpec checked(Nodes.NodeSpec spec) {
-    if (spec.role() == null || !(spec.role().equals(MANAGER) || spec.role().equals(WORKER))) {
+    if (ApiEnum.find(NodeRole.values(), spec.role()) == null) {
       throw Refusal.invalid("invalid Role: \"" + spec.role() + "\"");
     }
-    if (spec.availability() == null || !AVAILABILITIES.contains(spec.availability())) {
+    if (ApiEnum.find(Availability.values(), spec.availability()) == null) {
       throw Refusal.invalid("invalid Availability: \"" + spec.availability() + "\"");
     }
     return spec;

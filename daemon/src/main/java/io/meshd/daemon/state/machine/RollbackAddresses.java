@@ -1,6 +1,7 @@
 package io.meshd.daemon.state.machine;
 
 import io.meshd.api.Services;
+import io.meshd.api.UpdateState;
 import io.meshd.daemon.state.ChosenAddresses;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.NetworkRecord;
@@ -47,7 +48,7 @@ final class RollbackAddresses {
   private static boolean isUpdating(Draft draft, ServiceRecord service) {
     Services.UpdateStatus status = service.updateStatus();
     return status != null
-        ? "updating".equals(status.state()) || "paused".equals(status.state())
+        ? status.is(UpdateState.UPDATING) || status.is(UpdateState.PAUSED)
         : draft.groups.tasksOfService(draft, service.id()).stream()
             .anyMatch(
                 task ->

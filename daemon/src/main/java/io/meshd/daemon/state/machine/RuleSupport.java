@@ -1,5 +1,7 @@
 package io.meshd.daemon.state.machine;
 
+import static io.meshd.api.Availability.DRAIN;
+
 import io.meshd.api.Nodes;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
@@ -35,7 +37,6 @@ import org.jspecify.annotations.Nullable;
  * earlier versions give the same state as before. Until then the API refuses rules.
  */
 public final class RuleSupport {
-  private static final String DRAIN = "drain";
 
   private RuleSupport() {}
 
@@ -61,9 +62,9 @@ public final class RuleSupport {
           checkDefault(draft, NetworkRecord.defaultPolicy(null, adopt.options()));
       case Command.UpsertNode join when !draft.nodes.containsKey(join.nodeId()) ->
           checkNode(draft, join.description(), "joins");
-      case Command.UpdateNodeSpec update when !DRAIN.equals(update.spec().availability()) -> {
+      case Command.UpdateNodeSpec update when !DRAIN.matches(update.spec().availability()) -> {
         NodeRecord node = draft.node(update.nodeId());
-        if (DRAIN.equals(node.spec().availability())) {
+        if (DRAIN.matches(node.spec().availability())) {
           checkNode(draft, node.description(), "runs tasks");
         }
       }
@@ -174,7 +175,7 @@ public final class RuleSupport {
     if (unenforced(draft, old.description()) == null
         && unenforced(draft, edit.description) != null) {
       Nodes.NodeSpec spec = old.spec();
-      edit.spec = new Nodes.NodeSpec(spec.name(), spec.labels(), spec.role(), DRAIN);
+      edit.spec = new Nodes.NodeSpec(spec.name(), spec.labels(), spec.role(), DRAIN.word());
       NodeAddresses.release(draft, old.id());
     }
   }

@@ -2,6 +2,7 @@ package io.meshd.daemon.state.machine;
 
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
+import io.meshd.api.UpdateState;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.NetworkRecord;
@@ -153,7 +154,7 @@ final class ServiceTransitions {
   }
 
   private static Services.UpdateStatus rollback(Draft draft, String why) {
-    return new Services.UpdateStatus("rollback_started", draft.at(), null, why);
+    return new Services.UpdateStatus(UpdateState.ROLLBACK_STARTED.word(), draft.at(), null, why);
   }
 
   /** The new record's specVersion; it stays the same unless the tasks must be replaced. */
@@ -354,12 +355,12 @@ final class ServiceTransitions {
    */
   private static boolean isOfEarlierUpdate(Services.UpdateStatus status, ServiceRecord service) {
     Services.UpdateStatus now = service.updateStatus();
-    boolean updating = "updating".equals(status.state());
+    boolean updating = status.is(UpdateState.UPDATING);
     if (now == null) {
       return !updating;
     }
     return !Objects.equals(now.startedAt(), status.startedAt())
-        || (updating && !"updating".equals(now.state()));
+        || (updating && !now.is(UpdateState.UPDATING));
   }
 
   /** Removes a service and frees its addresses and ports at once; its tasks end and are removed. */

@@ -3,6 +3,7 @@ package io.meshd.daemon.tasks.runtime;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.meshd.api.Containers;
 import io.meshd.api.Networks;
+import io.meshd.api.RestartCondition;
 import io.meshd.api.Services;
 import java.util.ArrayList;
 import java.util.List;
@@ -105,7 +106,7 @@ public record DesiredContainer(
   public boolean needsExitCode() {
     Services.RestartPolicy policy = spec.restartPolicy();
     return policy != null
-        && ("on-failure".equals(policy.condition()) || "none".equals(policy.condition()));
+        && (policy.is(RestartCondition.ON_FAILURE) || policy.is(RestartCondition.NONE));
   }
 
   /** The container's image. */

@@ -63,6 +63,6 @@ class FiltersFuzzTest {
     var _ = filters.labels("label", LABELS);
     var _ = filters.swarmLabels("label", LABELS);
     var _ = filters.flag("dangling");
-    var _ = filters.words("role", Set.of("worker", "manager"));
+    var _ = filters.words("role", List.of("worker", "manager"));
   }
 }

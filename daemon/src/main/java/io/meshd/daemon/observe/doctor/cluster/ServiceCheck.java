@@ -4,6 +4,7 @@ import io.meshd.api.Checkups.Finding;
 import io.meshd.api.Checkups.Result;
 import io.meshd.api.FindingCode;
 import io.meshd.api.Services;
+import io.meshd.api.UpdateState;
 import io.meshd.daemon.observe.doctor.check.Check;
 import io.meshd.daemon.observe.doctor.check.ExaminedNode;
 import io.meshd.daemon.observe.doctor.check.Notes;
@@ -108,7 +109,7 @@ public record ServiceCheck(ExaminedNode here, ClusterState live, QuorumCheck quo
     }
     Services.UpdateStatus update = condition.service().updateStatus();
     if (condition.paused() && update != null) {
-      boolean rollback = "rollback_paused".equals(update.state());
+      boolean rollback = update.is(UpdateState.ROLLBACK_PAUSED);
       notes.warning(
           FindingCode.UPDATE_PAUSED,
           "service %s: its %s is paused (%s)"
@@ -125,7 +126,7 @@ public record ServiceCheck(ExaminedNode here, ClusterState live, QuorumCheck quo
     Predicate<List<String>> unmet =
         some ->
             state.nodes().values().stream()
-                .filter(node -> node.up() && node.spec().availability().equals("active"))
+                .filter(node -> node.up() && node.active())
                 .noneMatch(node -> Constraint.allMatch(some, node));
     if (condition.missing() == 0 || all.isEmpty() || !unmet.test(all)) {
       return "remove the cause";
