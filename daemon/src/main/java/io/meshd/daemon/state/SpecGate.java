@@ -6,8 +6,11 @@ import io.meshd.api.Services.EndpointSpec;
 import io.meshd.api.Services.PortConfig;
 import io.meshd.api.Services.ServiceSpec;
 import io.meshd.api.Services.TaskSpec;
+import io.meshd.api.settings.LabelKeys;
+import io.meshd.api.settings.WaitFor;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -19,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * managers always must, or they would store different specs from one log entry. Old entries replay
  * by these gates, so a released one never changes.
  *
- * @param values what a spec has of the setting; null for a field that is not set
- * @param name for a sentence about a node that is too old
+ * @param values the setting's values in a spec; null for a field that is not set
+ * @param name names the setting in the error about a node that is too old
  * @param isRule whether every node has to enforce a value
  * @param isUsedBy whether a task's node has to know the setting
  */
@@ -66,6 +69,22 @@ public record SpecGate<V>(
           ofEndpoint(CommandFormat.EXCLUSIVE_ADDRESSES, EndpointSpec::floatingExclusive)
               .onAllNodes("an exclusive floating address", exclusive -> exclusive));
 
+  /** The labels of services that the leader reads, and that have no field in the spec. */
+  private static final List<Label<ServiceSpec>> LABELS =
+      List.of(
+          new Label<>(CommandFormat.START_ORDER, WaitFor.KEY, spec -> !WaitFor.of(spec).isEmpty()));
+
+  /** The label of secrets and configs. It needs its format only when the content changes. */
+  public static final Label<Map<String, String>> REPLACEABLE =
+      new Label<>(CommandFormat.REPLACED_PAYLOADS, LabelKeys.REPLACEABLE, LabelKeys::isReplaceable);
+
+  /**
+   * A label that an older manager would store and ignore. The API refuses it until all managers
+   * know the format. It is no part of {@link #formatOf}, because old log entries may have any
+   * label.
+   */
+  public record Label<S>(int format, String key, Predicate<S> isSet) {}
+
   /** What every node has to enforce. {@code value} tells a changed rule from an unchanged one. */
   public record Rule(String kind, Object value, int format) {}
 
@@ -76,6 +95,13 @@ public record SpecGate<V>(
         .mapToInt(SpecGate::format)
         .findFirst()
         .orElse(CommandFormat.FIRST);
+  }
+
+  /** The labels that {@code spec} adds; {@code old} is null for a new service. */
+  public static Stream<Label<ServiceSpec>> addedLabels(
+      ServiceSpec spec, @Nullable ServiceSpec old) {
+    return LABELS.stream()
+        .filter(label -> label.isSet.test(spec) && (old == null || !label.isSet.test(old)));
   }
 
   /** The newest setting that a task's node must know; null for none. */

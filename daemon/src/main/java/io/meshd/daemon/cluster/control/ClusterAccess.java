@@ -14,6 +14,7 @@ import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Outcome;
+import io.meshd.daemon.state.SpecGate;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.state.template.TemplateFailure;
 import java.time.Clock;
@@ -215,11 +216,11 @@ public record ClusterAccess(SwarmControl control, Handler toLeader, NodeReader n
     return new ApiException(refused.reason().httpStatus(), message);
   }
 
-  /** Refuses a feature that some managers lack, and names them. */
-  public static void requireManagersKnow(ClusterState state, int format, String feature) {
+  /** Refuses a label that some managers would ignore, and names them. */
+  public static void requireManagersKnow(ClusterState state, SpecGate.Label<?> label) {
     List<String> older =
         state.nodes().values().stream()
-            .filter(node -> node.manager() && !node.knows(format))
+            .filter(node -> node.manager() && !node.knows(label.format()))
             .map(NodeRecord::hostname)
             .sorted()
             .toList();
@@ -227,7 +228,7 @@ public record ClusterAccess(SwarmControl control, Handler toLeader, NodeReader n
       throw new ApiException(
           400,
           "meshd on %s is too old for %s: upgrade all managers first"
-              .formatted(String.join(", ", older), feature));
+              .formatted(String.join(", ", older), label.key()));
     }
   }
 

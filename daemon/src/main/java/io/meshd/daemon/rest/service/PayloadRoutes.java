@@ -18,11 +18,11 @@ import io.meshd.daemon.rest.request.Filters;
 import io.meshd.daemon.rest.request.Lookup;
 import io.meshd.daemon.rest.request.RequestFields;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.PayloadKind;
 import io.meshd.daemon.state.PayloadPart;
 import io.meshd.daemon.state.PayloadRecord;
+import io.meshd.daemon.state.SpecGate;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.state.template.TaskTemplates;
 import io.meshd.daemon.state.template.TemplateFailure;
@@ -222,10 +222,9 @@ final class PayloadRoutes {
       throw refused(ONLY_LABELS);
     }
     if (spec.data() != null
-        && LabelKeys.isReplaceable(labels(spec))
+        && SpecGate.REPLACEABLE.isSet().test(labels(spec))
         && !(sameContent && Objects.equals(payload.template(), template(spec.templating())))) {
-      ClusterAccess.requireManagersKnow(
-          state, CommandFormat.REPLACED_PAYLOADS, LabelKeys.REPLACEABLE);
+      ClusterAccess.requireManagersKnow(state, SpecGate.REPLACEABLE);
       var _ = store(spec, version, proposer);
     } else if (sameContent) {
       ClusterAccess.propose(

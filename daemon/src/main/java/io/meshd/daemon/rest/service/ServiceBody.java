@@ -4,19 +4,18 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Services;
-import io.meshd.api.settings.WaitFor;
 import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.JsonBody;
 import io.meshd.daemon.rest.request.LabelSettings;
 import io.meshd.daemon.rest.request.RequestFields;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.Constraint;
 import io.meshd.daemon.state.FloatingIps;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.SpecGate;
 import io.meshd.daemon.state.template.TaskTemplates;
 import io.meshd.daemon.state.template.TemplateFailure;
 import java.util.List;
@@ -67,9 +66,8 @@ final class ServiceBody {
   private static void checkValues(
       Services.ServiceSpec spec, @Nullable ServiceRecord service, ClusterState state) {
     Services.ServiceSpec old = service == null ? null : service.spec();
-    if (!WaitFor.of(spec).isEmpty() && (old == null || WaitFor.of(old).isEmpty())) {
-      ClusterAccess.requireManagersKnow(state, CommandFormat.START_ORDER, WaitFor.KEY);
-    }
+    SpecGate.addedLabels(spec, old)
+        .forEach(label -> ClusterAccess.requireManagersKnow(state, label));
     Services.TaskSpec task = spec.taskTemplate();
     try {
       if (old == null || !task.containerSpec().equals(old.taskTemplate().containerSpec())) {
