@@ -1,5 +1,6 @@
 package io.meshd.cli.monitor;
 
+import io.meshd.api.Availability;
 import io.meshd.api.Overviews.Edge;
 import io.meshd.api.Overviews.Event;
 import io.meshd.api.Overviews.Load;
@@ -84,7 +85,7 @@ final class OverviewText {
 
   private String node(Node node) {
     String state = node.state();
-    if (!node.availability().equals("active")) {
+    if (!Availability.ACTIVE.matches(node.availability())) {
       state += ", " + node.availability();
     } else if (node.silent() != null && state.equals("ready")) {
       state += ", silent";

@@ -1,5 +1,6 @@
 package io.meshd.cli.node;
 
+import io.meshd.api.NodeRole;
 import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.grammar.Arguments;
 import picocli.CommandLine.Command;
@@ -17,7 +18,7 @@ public final class NodeDemote extends CliCommand {
         name ->
             out()
                 .printf(
-                    NodeEditor.setRole(api(), name, "worker")
+                    NodeEditor.set(api(), name, "Role", NodeRole.WORKER)
                         ? "Manager %s demoted in the swarm.%n"
                         : "Node %s is already a worker.%n",
                     name));

@@ -1,8 +1,10 @@
 package io.meshd.cli.node;
 
+import io.meshd.api.Availability;
 import io.meshd.api.Nodes;
 import io.meshd.api.Paths;
 import io.meshd.api.Services;
+import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
 import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.grammar.Arguments;
@@ -53,14 +55,7 @@ public final class NodeDrain extends CliCommand {
     Nodes.Node node = api().get(NodeReference.path(api(), argument(0)), Nodes.Node.class);
     String name = node.description().hostname();
     services().forEach(service -> serviceNames.put(service.id(), service.spec().name()));
-    NodeEditor.edit(
-        api(),
-        node.id(),
-        spec -> {
-          boolean changes = !spec.path("Availability").asText().equals("drain");
-          spec.put("Availability", "drain");
-          return changes;
-        });
+    NodeEditor.set(api(), node.id(), "Availability", Availability.DRAIN);
     boolean drained =
         session().clock().until(Duration.ofNanos(timeout.nanos()), () -> isDrained(node.id()));
     warnOfMissingReplicas();
@@ -90,7 +85,7 @@ public final class NodeDrain extends CliCommand {
     // After the tasks: the leader forgets some of those on a node that is down.
     Nodes.Node node = api().get(Paths.NODES + "/" + id, Nodes.Node.class);
     String name = node.description().hostname();
-    if (!node.spec().availability().equals("drain")) {
+    if (!node.spec().is(Availability.DRAIN)) {
       throw new Failure(
           "the availability of %s was set to %s meanwhile"
               .formatted(name, node.spec().availability()));
@@ -107,10 +102,10 @@ public final class NodeDrain extends CliCommand {
     String name =
         serviceNames.getOrDefault(task.serviceId(), task.serviceId())
             + (task.slot() == null || task.slot() == 0 ? "" : "." + task.slot());
-    if (task.jobIteration() != null && task.desiredState().equals("complete")) {
+    if (task.jobIteration() != null && task.desires(TaskState.COMPLETE)) {
       return new Shown(name, "waiting for the job to finish");
     }
-    if (task.desiredState().equals("running")) {
+    if (task.desires(TaskState.RUNNING)) {
       return new Shown(name, "running until it is replaced" + troubleOfReplacement(task));
     }
     boolean slow =
@@ -172,10 +167,10 @@ public final class NodeDrain extends CliCommand {
                     Paths.TASKS,
                     List.of(
                         new FilterSpec("service", service.id()),
-                        new FilterSpec("desired-state", "running")),
+                        new FilterSpec("desired-state", TaskState.RUNNING.word())),
                     Tasks.Task[].class)
                 .stream()
-                .filter(task -> !task.status().state().equals("running"))
+                .filter(task -> !task.is(TaskState.RUNNING))
                 .map(
                     task ->
                         ": "

@@ -2,6 +2,7 @@ package io.meshd.cli.node;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.api.ApiEnum;
 import io.meshd.api.Json;
 import io.meshd.api.Paths;
 import io.meshd.cli.http.ApiClient;
@@ -38,17 +39,14 @@ final class NodeEditor {
     return true;
   }
 
-  /**
-   * @param role manager or worker
-   * @return false if the node has that role already
-   */
-  static boolean setRole(ApiClient api, String name, String role) {
+  /** Sets a field of the spec. Returns false if it has that value already. */
+  static boolean set(ApiClient api, String name, String field, ApiEnum value) {
     return edit(
         api,
         name,
         spec -> {
-          boolean changes = !spec.path("Role").asText().equals(role);
-          spec.put("Role", role);
+          boolean changes = !value.matches(spec.path(field).asText());
+          spec.put(field, value.word());
           return changes;
         });
   }

@@ -1,5 +1,6 @@
 package io.meshd.cli.node;
 
+import io.meshd.api.NodeRole;
 import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.grammar.Arguments;
 import picocli.CommandLine.Command;
@@ -17,7 +18,7 @@ public final class NodePromote extends CliCommand {
         name ->
             out()
                 .printf(
-                    NodeEditor.setRole(api(), name, "manager")
+                    NodeEditor.set(api(), name, "Role", NodeRole.MANAGER)
                         ? "Node %s promoted to a manager in the swarm.%n"
                         : "Node %s is already a manager.%n",
                     name));

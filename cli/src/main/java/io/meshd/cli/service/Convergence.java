@@ -1,9 +1,12 @@
 package io.meshd.cli.service;
 
+import io.meshd.api.ApiEnum;
 import io.meshd.api.Nodes;
 import io.meshd.api.Paths;
 import io.meshd.api.Services;
+import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
+import io.meshd.api.UpdateState;
 import io.meshd.cli.command.Session;
 import io.meshd.cli.command.SignalHandler;
 import io.meshd.cli.command.WaitClock;
@@ -71,28 +74,28 @@ final class Convergence {
       Services.Service service =
           api.get(Paths.SERVICES + "/" + ApiClient.encode(reference), Services.Service.class);
       Services.UpdateStatus status = service.updateStatus();
-      if (status != null && status.state() != null) {
+      if (status != null) {
         String message = status.message() == null ? "" : status.message();
-        switch (status.state()) {
-          case "updating" -> rollback = false;
-          case "completed" -> {
+        switch (ApiEnum.find(UpdateState.values(), status.state())) {
+          case UPDATING -> rollback = false;
+          case COMPLETED -> {
             if (!converged && drawn) {
               return;
             }
           }
-          case "paused" -> throw new Failure("service update paused: " + message);
-          case "rollback_paused" -> throw new Failure("service rollback paused: " + message);
-          case "rollback_started" -> {
+          case PAUSED -> throw new Failure("service update paused: " + message);
+          case ROLLBACK_PAUSED -> throw new Failure("service rollback paused: " + message);
+          case ROLLBACK_STARTED -> {
             if (!rollback && !message.isEmpty()) {
               progress.show("rollback", message);
             }
             rollback = true;
           }
-          case "rollback_completed" -> {
+          case ROLLBACK_COMPLETED -> {
             rolledBack = converged ? rolledBack : message;
             rollback = true;
           }
-          default -> {}
+          case null -> {}
         }
       }
       showSchedulingError(
@@ -138,7 +141,7 @@ final class Convergence {
     List<FilterSpec> old =
         List.of(
             new FilterSpec("service", service.id()),
-            new FilterSpec("desired-state", "running"),
+            new FilterSpec("desired-state", TaskState.RUNNING.word()),
             new FilterSpec("_up-to-date", "false"));
     boolean any = !api.list(Paths.TASKS, old, Tasks.Task[].class).isEmpty();
     if (any) {
@@ -243,7 +246,7 @@ final class Convergence {
 
   private void checkStillDone(Iterable<Tasks.Task> tasks) {
     for (Tasks.Task task : tasks) {
-      done = done && task.status().state().equals("running");
+      done = done && task.is(TaskState.RUNNING);
     }
   }
 

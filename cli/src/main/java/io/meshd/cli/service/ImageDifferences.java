@@ -1,5 +1,6 @@
 package io.meshd.cli.service;
 
+import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
 import io.meshd.cli.task.NameResolver;
 import java.util.ArrayList;
@@ -33,7 +34,7 @@ final class ImageDifferences {
           && status.imageId() != null
           && image != null
           && node != null
-          && task.status().state().equals("running")) {
+          && task.is(TaskState.RUNNING)) {
         nodesByImage
             .computeIfAbsent(new Image(image, names.imageStore(node)), key -> new TreeMap<>())
             .computeIfAbsent(status.imageId(), id -> new TreeSet<>())

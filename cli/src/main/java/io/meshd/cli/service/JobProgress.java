@@ -1,6 +1,7 @@
 package io.meshd.cli.service;
 
 import io.meshd.api.Services;
+import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
 import io.meshd.cli.grammar.Failure;
 import java.time.Duration;
@@ -56,12 +57,12 @@ final class JobProgress {
     if (total <= Progress.MAX_BARS) {
       shown.forEach((name, task) -> progress.show(name, task, COMPLETE));
     }
-    long complete = shown.values().stream().filter(task -> state(task).equals("complete")).count();
+    long complete = shown.values().stream().filter(task -> task.is(TaskState.COMPLETE)).count();
     long active = shown.values().stream().filter(task -> !TaskStates.ended(state(task))).count();
     overall(job, complete, active, total);
     long givenUp =
         shown.values().stream()
-            .filter(task -> TaskStates.ended(state(task)) && task.desiredState().equals("shutdown"))
+            .filter(task -> TaskStates.ended(state(task)) && task.desires(TaskState.SHUTDOWN))
             .count();
     checkGivenUp(givenUp > 0 && givenUp == total - complete, givenUp, total, nowNanos);
     return complete == total;

@@ -4,6 +4,7 @@ import io.meshd.api.Nodes;
 import io.meshd.api.Paths;
 import io.meshd.api.Rebalance;
 import io.meshd.api.Services;
+import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
 import io.meshd.cli.command.WaitClock;
 import io.meshd.cli.grammar.Failure;
@@ -78,13 +79,13 @@ final class MoveWatch {
             .filter(task -> !earlier.contains(task.id()) && !task.id().equals(move.taskId()))
             .findAny()
             .orElse(null);
-    if (next == null && old != null && old.desiredState().equals("running")) {
+    if (next == null && old != null && old.desires(TaskState.RUNNING)) {
       throw stopped(move.slot(), "its new task could not be placed");
     }
     boolean done =
         old == null
             && next != null
-            && next.status().state().equals("running")
+            && next.is(TaskState.RUNNING)
             && !Tasks.OPENING.equals(next.status().message());
     String to = next == null ? move.to() : hostnames.getOrDefault(next.nodeId(), move.to());
     progress.show(
@@ -122,8 +123,8 @@ final class MoveWatch {
       }
       Tasks.TaskStatus status = task.status();
       if (status.hasEnded()
-          || !task.desiredState().equals("running")
-          || (status.state().equals("pending") && status.err() != null)) {
+          || !task.desires(TaskState.RUNNING)
+          || (task.is(TaskState.PENDING) && status.err() != null)) {
         throw stopped(
             slot,
             "its new task on %s does not run: %s"

@@ -5,6 +5,8 @@ import static io.meshd.cli.service.FlagChecks.oneOf;
 import static io.meshd.cli.service.FlagChecks.set;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.api.ApiEnum;
+import io.meshd.api.RestartCondition;
 import io.meshd.cli.grammar.GoDuration;
 import io.meshd.cli.registry.RegistryLogins;
 import java.util.Locale;
@@ -175,9 +177,8 @@ final class ServiceFlags {
   }
 
   private void restart(ObjectNode policy) {
-    set(
-        restartCondition,
-        v -> policy.put("Condition", oneOf("restart-condition", v, "none", "on-failure", "any")));
+    String[] conditions = ApiEnum.words(RestartCondition.values()).toArray(String[]::new);
+    set(restartCondition, v -> policy.put("Condition", oneOf("restart-condition", v, conditions)));
     set(restartDelay, v -> policy.put("Delay", notNegative("restart-delay", v)));
     set(restartMaxAttempts, v -> policy.put("MaxAttempts", v));
     set(restartWindow, v -> policy.put("Window", notNegative("restart-window", v)));

@@ -5,6 +5,7 @@ import io.meshd.api.Json;
 import io.meshd.api.PlainText;
 import io.meshd.api.Services;
 import io.meshd.api.Services.PortConfig;
+import io.meshd.api.UpdateState;
 import io.meshd.api.settings.ServiceSetting;
 import io.meshd.cli.format.HumanText;
 import io.meshd.cli.grammar.GoDuration;
@@ -92,7 +93,7 @@ final class ServiceText {
     if (status.startedAt() != null) {
       line(" Started:\t" + HumanText.ago(status.startedAt()));
     }
-    if (status.state().equals("completed") && status.completedAt() != null) {
+    if (status.is(UpdateState.COMPLETED) && status.completedAt() != null) {
       line(" Completed:\t" + HumanText.ago(status.completedAt()));
     }
     line(" Message:\t" + (status.message() == null ? "" : status.message()));

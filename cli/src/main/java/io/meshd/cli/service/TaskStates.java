@@ -1,5 +1,6 @@
 package io.meshd.cli.service;
 
+import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
 import java.util.Comparator;
 import java.util.List;
@@ -40,7 +41,7 @@ final class TaskStates {
 
   /** Whether a task runs and is not to end. */
   static boolean isRunning(Tasks.Task task) {
-    return !ended(task.desiredState()) && task.status().state().equals("running");
+    return !ended(task.desiredState()) && task.is(TaskState.RUNNING);
   }
 
   /**

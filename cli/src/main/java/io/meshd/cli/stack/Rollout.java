@@ -1,7 +1,10 @@
 package io.meshd.cli.stack;
 
+import io.meshd.api.RestartCondition;
 import io.meshd.api.Services;
+import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
+import io.meshd.api.UpdateState;
 import io.meshd.cli.format.HumanText;
 import java.time.Duration;
 import java.time.Instant;
@@ -51,7 +54,7 @@ record Rollout(
     }
     long skipped =
         outdated.stream()
-            .filter(task -> task.desiredState().equals("running"))
+            .filter(task -> task.desires(TaskState.RUNNING))
             .map(Tasks.Task::nodeId)
             .filter(pausedNodes::contains)
             .distinct()
@@ -80,16 +83,15 @@ record Rollout(
     Services.UpdateStatus update =
         Objects.requireNonNullElse(
             service.updateStatus(), new Services.UpdateStatus(null, null, null, null));
-    String state = Objects.requireNonNullElse(update.state(), "");
-    if (state.startsWith("rollback")) {
+    if (update.rollback()) {
       return new Verdict(
-          state.equals("rollback_started") ? State.WAITING : State.FAILED,
+          update.is(UpdateState.ROLLBACK_STARTED) ? State.WAITING : State.FAILED,
           update.message() + lastError(outdated),
           Duration.ZERO,
           ids);
     }
     // As in Swarm, a one-shot task that completes quickly pauses its update.
-    if (state.equals("paused") && complete < wanted) {
+    if (update.is(UpdateState.PAUSED) && complete < wanted) {
       // The tasks were read first, and may not show that completion yet.
       boolean certain =
           complete == 0
@@ -100,12 +102,12 @@ record Rollout(
           certain ? Duration.ZERO : STABLE,
           List.of());
     }
-    if (good >= wanted && !state.equals("updating") && !hasOldTasks()) {
+    if (good >= wanted && !update.is(UpdateState.UPDATING) && !hasOldTasks()) {
       return new Verdict(
           State.DONE, withWarning(count, wanted), monitor().plus(recentFailure(now)), ids);
     }
     List<Tasks.Task> failed = replicas.stream().filter(this::hasGivenUp).toList();
-    if (!failed.isEmpty() && !state.equals("updating")) {
+    if (!failed.isEmpty() && !update.is(UpdateState.UPDATING)) {
       return new Verdict(
           State.FAILED,
           "its restart policy allows no further attempt" + lastError(failed),
@@ -153,7 +155,7 @@ record Rollout(
       long nodes =
           Stream.concat(
                   replicas.stream(),
-                  outdated.stream().filter(task -> task.desiredState().equals("running")))
+                  outdated.stream().filter(task -> task.desires(TaskState.RUNNING)))
               .map(task -> "" + task.nodeId())
               .distinct()
               .count();
@@ -172,33 +174,33 @@ record Rollout(
   }
 
   private boolean isGood(Tasks.Task task) {
-    return isComplete(task)
-        || (task.desiredState().equals("running") && task.status().state().equals("running"));
+    return isComplete(task) || (task.desires(TaskState.RUNNING) && task.is(TaskState.RUNNING));
   }
 
   private static boolean isWanted(Tasks.Task task) {
-    return !task.desiredState().equals("shutdown");
+    return !task.desires(TaskState.SHUTDOWN);
   }
 
   private boolean isComplete(Tasks.Task task) {
-    return task.status().state().equals("complete")
+    return task.is(TaskState.COMPLETE)
         && (isJob()
-            || Set.of("none", "on-failure").contains(condition())
+            || has(RestartCondition.NONE)
+            || has(RestartCondition.ON_FAILURE)
             || policy().map(Services.RestartPolicy::delay).orElse(0L) >= PERIODIC.toNanos());
   }
 
   private boolean hasGivenUp(Tasks.Task task) {
     return !isWanted(task)
         && !isComplete(task)
-        && Set.of("failed", "rejected", "complete").contains(task.status().state())
-        && (condition().equals("none")
+        && Stream.of(TaskState.values()).filter(task::is).anyMatch(TaskState::endedByItself)
+        && (has(RestartCondition.NONE)
             || policy().map(Services.RestartPolicy::maxAttempts).orElse(0L) > 0);
   }
 
   /** The lifetime of a task that has just failed, which its successor must exceed. */
   private Duration recentFailure(Instant now) {
     return current.stream()
-        .filter(task -> !isJob() && task.status().state().equals("failed"))
+        .filter(task -> !isJob() && task.is(TaskState.FAILED))
         .filter(task -> HumanText.instant(task.updatedAt()).isAfter(now.minus(RECENT)))
         .map(
             task ->
@@ -225,7 +227,7 @@ record Rollout(
       if (task.status().err() != null) {
         return "; task " + HumanText.shortId(task.id()) + ": " + task.status().err();
       }
-      if (task.status().state().equals("complete") && !isComplete(task)) {
+      if (task.is(TaskState.COMPLETE) && !isComplete(task)) {
         return "; task " + HumanText.shortId(task.id()) + " has exited with 0";
       }
     }
@@ -233,7 +235,7 @@ record Rollout(
   }
 
   private boolean hasOldTasks() {
-    return outdated.stream().anyMatch(task -> task.desiredState().equals("running"));
+    return outdated.stream().anyMatch(task -> task.desires(TaskState.RUNNING));
   }
 
   private boolean isJob() {
@@ -252,7 +254,7 @@ record Rollout(
     return Optional.ofNullable(service.spec().taskTemplate().restartPolicy());
   }
 
-  private String condition() {
-    return policy().map(Services.RestartPolicy::condition).orElse("any");
+  private boolean has(RestartCondition condition) {
+    return policy().filter(policy -> policy.is(condition)).isPresent();
   }
 }

@@ -1,9 +1,11 @@
 package io.meshd.cli.stack;
 
+import io.meshd.api.Availability;
 import io.meshd.api.Nodes;
 import io.meshd.api.Paths;
 import io.meshd.api.Services;
 import io.meshd.api.SpecOutline;
+import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
 import io.meshd.cli.command.Session;
 import io.meshd.cli.command.WaitClock;
@@ -123,7 +125,7 @@ final class StackWatch {
     Map<String, List<Tasks.Task>> outdated = tasks(label, false);
     Set<String> paused =
         api.list(Paths.NODES, List.of(), Nodes.Node[].class).stream()
-            .filter(node -> node.spec().availability().equals("pause"))
+            .filter(node -> node.spec().is(Availability.PAUSE))
             .map(Nodes.Node::id)
             .collect(Collectors.toSet());
     Map<String, Rollout> rollouts = new TreeMap<>();
@@ -148,7 +150,7 @@ final class StackWatch {
             List.of(label, new FilterSpec("_up-to-date", "" + upToDate)),
             Tasks.Task[].class)
         .stream()
-        .filter(task -> !task.desiredState().equals("remove"))
+        .filter(task -> !task.desires(TaskState.REMOVE))
         .collect(Collectors.groupingBy(Tasks.Task::serviceId));
   }
 }

@@ -1,5 +1,7 @@
 package io.meshd.cli.swarm;
 
+import io.meshd.api.ApiEnum;
+import io.meshd.api.Availability;
 import io.meshd.cli.grammar.Failure;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -32,16 +34,14 @@ final class MemberFlags {
       description = "Availability of the node (\"active\", \"pause\", \"drain\")")
   private @Nullable String availability;
 
-  /** Returns the availability in small letters; null if it was not given. */
+  /** Returns the availability in lower case; null if it was not given. */
   @Nullable String availability() {
     String value = availability == null ? null : availability.toLowerCase(Locale.ROOT);
-    return switch (value) {
-      case null -> null;
-      case "active", "pause", "drain" -> value;
-      default ->
-          throw new Failure(
-              "invalid availability \"%s\", only active, pause and drain are supported"
-                  .formatted(availability));
-    };
+    if (value != null && ApiEnum.find(Availability.values(), value) == null) {
+      throw new Failure(
+          "invalid availability \"%s\", only active, pause and drain are supported"
+              .formatted(availability));
+    }
+    return value;
   }
 }

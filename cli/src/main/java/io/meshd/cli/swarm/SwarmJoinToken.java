@@ -1,5 +1,6 @@
 package io.meshd.cli.swarm;
 
+import io.meshd.api.NodeRole;
 import io.meshd.api.Paths;
 import io.meshd.api.Swarm;
 import io.meshd.cli.command.CliCommand;
@@ -26,8 +27,8 @@ public final class SwarmJoinToken extends CliCommand {
   @Override
   public int run() {
     String role = argument(0);
-    boolean worker = role.equals("worker");
-    if (!worker && !role.equals("manager")) {
+    boolean worker = NodeRole.WORKER.matches(role);
+    if (!worker && !NodeRole.MANAGER.matches(role)) {
       throw new Failure("unknown role " + role);
     }
     if (rotate) {

@@ -1,6 +1,5 @@
 package io.meshd.api;
 
-
 /** The states of a task in Swarm's words and order (swarmkit api/types.proto, TaskState). */
 public enum TaskState implements ApiEnum {
   NEW,
@@ -21,5 +20,10 @@ public enum TaskState implements ApiEnum {
   /** Whether the task has ended for good. */
   public boolean terminal() {
     return compareTo(RUNNING) > 0;
+  }
+
+  /** Whether the task exited or could not start, as opposed to being stopped. */
+  public boolean endedByItself() {
+    return this == COMPLETE || this == FAILED || this == REJECTED;
   }
 }

@@ -27,7 +27,15 @@ public final class Tasks {
       @JsonProperty("Status") TaskStatus status,
       @JsonProperty("DesiredState") String desiredState,
       @JsonProperty("NetworksAttachments") @Nullable List<NetworkAttachment> networksAttachments,
-      @JsonProperty("JobIteration") Services.@Nullable Version jobIteration) {}
+      @JsonProperty("JobIteration") Services.@Nullable Version jobIteration) {
+    public boolean is(TaskState state) {
+      return state.matches(status.state);
+    }
+
+    public boolean desires(TaskState state) {
+      return state.matches(desiredState);
+    }
+  }
 
   /** {@code state}: a {@link TaskState}. */
   @JsonInclude(JsonInclude.Include.NON_NULL)

@@ -70,21 +70,7 @@ public final class RestartTiming {
   }
 
   public static boolean endedByItself(TaskRecord task) {
-    return switch (task.status().state()) {
-      case COMPLETE, FAILED, REJECTED -> true;
-      case NEW,
-          PENDING,
-          ASSIGNED,
-          ACCEPTED,
-          PREPARING,
-          READY,
-          STARTING,
-          RUNNING,
-          SHUTDOWN,
-          REMOVE,
-          ORPHANED ->
-          false;
-    };
+    return task.status().state().endedByItself();
   }
 
   /** Whether such a task is never replaced, even if it lost its node. */

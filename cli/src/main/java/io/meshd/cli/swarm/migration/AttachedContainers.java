@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
 import io.meshd.api.Paths;
+import io.meshd.api.TaskState;
 import io.meshd.cli.http.ApiClient;
 import java.util.Collection;
 import java.util.HashMap;
@@ -34,7 +35,7 @@ final class AttachedContainers {
     String attachments = ApiClient.encode("{\"runtime\":[\"attachment\"]}");
     for (JsonNode task : get.apply(Paths.TASKS + "?filters=" + attachments)) {
       String id = task.at("/Spec/NetworkAttachmentSpec/ContainerID").asText();
-      if (id.length() >= SHORT_ID && task.at("/Status/State").asText().equals("running")) {
+      if (id.length() >= SHORT_ID && TaskState.RUNNING.matches(task.at("/Status/State").asText())) {
         String node = swarm.hostname(task.path("NodeID").asText()).orElse("");
         byId.computeIfAbsent(id, _ -> container(id.substring(0, SHORT_ID), node, true))
             .withArrayProperty("Networks")

@@ -3,6 +3,7 @@ package io.meshd.cli.swarm.migration;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.api.Availability;
 import io.meshd.api.Json;
 import io.meshd.api.Paths;
 import io.meshd.cli.http.ApiClient;
@@ -33,7 +34,7 @@ record ClusterObjects(JsonNode swarm, List<JsonNode> nodes, Map<String, JsonNode
     joined
         .putObject("Spec")
         .put("Role", node.path("Spec").path("Role").asText())
-        .put("Availability", "active");
+        .put("Availability", Availability.ACTIVE.word());
     return joined;
   }
 

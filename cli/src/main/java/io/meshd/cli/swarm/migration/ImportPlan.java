@@ -1,9 +1,12 @@
 package io.meshd.cli.swarm.migration;
 
+import static io.meshd.api.Availability.ACTIVE;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
 import io.meshd.api.Networks;
+import io.meshd.api.NodeRole;
 import io.meshd.api.Paths;
 import io.meshd.cli.http.ApiClient;
 import java.util.ArrayList;
@@ -199,7 +202,7 @@ final class ImportPlan {
     JsonNode spec = node.path("Spec");
     List<JsonNode> same = here.nodesOf(name).toList();
     boolean plain =
-        spec.path("Labels").isEmpty() && spec.path("Availability").asText().equals("active");
+        spec.path("Labels").isEmpty() && ACTIVE.matches(spec.path("Availability").asText());
     long namesakes = swarm.nodes().filter(n -> ClusterObjects.hostname(n).equals(name)).count();
     if (same.size() == 1 && namesakes == 1) {
       steps.add(change(name, spec, same.getFirst()));
@@ -226,7 +229,7 @@ final class ImportPlan {
     } else {
       spec.set("Labels", old.path("Labels"));
     }
-    if (spec.path("Availability").asText().equals("active")) {
+    if (ACTIVE.matches(spec.path("Availability").asText())) {
       spec.set("Availability", old.path("Availability"));
     }
     List<String> notes = new ArrayList<>(changes);
@@ -238,8 +241,8 @@ final class ImportPlan {
                 .formatted(label.getKey(), label.getValue().asText(), value));
       }
     }
-    if (old.path("Role").asText().equals("manager")
-        && !spec.path("Role").asText().equals("manager")) {
+    if (NodeRole.MANAGER.matches(old.path("Role").asText())
+        && !NodeRole.MANAGER.matches(spec.path("Role").asText())) {
       notes.add("manager in Docker Swarm, worker in meshd: run meshctl node promote " + name);
     }
     return changes.isEmpty()
@@ -265,8 +268,8 @@ final class ImportPlan {
       }
     }
     String availability = old.path("Availability").asText();
-    if (!availability.equals("active")
-        && present.path("Availability").asText("active").equals("active")) {
+    if (!ACTIVE.matches(availability)
+        && ACTIVE.matches(present.path("Availability").asText(ACTIVE.word()))) {
       traits.add(availability);
     }
     return traits;

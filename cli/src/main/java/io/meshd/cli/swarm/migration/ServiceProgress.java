@@ -2,6 +2,10 @@ package io.meshd.cli.swarm.migration;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.api.ApiEnum;
+import io.meshd.api.RestartCondition;
+import io.meshd.api.TaskState;
+import io.meshd.api.UpdateState;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -20,25 +24,23 @@ import org.jspecify.annotations.Nullable;
  * @param notes for the plan
  */
 record ServiceProgress(JsonNode spec, @Nullable String hold, List<String> notes) {
-  private static final Set<String> FINISHED = Set.of("complete", "failed");
-  private static final Set<String> WANTED = Set.of("ready", "running");
   private static final Pattern SLOT_TEMPLATE = Pattern.compile("\\.Task\\.(Slot|Name)");
 
   static ServiceProgress of(JsonNode service, ImportFile swarm) {
     JsonNode spec = service.path("Spec");
     List<String> notes = new ArrayList<>();
-    switch (service.at("/UpdateStatus/State").asText()) {
-      case "paused" -> {
+    switch (ApiEnum.find(UpdateState.values(), service.at("/UpdateStatus/State").asText())) {
+      case PAUSED -> {
         if (!service.path("PreviousSpec").isObject()) {
           return new ServiceProgress(spec, "its update was paused after failures", notes);
         }
         spec = service.path("PreviousSpec");
         notes.add("its update was paused after failures, so the previous spec is used");
       }
-      case "updating" -> notes.add("its update was in progress: all tasks get the new spec");
-      case "rollback_started", "rollback_paused" ->
+      case UPDATING -> notes.add("its update was in progress: all tasks get the new spec");
+      case ROLLBACK_STARTED, ROLLBACK_PAUSED ->
           notes.add("its rollback was incomplete: all tasks get the rollback's target spec");
-      default -> {}
+      case null, default -> {}
     }
     spec = spec.deepCopy();
     return new ServiceProgress(spec, hold(service, spec, swarm, notes), notes);
@@ -50,18 +52,18 @@ record ServiceProgress(JsonNode spec, @Nullable String hold, List<String> notes)
     JsonNode policy = spec.at("/TaskTemplate/RestartPolicy");
     String condition = policy.path("Condition").asText();
     boolean mayEnd =
-        condition.equals("none")
-            || condition.equals("on-failure")
+        RestartCondition.NONE.matches(condition)
+            || RestartCondition.ON_FAILURE.matches(condition)
             || policy.path("MaxAttempts").asLong() > 0;
     if (!mayEnd || spec.at("/Mode/Replicated/Replicas").asLong(1) == 0) {
       return null;
     }
     if (!swarm.hasTasks()) {
-      if (condition.equals("none")) {
+      if (RestartCondition.NONE.matches(condition)) {
         return "its restart condition is none, and the file does not record whether its tasks"
             + " had finished";
       }
-      if (condition.equals("on-failure")) {
+      if (RestartCondition.ON_FAILURE.matches(condition)) {
         notes.add("the file does not record whether its tasks had finished: if so, they run again");
       }
       return null;
@@ -123,11 +125,14 @@ record ServiceProgress(JsonNode spec, @Nullable String hold, List<String> notes)
   }
 
   private static boolean isFinished(JsonNode task) {
-    return FINISHED.contains(task.at("/Status/State").asText());
+    String state = task.at("/Status/State").asText();
+    return TaskState.COMPLETE.matches(state) || TaskState.FAILED.matches(state);
   }
 
   private static boolean isActive(JsonNode task) {
-    return WANTED.contains(task.path("DesiredState").asText()) && !isFinished(task);
+    String state = task.path("DesiredState").asText();
+    return (TaskState.READY.matches(state) || TaskState.RUNNING.matches(state))
+        && !isFinished(task);
   }
 
   /** The slots of tasks; a global service has one on each node. */

@@ -29,7 +29,6 @@ import io.meshd.daemon.state.TaskRecord;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -46,8 +45,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Combines the state with the nodes' readings into an overview. Pure. */
 final class ClusterSummary {
-  private static final Set<TaskState> ENDED_BY_THEMSELVES =
-      EnumSet.of(TaskState.COMPLETE, TaskState.FAILED, TaskState.REJECTED);
 
   private final ClusterState state;
   private final Map<String, LastReading<Reading>> lastReadings;
@@ -298,7 +295,7 @@ final class ClusterSummary {
       last.merge(slotKey(task), task, (a, b) -> a.createdAt().compareTo(b.createdAt()) < 0 ? b : a);
     }
     last.values().stream()
-        .filter(task -> !isLive(task) && ENDED_BY_THEMSELVES.contains(task.status().state()))
+        .filter(task -> !isLive(task) && task.status().state().endedByItself())
         .forEach(shown::add);
     shown.sort(Comparator.comparingLong(TaskRecord::slot).thenComparing(TaskRecord::id));
     return shown;

@@ -2,6 +2,7 @@ package io.meshd.daemon.tasks.plugin;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Mesh;
+import io.meshd.api.TaskState;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.AdoptedNetwork;
 import io.meshd.daemon.state.ClusterState;
@@ -27,7 +28,6 @@ import java.util.function.BooleanSupplier;
  * because an Engine has no events for tasks. Also removes networks that the Swarm no longer has.
  */
 final class AdoptedServiceWatch implements AutoCloseable {
-  private static final String RUNNING = "running";
   private static final Duration INTERVAL = Duration.ofSeconds(1);
   private static final Duration IDLE_INTERVAL = Duration.ofSeconds(3);
 
@@ -183,10 +183,10 @@ final class AdoptedServiceWatch implements AutoCloseable {
     Running found = new Running(new HashMap<>(), new HashMap<>());
     for (JsonNode task :
         engine.document("/tasks?filters=" + Engine.query(Map.of("service", services)))) {
-      if (!task.path("Status").path("State").asText().equals(RUNNING)) {
+      if (!TaskState.RUNNING.matches(task.path("Status").path("State").asText())) {
         continue;
       }
-      boolean stays = task.path("DesiredState").asText().equals(RUNNING);
+      boolean stays = TaskState.RUNNING.matches(task.path("DesiredState").asText());
       for (JsonNode attachment : task.path("NetworksAttachments")) {
         String key =
             key(task.path("ServiceID").asText(), attachment.path("Network").path("ID").asText());

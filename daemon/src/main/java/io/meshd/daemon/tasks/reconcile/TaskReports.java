@@ -153,16 +153,7 @@ public final class TaskReports implements TaskStatus.Listener, AutoCloseable {
   }
 
   static TaskState stateOf(TaskStatus.Phase phase) {
-    return switch (phase) {
-      case ACCEPTED -> TaskState.ACCEPTED;
-      case PREPARING -> TaskState.PREPARING;
-      case STARTING -> TaskState.STARTING;
-      case RUNNING -> TaskState.RUNNING;
-      case COMPLETE -> TaskState.COMPLETE;
-      case SHUTDOWN -> TaskState.SHUTDOWN;
-      case FAILED -> TaskState.FAILED;
-      case REJECTED -> TaskState.REJECTED;
-    };
+    return TaskState.valueOf(phase.name());
   }
 
   private static PortConfig portOf(HostPort port) {

@@ -40,7 +40,7 @@ public record TaskStatus(
     this(phase, at, message, err, pid, exitCode, List.of(), null, null, null);
   }
 
-  /** Swarm's task states, in their order, from the first one that a node sets. */
+  /** The task states that a node sets, with the same names and order as in the API's enum. */
   public enum Phase {
     ACCEPTED,
     PREPARING,
