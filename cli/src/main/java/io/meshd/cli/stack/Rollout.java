@@ -42,8 +42,8 @@ record Rollout(
   }
 
   /**
-   * @param proof how long an equal verdict must last until it counts
-   * @param taskIds make a restart another verdict
+   * @param proof how long the verdict must stay unchanged before it is final
+   * @param taskIds the judged tasks. A restart changes them, so the {@code proof} time starts again
    */
   record Verdict(State state, String text, Duration proof, List<String> taskIds) {}
 

@@ -396,7 +396,8 @@ public final class FlowTable implements AutoCloseable {
   }
 
   /**
-   * Marks a flow for who else carries its frames. A change of its state removes the mark.
+   * Records that the flow was reported to the eBPF fast path. The mark identifies the generation of
+   * its copy there. A change of the flow's state clears it, so that the flow is reported again.
    *
    * @param mark 1 to 255
    * @return false if the flow has it already, or has changed since it was read

@@ -259,7 +259,7 @@ final class ImportPlan {
             notes);
   }
 
-  /** Labels and availability of a node that {@code present} has not: {@code zone=a}, drain. */
+  /** The labels and availability of {@code old} that {@code present} lacks, such as zone=a. */
   private static List<String> traits(JsonNode old, JsonNode present) {
     List<String> traits = new ArrayList<>();
     for (Map.Entry<String, JsonNode> label : old.path("Labels").properties()) {

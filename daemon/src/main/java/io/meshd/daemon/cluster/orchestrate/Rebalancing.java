@@ -21,14 +21,14 @@ import org.jspecify.annotations.Nullable;
 
 /** The fewest moves that spread a service's tasks as the scheduler would spread new ones. */
 public final class Rebalancing {
-  /** So many fit into one command. */
+  /** The most tasks that move together, so that their replacements fit into one Raft command. */
   private static final int MAX_BATCH = 100;
 
   private final ClusterState state;
   private final ServiceRecord service;
   private final List<TaskRecord> tasks;
 
-  /** A running task, and the nodes of it and of its replacement. */
+  /** A running task, its node, and the node for its replacement. */
   public record Move(TaskRecord task, NodeRecord from, NodeRecord to) {}
 
   public Rebalancing(ClusterState state, ServiceRecord service) {
@@ -77,7 +77,7 @@ public final class Rebalancing {
         : !task.status().state().terminal();
   }
 
-  /** In the order in which to make them. */
+  /** Returns the moves, in the order in which they should be made. */
   public List<Move> moves(Instant now) {
     NodeLoads loads = new NodeLoads();
     state.tasks().values().forEach(task -> loads.change(null, task));
