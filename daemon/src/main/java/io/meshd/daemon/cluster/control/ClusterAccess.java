@@ -216,6 +216,11 @@ public record ClusterAccess(SwarmControl control, Handler toLeader, NodeReader n
     return new ApiException(refused.reason().httpStatus(), message);
   }
 
+  /** The API error of a refusal that a route makes itself, with Swarm's prefix. */
+  public static ApiException refused(Outcome.Reason reason, String message) {
+    return error(new Outcome.Refused(reason, message), true);
+  }
+
   /** Refuses a label that some managers would ignore, and names them. */
   public static void requireManagersKnow(ClusterState state, SpecGate.Label<?> label) {
     List<String> older =
@@ -234,8 +239,7 @@ public record ClusterAccess(SwarmControl control, Handler toLeader, NodeReader n
 
   /** The API error of a template in a request. Only the client gets quotations from it. */
   public static ApiException error(TemplateFailure failure) {
-    ApiException answer =
-        error(new Outcome.Refused(Outcome.Reason.INVALID_ARGUMENT, failure.quoting()), true);
+    ApiException answer = refused(Outcome.Reason.INVALID_ARGUMENT, failure.quoting());
     return new ApiException(answer.status(), String.valueOf(failure.getMessage()), answer.text());
   }
 

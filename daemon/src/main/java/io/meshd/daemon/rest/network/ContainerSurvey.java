@@ -70,12 +70,9 @@ final class ContainerSurvey {
             answer.failure());
       } else if (!containers.isEmpty()) {
         String name = PlainText.line(String.valueOf(containers.getFirst()), MAX_NAME);
-        return ClusterAccess.error(
-            new Outcome.Refused(
-                Outcome.Reason.FAILED_PRECONDITION,
-                "network %s is in use by container %s on node %s"
-                    .formatted(network.id(), name, node)),
-            true);
+        return ClusterAccess.refused(
+            Outcome.Reason.FAILED_PRECONDITION,
+            "network %s is in use by container %s on node %s".formatted(network.id(), name, node));
       }
     }
     return null;

@@ -168,12 +168,10 @@ public final class PortSurvey {
               (port, holder) -> {
                 boolean replaced = afterDockerSwarm && holder.startsWith(ENGINE);
                 if (!replaced && !isHeldByEndingTask(port, answer.target(), state)) {
-                  throw ClusterAccess.error(
-                      new Outcome.Refused(
-                          Outcome.Reason.FAILED_PRECONDITION,
-                          "port %s on node %s is already in use by %s%s"
-                              .formatted(port, node, holder, remedy(spec, port))),
-                      true);
+                  throw ClusterAccess.refused(
+                      Outcome.Reason.FAILED_PRECONDITION,
+                      "port %s on node %s is already in use by %s%s"
+                          .formatted(port, node, holder, remedy(spec, port)));
                 }
               });
     }

@@ -196,7 +196,7 @@ final class PayloadRoutes {
   }
 
   private static ApiException refused(String message) {
-    return ClusterAccess.error(new Outcome.Refused(Outcome.Reason.INVALID_ARGUMENT, message), true);
+    return ClusterAccess.refused(Outcome.Reason.INVALID_ARGUMENT, message);
   }
 
   private static @Nullable String template(Secrets.@Nullable Driver driver) {

@@ -83,9 +83,7 @@ final class ServiceBody {
     } catch (TemplateFailure e) {
       throw ClusterAccess.error(e);
     } catch (IllegalArgumentException e) {
-      throw ClusterAccess.error(
-          new Outcome.Refused(Outcome.Reason.INVALID_ARGUMENT, String.valueOf(e.getMessage())),
-          true);
+      throw ClusterAccess.refused(Outcome.Reason.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
     }
   }
 

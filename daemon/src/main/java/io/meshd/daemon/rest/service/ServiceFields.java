@@ -104,11 +104,9 @@ final class ServiceFields {
         throw new ApiException(400, "invalid MountType: \"" + type + "\"");
       }
       if (!targets.add(mount.target())) {
-        throw ClusterAccess.error(
-            new Outcome.Refused(
-                Outcome.Reason.INVALID_ARGUMENT,
-                "ContainerSpec: duplicate mount point: " + mount.target()),
-            true);
+        throw ClusterAccess.refused(
+            Outcome.Reason.INVALID_ARGUMENT,
+            "ContainerSpec: duplicate mount point: " + mount.target());
       }
       if ((type.equals("bind") || type.equals("image"))
           && (mount.source() == null || mount.source().isEmpty())) {

@@ -174,16 +174,12 @@ final class ServiceRoutes {
   private static void requireName(String name, ClusterState state) {
     for (ServiceRecord service : state.services().values()) {
       if (service.name().equalsIgnoreCase(name) && !service.name().equals(name)) {
-        throw refused(
+        throw ClusterAccess.refused(
             Outcome.Reason.ALREADY_EXISTS,
             "name conflicts with an existing object: service %s already exists"
                 .formatted(service.name()));
       }
     }
-  }
-
-  private static ApiException refused(Outcome.Reason reason, String message) {
-    return ClusterAccess.error(new Outcome.Refused(reason, message), true);
   }
 
   /**
@@ -194,7 +190,7 @@ final class ServiceRoutes {
     if (ServiceSpecs.container(spec)
         && state.nodes().values().stream().noneMatch(NodeRecord::runsContainers)
         && !ownEngineAnswers.getAsBoolean()) {
-      throw refused(
+      throw ClusterAccess.refused(
           Outcome.Reason.FAILED_PRECONDITION,
           "no node of this swarm has a Docker Engine, which is required to run an image: start"
               + " one, or use --runtime process with a command");
@@ -216,7 +212,7 @@ final class ServiceRoutes {
     } else if (!rollback.equals("previous")) {
       throw new ApiException(400, "unrecognized rollback option " + rollback);
     } else if (previous == null) {
-      throw refused(
+      throw ClusterAccess.refused(
           Outcome.Reason.FAILED_PRECONDITION,
           "service %s does not have a previous spec".formatted(service.id()));
     } else {

@@ -87,11 +87,9 @@ public final class NodeRoutes {
         && hasOtherManager(proposer.state(), node)
         && !managers.canLose(node.id())) {
       // swarmkit manager/controlapi/node.go
-      throw ClusterAccess.error(
-          new Outcome.Refused(
-              Outcome.Reason.FAILED_PRECONDITION,
-              "can't remove member from the raft: this would result in a loss of quorum"),
-          true);
+      throw ClusterAccess.refused(
+          Outcome.Reason.FAILED_PRECONDITION,
+          "can't remove member from the raft: this would result in a loss of quorum");
     }
     versions.propose(
         proposer,
@@ -122,14 +120,12 @@ public final class NodeRoutes {
     Managers managers = cluster.control().managers();
     if (!node.manager() && managers != null && managers.isMember(node.id())) {
       // The node is demoted, but not yet removed from the log.
-      throw ClusterAccess.error(
-          new Outcome.Refused(
-              Outcome.Reason.FAILED_PRECONDITION,
-              "node "
-                  + node.id()
-                  + " is a cluster manager and is a member of the raft cluster."
-                  + " It must be demoted to worker before removal"),
-          true);
+      throw ClusterAccess.refused(
+          Outcome.Reason.FAILED_PRECONDITION,
+          "node "
+              + node.id()
+              + " is a cluster manager and is a member of the raft cluster."
+              + " It must be demoted to worker before removal");
     }
     ClusterAccess.propose(
         proposer, new Command.RemoveNode(cluster.now(), node.id(), exchange.flag("force")));

@@ -214,8 +214,7 @@ public final class SwarmRoutes {
     long version = ClusterAccess.version(exchange, "swarm");
     ClusterRecord record = record(proposer);
     if (version != record.version()) {
-      throw ClusterAccess.error(
-          new Outcome.Refused(Outcome.Reason.OUT_OF_SEQUENCE, "update out of sequence"), true);
+      throw ClusterAccess.refused(Outcome.Reason.OUT_OF_SEQUENCE, "update out of sequence");
     }
     boolean worker = exchange.flag("rotateWorkerToken");
     boolean manager = exchange.flag("rotateManagerToken");

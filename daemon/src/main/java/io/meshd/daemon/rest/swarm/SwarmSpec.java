@@ -160,11 +160,8 @@ public final class SwarmSpec {
     }
     long nanos = wholeNumber("heartbeat period", value);
     if (nanos < 0) {
-      throw ClusterAccess.error(
-          new Outcome.Refused(
-              Outcome.Reason.INVALID_ARGUMENT,
-              "heartbeat time period cannot be a negative duration"),
-          true);
+      throw ClusterAccess.refused(
+          Outcome.Reason.INVALID_ARGUMENT, "heartbeat time period cannot be a negative duration");
     }
     return nanos == SwarmSettings.DEFAULT_HEARTBEAT.toNanos() ? null : nanos;
   }
@@ -279,10 +276,8 @@ public final class SwarmSpec {
     }
     long nanos = wholeNumber("node certificate expiry", expiry);
     if (nanos != now && nanos < MIN_CERT_EXPIRY) {
-      throw ClusterAccess.error(
-          new Outcome.Refused(
-              Outcome.Reason.INVALID_ARGUMENT, "minimum certificate expiry time is: 1h0m0s"),
-          true);
+      throw ClusterAccess.refused(
+          Outcome.Reason.INVALID_ARGUMENT, "minimum certificate expiry time is: 1h0m0s");
     }
     return nanos;
   }
