@@ -1,9 +1,8 @@
 package io.meshd.daemon.state;
 
+import com.google.common.hash.Hashing;
 import io.meshd.daemon.state.History.UserChange;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
@@ -86,13 +85,8 @@ public record ClusterRecord(
 
   /** Digest that stands for a key, or for several, where they are displayed or compared. */
   public static String keyDigest(String key) {
-    try {
-      byte[] hash =
-          MessageDigest.getInstance("SHA-256").digest(key.getBytes(StandardCharsets.US_ASCII));
-      return HexFormat.of().formatHex(hash, 0, DIGEST_BYTES);
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException(e); // every JDK has it
-    }
+    byte[] hash = Hashing.sha256().hashString(key, StandardCharsets.US_ASCII).asBytes();
+    return HexFormat.of().formatHex(hash, 0, DIGEST_BYTES);
   }
 
   /** The record that workers receive: without join tokens, CA keys and the unlock key. */

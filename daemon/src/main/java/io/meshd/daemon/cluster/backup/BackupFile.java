@@ -1,5 +1,6 @@
 package io.meshd.daemon.cluster.backup;
 
+import com.google.common.hash.Hashing;
 import io.meshd.daemon.host.disk.DataKeys;
 import io.meshd.daemon.security.UnlockKey;
 import java.io.BufferedInputStream;
@@ -10,7 +11,6 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.zip.Deflater;
 import java.util.zip.GZIPInputStream;
@@ -153,13 +153,11 @@ final class BackupFile {
   }
 
   private static byte[] digest(byte[] file) {
-    try {
-      MessageDigest digest = MessageDigest.getInstance("SHA-256");
-      digest.update(file, 0, DIGEST);
-      digest.update(file, HEADER_BYTES, file.length - HEADER_BYTES);
-      return digest.digest();
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("this JVM does not support SHA-256", e);
-    }
+    return Hashing.sha256()
+        .newHasher()
+        .putBytes(file, 0, DIGEST)
+        .putBytes(file, HEADER_BYTES, file.length - HEADER_BYTES)
+        .hash()
+        .asBytes();
   }
 }

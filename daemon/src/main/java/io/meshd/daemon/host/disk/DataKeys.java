@@ -1,11 +1,11 @@
 package io.meshd.daemon.host.disk;
 
+import com.google.common.hash.Hashing;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
-import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,12 +56,8 @@ public final class DataKeys {
 
   private record Key(int number, SecretKeySpec secret) {
     static Key of(byte[] bytes) {
-      try {
-        byte[] digest = MessageDigest.getInstance("SHA-256").digest(bytes);
-        return new Key(ByteBuffer.wrap(digest).getInt(), new SecretKeySpec(bytes, "AES"));
-      } catch (GeneralSecurityException e) {
-        throw new IllegalStateException(e); // every Java has it
-      }
+      byte[] digest = Hashing.sha256().hashBytes(bytes).asBytes();
+      return new Key(ByteBuffer.wrap(digest).getInt(), new SecretKeySpec(bytes, "AES"));
     }
 
     static Key drawn() {

@@ -1,5 +1,6 @@
 package io.meshd.daemon.rest.network;
 
+import com.google.common.hash.Hashing;
 import io.meshd.api.Networks;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
@@ -15,10 +16,7 @@ import io.meshd.daemon.state.view.AddressUsage;
 import io.meshd.ipam.Ipv4;
 import io.meshd.ipam.Mac;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -310,12 +308,6 @@ public final class NetworkView {
 
   /** An ID of 64 hexadecimal digits, as Docker's node-local objects have, made from the names. */
   public static String hexId(String scope, String name) {
-    try {
-      MessageDigest digest = MessageDigest.getInstance("SHA-256");
-      return HexFormat.of()
-          .formatHex(digest.digest((scope + "/" + name).getBytes(StandardCharsets.UTF_8)));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException(e);
-    }
+    return Hashing.sha256().hashString(scope + "/" + name, StandardCharsets.UTF_8).toString();
   }
 }

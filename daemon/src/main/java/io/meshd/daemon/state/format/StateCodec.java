@@ -9,6 +9,8 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.google.common.hash.Hashing;
+import com.google.common.hash.HashingOutputStream;
 import io.meshd.daemon.state.Allocation;
 import io.meshd.daemon.state.Assignment;
 import io.meshd.daemon.state.ClusterRecord;
@@ -32,12 +34,8 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.security.DigestOutputStream;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.Comparator;
-import java.util.HexFormat;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -186,13 +184,11 @@ public final class StateCodec {
   /** SHA-256 of the whole state in hexadecimal, to compare managers. */
   public static String digest(ClusterState state) {
     try {
-      MessageDigest digest = MessageDigest.getInstance("SHA-256");
-      encode(state, new DigestOutputStream(OutputStream.nullOutputStream(), digest));
-      return HexFormat.of().formatHex(digest.digest());
+      var out = new HashingOutputStream(Hashing.sha256(), OutputStream.nullOutputStream());
+      encode(state, out);
+      return out.hash().toString();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException(e); // every JDK has it
     }
   }
 
