@@ -5,6 +5,7 @@ import io.meshd.api.Services.NetworkAttachmentConfig;
 import io.meshd.api.Services.ServiceSpec;
 import io.meshd.api.Services.TaskSpec;
 import io.meshd.api.settings.FloatingConstraints;
+import io.meshd.api.settings.LabelKeys;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -74,7 +75,7 @@ public final class SpecOutline {
             key ->
                 !(template != null && template.contains(key))
                     && !(policy && key.equals(STACK_LABEL))
-                    && !FloatingConstraints.isKey(key));
+                    && !LabelKeys.is(key, FloatingConstraints.KEY));
     return withLabels(spec, named);
   }
 

@@ -1,5 +1,6 @@
 package io.meshd.daemon.http;
 
+import io.meshd.api.http.BulkInput;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -154,13 +155,7 @@ final class RawStreams extends ChannelInboundHandlerAdapter {
     }
   }
 
-  private final class Input extends InputStream {
-
-    @Override
-    public int read() throws IOException {
-      byte[] one = new byte[1];
-      return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
-    }
+  private final class Input extends BulkInput {
 
     @Override
     public int read(byte[] bytes, int offset, int length) throws IOException {

@@ -1,5 +1,6 @@
 package io.meshd.daemon.node;
 
+import io.meshd.daemon.state.format.Heap;
 import io.meshd.dataplane.sys.thread.PeriodicCheck;
 import java.lang.management.ManagementFactory;
 
@@ -22,10 +23,10 @@ public final class HeapTrimmer {
   }
 
   void check() {
-    live = Math.min(live, used()); // the JVM may have collected by itself
-    if (used() > Math.max(FLOOR_BYTES, 2 * live) && isSerial()) {
+    live = Math.min(live, Heap.used()); // the JVM may have collected by itself
+    if (Heap.used() > Math.max(FLOOR_BYTES, 2 * live) && isSerial()) {
       System.gc();
-      live = used();
+      live = Heap.used();
     }
   }
 
@@ -33,9 +34,5 @@ public final class HeapTrimmer {
   private static boolean isSerial() {
     return ManagementFactory.getGarbageCollectorMXBeans().stream()
         .anyMatch(collector -> collector.getName().equals("MarkSweepCompact"));
-  }
-
-  private static long used() {
-    return Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
   }
 }

@@ -1,8 +1,8 @@
 package io.meshd.daemon.raft;
 
 import io.atomix.primitive.service.BackupInput;
+import io.meshd.api.http.BulkInput;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
@@ -46,7 +46,7 @@ final class SnapshotFrame {
   }
 
   /** The state of the frame that comes next in Atomix' input. Its last read checks the checksum. */
-  static final class StateStream extends InputStream {
+  static final class StateStream extends BulkInput {
     private final BackupInput input;
     private final ByteBuffer header;
     private final CRC32C crc;
@@ -65,12 +65,6 @@ final class SnapshotFrame {
     /** The last entry that the state contains. */
     long index() {
       return header.getLong(8);
-    }
-
-    @Override
-    public int read() throws IOException {
-      byte[] one = new byte[1];
-      return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
     }
 
     @Override

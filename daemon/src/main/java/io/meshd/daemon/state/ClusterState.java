@@ -173,6 +173,15 @@ public record ClusterState(
         nodeLocalNetworks);
   }
 
+  /** Empty before the cluster exists. */
+  public String clusterId() {
+    return cluster == null ? "" : cluster.id();
+  }
+
+  public boolean sameCluster(ClusterState other) {
+    return cluster != null && other.cluster != null && cluster.id().equals(other.cluster.id());
+  }
+
   /** The nodes that are not {@link NodeRecord#abandoned}. */
   public List<NodeRecord> presentNodes() {
     return nodes.values().stream().filter(node -> !node.abandoned()).toList();

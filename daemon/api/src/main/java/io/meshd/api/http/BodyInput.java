@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
  * Body of known length, or in chunked transfer coding (RFC 9112 section 7.1), whose trailers are
  * skipped. If the connection ends early, reading fails.
  */
-final class BodyInput extends InputStream {
+final class BodyInput extends BulkInput {
   private static final Pattern CHUNK_SIZE = Pattern.compile("[0-9a-fA-F]{1,8}");
 
   private final InputStream in;
@@ -27,12 +27,6 @@ final class BodyInput extends InputStream {
     this.in = in;
     this.left = length;
     this.ended = true;
-  }
-
-  @Override
-  public int read() throws IOException {
-    byte[] one = new byte[1];
-    return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
   }
 
   @Override

@@ -18,11 +18,6 @@ public final class DrainTimeout {
 
   private DrainTimeout() {}
 
-  /** Whether a key is this label's, in any spelling. */
-  static boolean isKey(String key) {
-    return LabelKeys.isMeshds(key) && LabelKeys.canonical(key).equals(KEY);
-  }
-
   /** The timeout without a label: the task's grace period, but at most 10 s. */
   public static Duration byDefault(Duration grace) {
     return grace.compareTo(LONGEST_DEFAULT) < 0 ? grace : LONGEST_DEFAULT;
@@ -40,7 +35,7 @@ public final class DrainTimeout {
         labels == null
             ? -1
             : labels.entrySet().stream()
-                .filter(label -> isKey(label.getKey()) && label.getValue() != null)
+                .filter(label -> LabelKeys.is(label.getKey(), KEY) && label.getValue() != null)
                 .mapToLong(label -> nanos(label.getValue()))
                 .max()
                 .orElse(-1);

@@ -14,18 +14,13 @@ public final class FloatingConstraints {
 
   private FloatingConstraints() {}
 
-  /** Whether a key is this label's, in any spelling. */
-  public static boolean isKey(String key) {
-    return LabelKeys.isMeshds(key) && LabelKeys.canonical(key).equals(KEY);
-  }
-
   /** The constraints in a service's labels, unchecked. The list may have YAML's brackets. */
   public static List<String> of(@Nullable Map<String, String> labels) {
     if (labels == null) {
       return List.of();
     }
     return labels.entrySet().stream()
-        .filter(label -> isKey(label.getKey()))
+        .filter(label -> LabelKeys.is(label.getKey(), KEY))
         .map(label -> label.getValue() == null ? "" : SettingValues.trim(label.getValue()))
         .flatMap(text -> Arrays.stream(text.replaceFirst("^\\[(.*)\\]$", "$1").split(",", -1)))
         .map(SettingValues::trim)

@@ -42,6 +42,11 @@ public final class LabelKeys {
     return key.toLowerCase(Locale.ROOT).contains("meshd") && canonical(key).startsWith(PREFIX);
   }
 
+  /** Whether {@code key} is any spelling of one of meshd's keys. */
+  public static boolean is(String key, String wanted) {
+    return isMeshds(key) && canonical(key).equals(wanted);
+  }
+
   /** Whether the labels of a secret or config allow new content under its name. */
   public static boolean isReplaceable(Map<String, String> labels) {
     return labels.entrySet().stream()

@@ -55,7 +55,8 @@ public final class ServiceLabels {
     ServiceLabels all = new ServiceLabels(spec);
     for (Map.Entry<String, JsonNode> label : labels.properties()) {
       try {
-        if (LabelKeys.isMeshds(label.getKey()) && !FloatingConstraints.isKey(label.getKey())) {
+        if (LabelKeys.isMeshds(label.getKey())
+            && !LabelKeys.is(label.getKey(), FloatingConstraints.KEY)) {
           all.add(label.getKey(), label.getValue().asText(""));
         }
       } catch (IllegalArgumentException e) {
@@ -81,11 +82,11 @@ public final class ServiceLabels {
   }
 
   private void add(String key, String text) {
-    if (DrainTimeout.isKey(key)) {
+    if (LabelKeys.is(key, DrainTimeout.KEY)) {
       var _ = value(key, text, SettingValues::duration);
       return;
     }
-    if (WaitFor.isKey(key)) {
+    if (LabelKeys.is(key, WaitFor.KEY)) {
       var _ = value(key, text, WaitFor::parse);
       return;
     }

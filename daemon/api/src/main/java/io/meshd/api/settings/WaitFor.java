@@ -19,10 +19,6 @@ public final class WaitFor {
 
   private WaitFor() {}
 
-  static boolean isKey(String key) {
-    return LabelKeys.isMeshds(key) && LabelKeys.canonical(key).equals(KEY);
-  }
-
   /**
    * @throws IllegalArgumentException with what is allowed
    */
@@ -44,7 +40,7 @@ public final class WaitFor {
     String prefix = stack == null ? "" : stack.toLowerCase(Locale.ROOT) + "_";
     try {
       return labels.entrySet().stream()
-          .filter(label -> isKey(label.getKey()) && label.getValue() != null)
+          .filter(label -> LabelKeys.is(label.getKey(), KEY) && label.getValue() != null)
           .flatMap(label -> parse(label.getValue()).stream())
           .map(
               item ->

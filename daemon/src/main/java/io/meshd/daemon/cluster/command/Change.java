@@ -39,18 +39,19 @@ public record Change(String verb, String kind, String name, String id, String se
   static Change of(Command command, ClusterState before) {
     return switch (command) {
       case Command.InitCluster c -> new Change("init", "swarm", "", c.clusterId());
-      case Command.TakeOver _ -> new Change("init", "swarm", "", clusterId(before));
-      case Command.BeginTerm _ -> new Change("report", "swarm", "", clusterId(before));
+      case Command.TakeOver _ -> new Change("init", "swarm", "", before.clusterId());
+      case Command.BeginTerm _ -> new Change("report", "swarm", "", before.clusterId());
       case Command.RestoreState _ -> new Change("restore", "swarm", "", "");
-      case Command.UpdateCluster _ -> new Change("update", "swarm", "", clusterId(before));
-      case Command.RequestKeyRotation _ -> new Change("rotate", "keys", "", clusterId(before));
-      case Command.AdvanceKeyRotation _ -> new Change("advance", "keys", "", clusterId(before));
-      case Command.RotateAuthority _ -> new Change("rotate", "ca", "", clusterId(before));
-      case Command.FinishAuthority _ -> new Change("finish", "ca", "", clusterId(before));
+      case Command.UpdateCluster _ -> new Change("update", "swarm", "", before.clusterId());
+      case Command.RequestKeyRotation _ -> new Change("rotate", "keys", "", before.clusterId());
+      case Command.AdvanceKeyRotation _ -> new Change("advance", "keys", "", before.clusterId());
+      case Command.RotateAuthority _ -> new Change("rotate", "ca", "", before.clusterId());
+      case Command.FinishAuthority _ -> new Change("finish", "ca", "", before.clusterId());
       case Command.DescribeNode c -> node("report", before, c.nodeId());
       case Command.SetUnlockKey c ->
-          new Change(c.key() == null ? "remove" : "rotate", "unlock-key", "", clusterId(before));
-      case Command.RotateToken c -> new Change("rotate", "join-token", c.role(), clusterId(before));
+          new Change(c.key() == null ? "remove" : "rotate", "unlock-key", "", before.clusterId());
+      case Command.RotateToken c ->
+          new Change("rotate", "join-token", c.role(), before.clusterId());
       case Command.UpsertNode c ->
           new Change("join", "node", c.description().hostname(), c.nodeId());
       case Command.SetNodeStatus c -> node("report", before, c.nodeId());
@@ -98,10 +99,6 @@ public record Change(String verb, String kind, String name, String id, String se
       case Command.DetachEndpoint c ->
           named("detach", "endpoint", before.endpoints(), EndpointRecord::name, c.endpoint());
     };
-  }
-
-  private static String clusterId(ClusterState state) {
-    return state.cluster() == null ? "" : state.cluster().id();
   }
 
   private static Change node(String verb, ClusterState state, String reference) {

@@ -1,24 +1,18 @@
 package io.meshd.daemon.cluster.watch;
 
+import io.meshd.api.http.BulkInput;
 import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
 
 /** The bytes of a stream up to its next newline, for lines that are too long to hold in memory. */
-final class LineInput extends InputStream {
+final class LineInput extends BulkInput {
   private final BufferedInputStream source;
   private boolean ended;
 
   LineInput(BufferedInputStream source) {
     this.source = source;
-  }
-
-  @Override
-  public int read() throws IOException {
-    byte[] one = new byte[1];
-    return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
   }
 
   /**

@@ -151,12 +151,7 @@ public final class DockerUserReview {
 
   /** {@code ports}: such as 80,8000:8080. */
   private static boolean lists(String ports, int port) {
-    return Stream.of(ports.split(",", -1))
-        .map(range -> range.split(":", -1))
-        .anyMatch(
-            ends ->
-                Integer.parseInt(ends[0]) <= port
-                    && port <= Integer.parseInt(ends[ends.length - 1]));
+    return IptablesWalk.hasPort(List.of(ports.split(",", -1)), port);
   }
 
   /** Whether the host has an IPv6 address beyond its links and loopback. */

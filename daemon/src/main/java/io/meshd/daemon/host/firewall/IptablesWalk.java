@@ -150,7 +150,7 @@ final class IptablesWalk {
   }
 
   /** {@code ranges}: such as 80 and 8000:8080. */
-  private static boolean hasPort(List<String> ranges, int port) {
+  static boolean hasPort(List<String> ranges, int port) {
     return ranges.stream()
         .map(range -> range.split(":", -1))
         .anyMatch(

@@ -80,7 +80,7 @@ final class UnlistedClient {
             option ->
                 switch (option.name()) {
                   case "-p", "--dport", "--dports", "--ctorigdstport", "-m", "--comment" -> true;
-                  case "-i" -> includes(option.value(), device) != option.negated();
+                  case "-i" -> DockerUserView.names(option.value(), device) != option.negated();
                   case "--ctstate", "--state" -> option.value().contains("NEW") != option.negated();
                   case "--ctdir" -> option.value().equals("ORIGINAL");
                   case "--tcp-flags" ->
@@ -88,12 +88,6 @@ final class UnlistedClient {
                   case "--sport", "--sports" -> option.negated();
                   default -> listsClients(option) || unknown;
                 });
-  }
-
-  private static boolean includes(String name, String device) {
-    return name.endsWith("+")
-        ? device.startsWith(name.substring(0, name.length() - 1))
-        : device.equals(name);
   }
 
   private static boolean listsClients(Option option) {

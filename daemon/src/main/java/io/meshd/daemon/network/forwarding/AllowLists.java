@@ -68,7 +68,7 @@ final class AllowLists {
 
   private boolean isBehind(ClusterState state) {
     Lists stored = filter.stored();
-    return state.version() < stored.version() && clusterId(state).equals(stored.cluster());
+    return state.version() < stored.version() && state.clusterId().equals(stored.cluster());
   }
 
   private Lists compile(ClusterState state, List<String> taskIds, List<IngressPort> ingress) {
@@ -87,7 +87,7 @@ final class AllowLists {
         byPort.put(name(port), allow);
       }
     }
-    return new Lists(clusterId(state), state.version(), byTask, byPort);
+    return new Lists(state.clusterId(), state.version(), byTask, byPort);
   }
 
   /**
@@ -133,9 +133,5 @@ final class AllowLists {
   private static String name(IngressPort port) {
     String address = port.hostIp() == null ? "" : port.hostIp() + ":";
     return address + port.publishedPort() + "/" + port.protocol().label();
-  }
-
-  private static String clusterId(ClusterState state) {
-    return state.cluster() == null ? "" : state.cluster().id();
   }
 }

@@ -181,7 +181,7 @@ final class ClusterSummary {
     return new Overview(
         unixMillis,
         hostname(self),
-        state.cluster() == null ? "" : state.cluster().id(),
+        state.clusterId(),
         state.version(),
         sorted(state.nodes().values(), NodeRecord::hostname).map(n -> node(n, leader)).toList(),
         new NodeLinks(state, lastReadings).edges(),

@@ -12,7 +12,6 @@ import io.meshd.daemon.http.JsonBody;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.rest.network.EngineNetworkMirror;
-import io.meshd.daemon.rest.request.Lookup;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.EngineAnswer;
 import io.meshd.daemon.tasks.engine.NoEngineException;
@@ -121,7 +120,7 @@ final class AttachRoutes {
     try {
       String network = networks.clusterNetwork(reference, verb.equals("connect"));
       if (network != null) {
-        path = Paths.NETWORKS + "/" + Lookup.encoded(network) + "/" + verb;
+        path = Paths.NETWORKS + "/" + Engine.encoded(network) + "/" + verb;
       }
       JsonNode request = tree(body);
       JsonNode endpoint = JsonBody.field(request, "EndpointConfig");

@@ -4,7 +4,6 @@ import io.meshd.api.Paths;
 import io.meshd.daemon.cluster.control.SwarmControl;
 import io.meshd.daemon.cluster.control.WhileActive;
 import io.meshd.daemon.http.ApiException;
-import io.meshd.daemon.rest.request.Lookup;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
@@ -50,7 +49,7 @@ public final class LocalContainers {
       if (e.status() == 404 && engine.answers()) {
         return null; // the Engine reports an unknown container in its own words
       }
-      String path = Paths.CONTAINERS + "/" + Lookup.encoded(reference) + "/json";
+      String path = Paths.CONTAINERS + "/" + Engine.encoded(reference) + "/json";
       try (EngineAnswer answer = engine.call("GET", null, path, null)) {
         if (answer.ok()) {
           return null;

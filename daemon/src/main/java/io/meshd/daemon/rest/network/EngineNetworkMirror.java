@@ -5,7 +5,6 @@ import io.meshd.api.Json;
 import io.meshd.api.Networks;
 import io.meshd.api.Paths;
 import io.meshd.daemon.http.ApiException;
-import io.meshd.daemon.rest.request.Lookup;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.NodeLocalNetwork;
@@ -112,7 +111,7 @@ public final class EngineNetworkMirror {
 
   /** The Engine's network of that ID, name or prefix, or null. */
   public @Nullable JsonNode find(String reference) throws IOException {
-    String path = Paths.NETWORKS + "/" + Lookup.encoded(reference);
+    String path = Paths.NETWORKS + "/" + Engine.encoded(reference);
     try (EngineAnswer answer = engine.call("GET", null, path, null)) {
       return answer.ok() ? answer.json() : null;
     }
@@ -243,7 +242,7 @@ public final class EngineNetworkMirror {
   }
 
   private void remove(String name) throws IOException {
-    String path = Paths.NETWORKS + "/" + Lookup.encoded(name);
+    String path = Paths.NETWORKS + "/" + Engine.encoded(name);
     try (EngineAnswer answer = engine.call("DELETE", null, path, null)) {
       var _ = answer.json();
     }

@@ -7,7 +7,6 @@ import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.rest.request.Filters;
-import io.meshd.daemon.rest.request.Lookup;
 import io.meshd.daemon.rest.request.RequestTime;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.EngineAnswer;
@@ -111,7 +110,7 @@ final class NetworkPruneRoutes {
 
   /** Removes one network; false when the Engine refuses, which does not stop the others. */
   private boolean remove(JsonNode network) throws IOException {
-    String path = Paths.NETWORKS + "/" + Lookup.encoded(network.path("Id").asText());
+    String path = Paths.NETWORKS + "/" + Engine.encoded(network.path("Id").asText());
     try (EngineAnswer answer = engine.call("DELETE", null, path, null)) {
       var _ = answer.json();
       return true;

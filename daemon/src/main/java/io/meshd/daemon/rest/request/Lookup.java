@@ -9,8 +9,6 @@ import io.meshd.daemon.state.PayloadKind;
 import io.meshd.daemon.state.PayloadRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -20,11 +18,6 @@ import org.jspecify.annotations.Nullable;
 /** Finds objects as Docker does: by ID, else by name, else by a prefix that only one ID has. */
 public final class Lookup {
   private Lookup() {}
-
-  /** Encodes a reference as a segment of a path. */
-  public static String encoded(String reference) {
-    return URLEncoder.encode(reference, StandardCharsets.UTF_8).replace("+", "%20");
-  }
 
   public static NetworkRecord network(ClusterState state, String reference) {
     return find("network", state.networks(), NetworkRecord::name, reference);

@@ -37,7 +37,7 @@ public final class SpecVersions {
   /** Must get each state that a client reads services or nodes from. */
   public synchronized ClusterState read(ClusterState state) {
     ClusterState before = last;
-    if (before == null || !sameCluster(before, state)) {
+    if (before == null || !before.sameCluster(state)) {
       seen.clear();
       compare(Map.of(), state.services(), ServiceRecord::spec, ServiceRecord::version);
       compare(Map.of(), state.nodes(), NodeRecord::spec, NodeRecord::version);
@@ -49,10 +49,6 @@ public final class SpecVersions {
     }
     last = state;
     return state;
-  }
-
-  private static boolean sameCluster(ClusterState a, ClusterState b) {
-    return a.cluster() != null && b.cluster() != null && a.cluster().id().equals(b.cluster().id());
   }
 
   private <T> void compare(

@@ -115,7 +115,7 @@ public final class ClusterEvents implements StateListener {
     ClusterState before = last;
     last = state;
     // The first state after the start has no changes to report.
-    if (before == null || !sameCluster(before, state)) {
+    if (before == null || !before.sameCluster(state)) {
       return;
     }
     diff("node", before.nodes(), state.nodes(), NodeRecord::hostname, ClusterEvents::ofNode);
@@ -142,10 +142,6 @@ public final class ClusterEvents implements StateListener {
             _ -> Map.of());
       }
     }
-  }
-
-  private static boolean sameCluster(ClusterState a, ClusterState b) {
-    return a.cluster() != null && b.cluster() != null && a.cluster().id().equals(b.cluster().id());
   }
 
   private static Map<String, String> ofNode(NodeRecord node) {

@@ -52,7 +52,7 @@ public final class Heap {
     return used() + more <= ceiling() / 100 * FULL_PERCENT;
   }
 
-  private static long used() {
+  public static long used() {
     return Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
   }
 

@@ -6,8 +6,6 @@ import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.EngineAnswer;
 import java.io.IOException;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -54,10 +52,5 @@ final class EngineCalls {
     } catch (ApiException e) {
       throw new RefusedException(e.status(), EngineErrors.withoutSecrets(e.text()));
     }
-  }
-
-  /** Encodes a query's value or a part of a path. */
-  static String encoded(String text) {
-    return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
   }
 }

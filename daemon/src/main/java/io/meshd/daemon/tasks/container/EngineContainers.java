@@ -146,7 +146,7 @@ final class EngineContainers {
     for (int i = 1; i < names.size(); i++) {
       var _ =
           calls.post(
-              "/networks/" + EngineCalls.encoded(names.get(i)) + "/connect",
+              "/networks/" + Engine.encoded(names.get(i)) + "/connect",
               Map.of("Container", id, "EndpointConfig", request.endpoint(i)));
     }
     return id;
@@ -158,7 +158,7 @@ final class EngineContainers {
    * can be removed only when its volumes are filled, and not twice at the same time.
    */
   private String make(DesiredTask task, Map<String, Object> body) throws IOException {
-    String path = "/containers/create?name=" + EngineCalls.encoded(task.name());
+    String path = "/containers/create?name=" + Engine.encoded(task.name());
     long begin = System.nanoTime();
     for (boolean first = true; ; first = false) {
       try {
@@ -199,7 +199,7 @@ final class EngineContainers {
         existing.remove(id);
       } else if (earlier.path("Names").path(0).asText().equals("/" + task.name())) {
         String name = id.substring(0, Math.min(SHORT_ID, id.length())) + "." + task.name();
-        var _ = calls.post("/containers/" + id + "/rename?name=" + EngineCalls.encoded(name), null);
+        var _ = calls.post("/containers/" + id + "/rename?name=" + Engine.encoded(name), null);
       }
     }
   }

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.MappingIterator;
 import io.meshd.api.Containers;
 import io.meshd.api.Json;
 import io.meshd.daemon.http.ApiException;
+import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.EngineAnswer;
 import io.meshd.daemon.tasks.runtime.DesiredContainer;
 import java.io.IOException;
@@ -185,7 +186,7 @@ final class EngineImages {
       throws IOException {
     String path =
         "/images/create?fromImage=%s&tag=%s"
-            .formatted(EngineCalls.encoded(name(image)), EngineCalls.encoded(tag(image)));
+            .formatted(Engine.encoded(name(image)), Engine.encoded(tag(image)));
     Pulled pulled = new Pulled("", false);
     Map<String, String> headers =
         registryAuth == null ? Map.of() : Map.of(REGISTRY_AUTH, registryAuth);

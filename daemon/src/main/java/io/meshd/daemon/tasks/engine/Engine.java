@@ -245,6 +245,11 @@ public final class Engine {
     return URLEncoder.encode(Json.text(value), StandardCharsets.UTF_8);
   }
 
+  /** Encodes a query's value or a segment of a path. */
+  public static String encoded(String text) {
+    return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
+  }
+
   /** Sends a client's request, with its method, path, query and body, and reads the answer. */
   public EngineAnswer call(Exchange exchange) throws IOException {
     byte[] body = exchange.body();

@@ -5,8 +5,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
 import io.meshd.api.Paths;
 import java.io.IOException;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -35,7 +33,10 @@ public record UserContainer(Engine engine, JsonNode inspected) {
         reference.isEmpty()
             ? null
             : engine.find(
-                Paths.CONTAINERS + "/" + encoded(reference.replaceFirst("^/", "")) + "/json");
+                Paths.CONTAINERS
+                    + "/"
+                    + Engine.encoded(reference.replaceFirst("^/", ""))
+                    + "/json");
     return found == null || isTask(found.at("/Config/Labels"), found.path("Name"))
         ? null
         : new UserContainer(engine, found);
@@ -135,13 +136,9 @@ public record UserContainer(Engine engine, JsonNode inspected) {
   }
 
   private void post(String network, String verb, Map<String, Object> body) throws IOException {
-    String path = Paths.NETWORKS + "/" + encoded(network) + "/" + verb;
+    String path = Paths.NETWORKS + "/" + Engine.encoded(network) + "/" + verb;
     try (EngineAnswer answer = engine.call("POST", null, path, Json.bytes(body))) {
       var _ = answer.json();
     }
-  }
-
-  private static String encoded(String text) {
-    return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
   }
 }

@@ -4,11 +4,11 @@ import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 
+import io.meshd.api.http.BulkInput;
 import io.meshd.dataplane.sys.Errno;
 import io.meshd.dataplane.sys.Libc;
 import java.io.File;
 import java.io.IOException;
-import java.io.InputStream;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.Objects;
@@ -23,7 +23,7 @@ import java.util.Objects;
  * <p>To be read by one thread, and to its end, which frees the descriptors. Closing the stream does
  * nothing.
  */
-final class ExecOutput extends InputStream {
+final class ExecOutput extends BulkInput {
   private static final long FIONREAD = 0x541bL;
   private static final int CHUNK = 32 << 10;
 
@@ -79,12 +79,6 @@ final class ExecOutput extends InputStream {
         Libc.close(readEnd);
       }
     }
-  }
-
-  @Override
-  public int read() throws IOException {
-    byte[] one = new byte[1];
-    return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
   }
 
   @Override

@@ -77,7 +77,7 @@ final class SeenVersion {
    * @param own the node's tasks in that state
    */
   boolean isStale(ClusterState state, List<TaskRecord> own) {
-    String id = state.cluster() == null ? "" : state.cluster().id();
+    String id = state.clusterId();
     boolean known = id.equals(clusterId);
     if (state.version() < sinceBoot.get() || (known && state.version() < version)) {
       return true;
