@@ -1,6 +1,5 @@
 package io.meshd.daemon.state;
 
-import io.meshd.api.TaskState;
 import io.meshd.ipam.Cidr;
 import java.util.HashSet;
 import java.util.List;
@@ -68,8 +67,7 @@ public final class KeptNetworks {
   }
 
   private static boolean isEnding(TaskRecord task) {
-    return !task.status().state().terminal()
-        && task.desiredState().compareTo(TaskState.RUNNING) > 0;
+    return !task.status().state().terminal() && !task.wanted();
   }
 
   /** Whether the network was removed and no other has taken its subnet. */

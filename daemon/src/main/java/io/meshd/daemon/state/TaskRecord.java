@@ -238,9 +238,12 @@ public record TaskRecord(
 
   /** Whether the task is, or soon will be, on its networks, so that others may send to it. */
   public boolean reachable() {
-    return !nodeId.isEmpty()
-        && !status.state().terminal()
-        && desiredState.compareTo(TaskState.RUNNING) <= 0;
+    return !nodeId.isEmpty() && !status.state().terminal() && wanted();
+  }
+
+  /** Whether the task is to run, now or after a restart delay. */
+  public boolean wanted() {
+    return !desiredState.terminal();
   }
 
   public boolean isOnLostNode(Map<String, NodeRecord> nodes) {

@@ -1,7 +1,6 @@
 package io.meshd.daemon.cluster.orchestrate;
 
 import io.meshd.api.Services;
-import io.meshd.api.TaskState;
 import io.meshd.daemon.state.GenericResources;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
@@ -39,7 +38,7 @@ final class NodeLoads {
   private void count(TaskRecord task, int sign) {
     if (!task.nodeId().isEmpty() && !task.status().state().terminal()) {
       Load load = reserve(task.nodeId(), task.spec(), sign);
-      if (task.desiredState().compareTo(TaskState.RUNNING) <= 0) {
+      if (task.wanted()) {
         count(load, task.serviceId(), sign);
       }
       load.unfinished += sign;

@@ -66,12 +66,11 @@ final class SlotBuilder {
 
   private void classify(Slot slot, TaskRecord task) {
     boolean ended = task.status().state().terminal();
-    boolean toRun = task.desiredState().compareTo(TaskState.RUNNING) <= 0;
-    if (toRun && !ended) {
+    if (task.wanted() && !ended) {
       keepOrEvict(slot, task);
-    } else if (toRun && task.status().state() == TaskState.ORPHANED) {
+    } else if (task.wanted() && task.status().state() == TaskState.ORPHANED) {
       end(slot, task);
-    } else if (toRun) {
+    } else if (task.wanted()) {
       slot.ended.add(task);
     } else if (!ended && reachable(task)) {
       stop(slot, task);

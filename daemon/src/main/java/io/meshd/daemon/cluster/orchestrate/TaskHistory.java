@@ -1,7 +1,6 @@
 package io.meshd.daemon.cluster.orchestrate;
 
 import io.meshd.api.Services;
-import io.meshd.api.TaskState;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.RestartTiming;
@@ -65,7 +64,7 @@ final class TaskHistory {
     if (crashes == 0 || StateLimit.isExceeded(state)) {
       return 0;
     }
-    boolean awaitsRestart = ended && newest.desiredState().compareTo(TaskState.RUNNING) <= 0;
+    boolean awaitsRestart = ended && newest.wanted();
     if (!awaitsRestart) {
       Instant stable = plan.time(newest.createdAt()).plus(RestartTiming.STABLE);
       if (!stable.isAfter(plan.now())) {
@@ -91,7 +90,7 @@ final class TaskHistory {
     long surplus = count;
     for (TaskRecord task : newestFirst.reversed()) {
       if (task.status().state().terminal()
-          && task.desiredState().compareTo(TaskState.RUNNING) > 0
+          && !task.wanted()
           && !stays.test(task)
           && (surplus-- > 0 || willSeemNewest(task, newestFirst.getFirst()))) {
         plan.delete(task);

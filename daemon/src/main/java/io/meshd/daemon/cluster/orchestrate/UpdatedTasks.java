@@ -59,8 +59,7 @@ final class UpdatedTasks {
       if (!madeByUpdate(task)) {
         return isCurrent(task) ? null : first;
       }
-      if (task.desiredState().compareTo(TaskState.RUNNING) <= 0
-          || RestartTiming.endedByItself(task)) {
+      if (task.wanted() || RestartTiming.endedByItself(task)) {
         first = task;
       }
     }

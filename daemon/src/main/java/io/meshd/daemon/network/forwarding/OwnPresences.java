@@ -1,6 +1,5 @@
 package io.meshd.daemon.network.forwarding;
 
-import io.meshd.api.TaskState;
 import io.meshd.daemon.network.peers.Presence;
 import io.meshd.daemon.network.peers.Presence.Answers;
 import io.meshd.daemon.state.Attachment;
@@ -42,8 +41,7 @@ public final class OwnPresences {
       TaskFacts facts = tasks.get(task.id());
       if (facts != null && facts.connected() && !facts.ended()) {
         Answers answers =
-            facts.answers() == Answers.NEW_FLOWS
-                    && task.desiredState().compareTo(TaskState.RUNNING) > 0
+            facts.answers() == Answers.NEW_FLOWS && !task.wanted()
                 ? Answers.OLD_FLOWS
                 : facts.answers();
         task.attachments().forEach(at -> add(all, task.id(), at, answers, facts.since()));

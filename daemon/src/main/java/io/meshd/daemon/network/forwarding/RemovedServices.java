@@ -1,6 +1,5 @@
 package io.meshd.daemon.network.forwarding;
 
-import io.meshd.api.TaskState;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.KeptNetworks;
@@ -65,7 +64,7 @@ final class RemovedServices {
 
   /** Whether the task still runs and should end. */
   static boolean ending(TaskRecord task) {
-    return task.status().answers() && task.desiredState().compareTo(TaskState.RUNNING) > 0;
+    return task.status().answers() && !task.wanted();
   }
 
   /** All addresses in use, each with its network. */

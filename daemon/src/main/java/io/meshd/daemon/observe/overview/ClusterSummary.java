@@ -106,9 +106,7 @@ final class ClusterSummary {
    * for a day, in case the node comes back.
    */
   private boolean isLost(TaskRecord task) {
-    return isDown(task.nodeId())
-        && !task.status().state().terminal()
-        && task.desiredState().compareTo(TaskState.RUNNING) > 0;
+    return isDown(task.nodeId()) && !task.status().state().terminal() && !task.wanted();
   }
 
   private void add(TaskRecord task) {
@@ -306,8 +304,7 @@ final class ClusterSummary {
   }
 
   private static boolean isLive(TaskRecord task) {
-    return !task.status().state().terminal()
-        || task.desiredState().compareTo(TaskState.RUNNING) <= 0;
+    return !task.status().state().terminal() || task.wanted();
   }
 
   /** The image, or a process' program without its arguments, which may be secret. */

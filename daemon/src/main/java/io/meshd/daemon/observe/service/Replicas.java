@@ -60,7 +60,7 @@ final class Replicas {
             .filter(task -> Objects.equals(task.jobIteration(), service.jobIteration()))
             // A task that is to run is the newest, whatever the leaders' clocks said.
             .sorted(
-                Comparator.comparing(Replicas::isWanted)
+                Comparator.comparing(TaskRecord::wanted)
                     .thenComparing(task -> time(task.createdAt()))
                     .reversed())
             .toList();
@@ -132,7 +132,7 @@ final class Replicas {
             .takeWhile(task -> RestartTiming.endedByItself(task) && service.isUpToDate(task))
             .limit(CRASHES_OF_A_LOOP)
             .toList();
-    if (ended.size() < CRASHES_OF_A_LOOP || !isWanted(replica.getFirst())) {
+    if (ended.size() < CRASHES_OF_A_LOOP || !replica.getFirst().wanted()) {
       return Optional.empty();
     }
     Instant last = time(ended.getFirst().updatedAt());
@@ -169,7 +169,7 @@ final class Replicas {
   private boolean needsTask(List<TaskRecord> replica) {
     TaskRecord newest = replica.getFirst();
     if (job) {
-      return isWanted(newest) && replica.stream().noneMatch(Replicas::hasCompleted);
+      return newest.wanted() && replica.stream().noneMatch(Replicas::hasCompleted);
     }
     // Without published ports, a service may be meant to run once, or now and then.
     if (hasCompleted(newest) && service.ports().isEmpty()) {
@@ -179,7 +179,7 @@ final class Replicas {
       return true;
     }
     NodeRecord node = state.nodes().get(AwaitedNode.shownNodeId(newest));
-    return isWanted(newest)
+    return newest.wanted()
         || (newest.desiredState() == TaskState.COMPLETE && node != null && !node.drained());
   }
 
@@ -261,7 +261,7 @@ final class Replicas {
     List<TaskRecord> past = ended ? replica : replica.subList(1, replica.size());
     boolean loops =
         past.size() >= CRASHES_OF_A_LOOP
-            && isWanted(newest)
+            && newest.wanted()
             && service.isUpToDate(past.getFirst())
             && (ended || time(newest.createdAt()).plus(RestartTiming.STABLE).isAfter(now))
             && RestartTiming.crashes(past, now) >= CRASHES_OF_A_LOOP;
@@ -286,7 +286,7 @@ final class Replicas {
 
   /** A task that was created later is a successor, even if the cluster keeps no history. */
   private boolean isFirst(TaskRecord task) {
-    return isWanted(task)
+    return task.wanted()
         && !task.status().state().terminal()
         && time(task.createdAt()).isBefore(time(service.updatedAt()).plus(CREATION));
   }
@@ -298,11 +298,7 @@ final class Replicas {
 
   private boolean stops(TaskRecord task) {
     NodeRecord node = state.nodes().get(task.nodeId());
-    return !isWanted(task) && !task.status().state().terminal() && node != null && !node.lost();
-  }
-
-  private static boolean isWanted(TaskRecord task) {
-    return task.desiredState().compareTo(TaskState.RUNNING) <= 0;
+    return !task.wanted() && !task.status().state().terminal() && node != null && !node.lost();
   }
 
   private static boolean hasCompleted(TaskRecord task) {

@@ -115,11 +115,7 @@ final class ServiceView {
             .filter(task -> Objects.equals(task.jobIteration(), service.jobIteration()))
             .toList();
     long running = tasks.stream().filter(TaskRecord::running).count();
-    long toRun =
-        tasks.stream()
-            .filter(task -> task.desiredState().compareTo(TaskState.RUNNING) <= 0)
-            .filter(task -> !completed(task))
-            .count();
+    long toRun = tasks.stream().filter(TaskRecord::wanted).filter(task -> !completed(task)).count();
     long desired =
         switch (ServiceSpecs.mode(service.spec())) {
           case "replicated" -> ServiceSpecs.replicas(service.spec());

@@ -1,7 +1,6 @@
 package io.meshd.daemon.state.machine;
 
 import io.meshd.api.Services;
-import io.meshd.api.TaskState;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ChosenAddresses;
 import io.meshd.daemon.state.CommandFormat;
@@ -173,9 +172,7 @@ final class FixedAddressCheck {
   private static boolean isConflict(
       TaskRecord task, String address, Services.ServiceSpec spec, ChosenAddresses chosen) {
     boolean own = task.serviceName().equals(spec.name());
-    boolean ends =
-        task.desiredState().compareTo(TaskState.RUNNING) > 0
-            || (own && task.slot() > ServiceSpecs.replicas(spec));
+    boolean ends = !task.wanted() || (own && task.slot() > ServiceSpecs.replicas(spec));
     return address.equals(chosen.vip())
         || !(ends || (own && address.equals(chosen.ofSlot(task.slot()))));
   }

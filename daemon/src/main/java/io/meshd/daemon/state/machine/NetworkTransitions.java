@@ -1,7 +1,6 @@
 package io.meshd.daemon.state.machine;
 
 import io.meshd.api.Networks;
-import io.meshd.api.TaskState;
 import io.meshd.daemon.state.AuxiliaryAddresses;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.CommandFormat;
@@ -291,8 +290,7 @@ public final class NetworkTransitions {
       }
     }
     for (TaskRecord task : Draft.sorted(draft.tasks)) {
-      boolean toRun = task.desiredState().compareTo(TaskState.RUNNING) <= 0;
-      if (toRun && isAttached(task, id)) {
+      if (task.wanted() && isAttached(task, id)) {
         throw inUse(id, "task " + task.id());
       }
     }

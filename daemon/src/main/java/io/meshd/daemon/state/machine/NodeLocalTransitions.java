@@ -1,7 +1,6 @@
 package io.meshd.daemon.state.machine;
 
 import io.meshd.api.Networks;
-import io.meshd.api.TaskState;
 import io.meshd.daemon.state.NodeLocalNetwork;
 import io.meshd.daemon.state.Refusal;
 import io.meshd.daemon.state.ServiceRecord;
@@ -85,7 +84,7 @@ final class NodeLocalTransitions {
       }
     }
     for (TaskRecord task : Draft.sorted(draft.tasks)) {
-      if (task.desiredState().compareTo(TaskState.RUNNING) <= 0 && network.isUsedBy(task.spec())) {
+      if (task.wanted() && network.isUsedBy(task.spec())) {
         throw NetworkTransitions.inUse(network.id(), "task " + task.id());
       }
     }

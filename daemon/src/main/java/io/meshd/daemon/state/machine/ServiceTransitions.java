@@ -191,7 +191,7 @@ final class ServiceTransitions {
       Draft draft, ServiceRecord old, Services.ServiceSpec spec, List<Services.PortConfig> ports) {
     return draft.groups.tasksOfService(draft, old.id()).stream()
         .filter(task -> !task.status().state().terminal())
-        .filter(task -> task.desiredState().compareTo(TaskState.RUNNING) <= 0)
+        .filter(TaskRecord::wanted)
         .filter(task -> isSameTask(task, old, spec, ports))
         .mapToLong(TaskRecord::specVersion)
         .max()
@@ -207,7 +207,7 @@ final class ServiceTransitions {
     Map<Long, List<TaskRecord>> live =
         draft.groups.tasksOfService(draft, old.id()).stream()
             .filter(task -> !task.status().state().terminal())
-            .filter(task -> task.desiredState().compareTo(TaskState.RUNNING) <= 0)
+            .filter(TaskRecord::wanted)
             .collect(Collectors.groupingBy(TaskRecord::specVersion));
     List<TaskRecord> current = live.getOrDefault(version, List.of());
     boolean reached = current.stream().allMatch(task -> PublishNetwork.reaches(networkId, task));
@@ -307,7 +307,7 @@ final class ServiceTransitions {
     return !ServiceAddresses.taskNetworks(draft, spec).isEmpty()
         && draft.groups.tasksOfService(draft, serviceId).stream()
             .filter(task -> !task.nodeId().isEmpty() && !task.status().state().terminal())
-            .filter(task -> task.desiredState().compareTo(TaskState.RUNNING) <= 0)
+            .filter(TaskRecord::wanted)
             .anyMatch(task -> task.attachments().isEmpty());
   }
 

@@ -1,7 +1,6 @@
 package io.meshd.daemon.state.machine;
 
 import io.meshd.api.Services;
-import io.meshd.api.TaskState;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ChosenAddresses;
 import io.meshd.daemon.state.ClusterState;
@@ -121,7 +120,7 @@ public final class SlotAddresses {
     List<TaskRecord> live =
         draft.groups.tasksOfService(draft, old.id()).stream()
             .filter(task -> !task.status().state().terminal())
-            .filter(task -> task.desiredState().compareTo(TaskState.RUNNING) <= 0)
+            .filter(TaskRecord::wanted)
             .toList();
     long next =
         live.stream().allMatch(task -> task.specVersion() != version || addresses.fit(task))

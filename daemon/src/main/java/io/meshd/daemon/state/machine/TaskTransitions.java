@@ -122,7 +122,7 @@ final class TaskTransitions {
       if (task == null
           || !task.nodeId().isEmpty()
           || task.status().state().terminal()
-          || task.desiredState().compareTo(TaskState.RUNNING) > 0
+          || !task.wanted()
           || !draft.nodes.containsKey(assignment.nodeId())) {
         continue;
       }
