@@ -6,7 +6,6 @@ import io.meshd.daemon.host.linux.LinuxException;
 import io.meshd.daemon.host.systemd.Watchdog;
 import io.meshd.daemon.node.config.MeshdConfig;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.view.StateHolder;
 import io.meshd.daemon.tasks.container.BridgeSteps;
@@ -150,8 +149,7 @@ final class NodeTasks implements AutoCloseable {
 
   private String nodeName(String nodeId) {
     ClusterState state = states.get();
-    NodeRecord node = state == null ? null : state.nodes().get(nodeId);
-    return node == null ? nodeId : node.hostname();
+    return state == null ? nodeId : state.hostname(nodeId);
   }
 
   private static @Nullable String registryAuth(@Nullable TaskRecord task) {

@@ -182,6 +182,12 @@ public record ClusterState(
     return cluster != null && other.cluster != null && cluster.id().equals(other.cluster.id());
   }
 
+  /** The hostname of a node, or its ID if the state does not have the node. */
+  public String hostname(String nodeId) {
+    NodeRecord node = nodes.get(nodeId);
+    return node == null ? nodeId : node.hostname();
+  }
+
   /** The nodes that are not {@link NodeRecord#abandoned}. */
   public List<NodeRecord> presentNodes() {
     return nodes.values().stream().filter(node -> !node.abandoned()).toList();

@@ -14,6 +14,12 @@ public final class Refusal extends RuntimeException {
     return new Refusal(Outcome.Reason.INVALID_ARGUMENT, message);
   }
 
+  public static void requireSameVersion(long one, long other) {
+    if (one != other) {
+      throw outOfSequence();
+    }
+  }
+
   public static Refusal notFound(String kind, String reference) {
     return new Refusal(Outcome.Reason.NOT_FOUND, kind + " " + reference + " not found");
   }

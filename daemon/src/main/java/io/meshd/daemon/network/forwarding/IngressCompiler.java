@@ -16,9 +16,9 @@ import io.meshd.daemon.state.PublishNetwork;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.Times;
 import io.meshd.dataplane.sys.thread.Failures;
 import java.time.Instant;
-import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -286,10 +286,6 @@ final class IngressCompiler {
 
   /** Parses another node's timestamp; 0, long ago, if it is none. */
   static long millis(String timestamp) {
-    try {
-      return Instant.parse(timestamp).toEpochMilli();
-    } catch (DateTimeParseException e) {
-      return 0;
-    }
+    return Times.parse(timestamp, Instant.EPOCH).toEpochMilli();
   }
 }

@@ -143,13 +143,13 @@ final class ClusterSummary {
     for (PortReading port : reading.ports()) {
       ports.merge(port.port(), down ? totals(port.load()) : port.load(), Load::plus);
       if (!port.bound() && !down) {
-        refused.computeIfAbsent(port.port(), p -> new ArrayList<>()).add(hostname(nodeId));
+        refused.computeIfAbsent(port.port(), p -> new ArrayList<>()).add(state.hostname(nodeId));
       }
       if (port.problem() != null && !down) {
         failing
             .computeIfAbsent(port.port(), _ -> new TreeMap<>())
             .computeIfAbsent(port.problem(), _ -> new TreeSet<>())
-            .add(hostname(nodeId));
+            .add(state.hostname(nodeId));
       }
     }
   }
@@ -165,11 +165,6 @@ final class ClusterSummary {
     return new Load(0, load.begun(), load.failed(), load.received(), load.sent());
   }
 
-  private String hostname(String nodeId) {
-    NodeRecord node = state.nodes().get(nodeId);
-    return node == null ? nodeId : node.hostname();
-  }
-
   /**
    * @param self ID of the manager that is asked
    * @param leader control address of the leader, or null while it is unknown
@@ -178,7 +173,7 @@ final class ClusterSummary {
   Overview of(String self, @Nullable String leader, List<Event> events, long unixMillis) {
     return new Overview(
         unixMillis,
-        hostname(self),
+        state.hostname(self),
         state.clusterId(),
         state.version(),
         sorted(state.nodes().values(), NodeRecord::hostname).map(n -> node(n, leader)).toList(),
@@ -199,11 +194,11 @@ final class ClusterSummary {
           if (last.silent() == null && reported != null) {
             reported.stream().limit(Overviews.Link.LIMIT).forEach(links::add);
             if (reported.size() >= Overviews.Link.LIMIT) {
-              missing.put(hostname(id), "it has too many links");
+              missing.put(state.hostname(id), "it has too many links");
             }
           } else if (!isDown(id)) {
             missing.put(
-                hostname(id),
+                state.hostname(id),
                 last.silent() == null ? "its meshd is too old" : "it does not respond");
           }
         });
@@ -342,7 +337,7 @@ final class ClusterSummary {
         host ? "host" : "ingress",
         host ? Load.NONE : ports.getOrDefault(name, Load.NONE),
         host ? List.of() : refused.getOrDefault(name, List.of()).stream().sorted().toList(),
-        heldBy == null ? null : heldBy.stream().map(id -> hostname(id)).sorted().toList(),
+        heldBy == null ? null : heldBy.stream().map(id -> state.hostname(id)).sorted().toList(),
         problems == null
             ? null
             : problems.entrySet().stream()

@@ -4,8 +4,8 @@ import io.meshd.api.Overviews.Event;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.Times;
 import java.time.Instant;
-import java.time.format.DateTimeParseException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -24,7 +24,7 @@ final class RecentEvents {
   static List<Event> of(List<Event> records, ClusterState state) {
     return Stream.concat(
             records.stream(), state.tasks().values().stream().map(task -> event(task, state)))
-        .map(event -> new Dated(time(event), event))
+        .map(event -> new Dated(Times.parse(event.time(), Instant.EPOCH), event))
         .sorted(Comparator.comparing(Dated::time).reversed())
         .limit(MAX_EVENTS)
         .map(Dated::event)
@@ -45,13 +45,5 @@ final class RecentEvents {
         task.serviceName() + (task.slot() > 0 ? "." + task.slot() : ""),
         node == null ? null : node.hostname(),
         Objects.requireNonNullElse(status.err(), ""));
-  }
-
-  private static Instant time(Event event) {
-    try {
-      return Instant.parse(event.time());
-    } catch (DateTimeParseException e) {
-      return Instant.EPOCH;
-    }
   }
 }

@@ -219,8 +219,7 @@ public final class TraceLookup {
   }
 
   String hostname(String nodeId) {
-    NodeRecord node = state.nodes().get(nodeId);
-    return node == null ? nodeId : node.hostname();
+    return state.hostname(nodeId);
   }
 
   NetworkRecord network(String id) {

@@ -64,7 +64,7 @@ final class EndpointNames {
       put(endpoint.attachment(), named(endpoint));
     }
     for (NodeAddress own : state.nodeAddresses().values()) {
-      put(own.attachment(), hostname(own.nodeId()));
+      put(own.attachment(), state.hostname(own.nodeId()));
     }
     for (TaskRecord task : state.tasks().values()) {
       if (task.reachable() || task.draining()) {
@@ -95,12 +95,7 @@ final class EndpointNames {
   }
 
   String ownHostname() {
-    return hostname(nodeId);
-  }
-
-  private String hostname(String id) {
-    NodeRecord node = state.nodes().get(id);
-    return node == null ? id : node.hostname();
+    return state.hostname(nodeId);
   }
 
   /** The network's name; null if the state does not have it. */

@@ -142,9 +142,7 @@ final class ClusterTransitions {
   static String rotateAuthority(Draft draft, Command.RotateAuthority command) {
     ClusterRecord old = draft.requireCluster();
     Authority authority = old.authority();
-    if (command.version() != old.version()) {
-      throw Refusal.outOfSequence();
-    }
+    Refusal.requireSameVersion(command.version(), old.version());
     if (authority == null) {
       throw Refusal.precondition("the swarm has no CA to rotate");
     }
@@ -175,9 +173,7 @@ final class ClusterTransitions {
 
   static String update(Draft draft, Command.UpdateCluster command) {
     ClusterRecord old = draft.requireCluster();
-    if (command.version() != old.version()) {
-      throw Refusal.outOfSequence();
-    }
+    Refusal.requireSameVersion(command.version(), old.version());
     ClusterRecord.Edit edit = old.new Edit();
     edit.taskHistoryLimit = command.taskHistoryLimit();
     Long expiry = command.nodeCertExpiry();

@@ -42,9 +42,7 @@ final class KeyTransitions {
   /** Takes the next step of the rotation, or puts a first key into each empty ring. */
   static String advance(Draft draft, Command.AdvanceKeyRotation command) {
     ClusterRecord cluster = draft.requireCluster();
-    if (command.version() != cluster.keysVersion()) {
-      throw Refusal.outOfSequence();
-    }
+    Refusal.requireSameVersion(command.version(), cluster.keysVersion());
     ClusterRecord.Edit edit = cluster.new Edit();
     KeyRotation now = cluster.keyRotation();
     if (cluster.gossipKeys().isEmpty() || cluster.dataKeys().isEmpty()) {

@@ -94,9 +94,7 @@ final class NodeTransitions {
 
   static String updateSpec(Draft draft, Command.UpdateNodeSpec command) {
     NodeRecord old = draft.node(command.nodeId());
-    if (old.version() != command.version()) {
-      throw Refusal.outOfSequence();
-    }
+    Refusal.requireSameVersion(old.version(), command.version());
     Nodes.NodeSpec spec = checked(command.spec());
     if (old.manager() && spec.is(NodeRole.WORKER) && managers(draft) == 1) {
       // swarmkit manager/controlapi/node.go

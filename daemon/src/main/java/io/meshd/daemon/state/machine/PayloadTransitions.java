@@ -118,9 +118,7 @@ final class PayloadTransitions {
 
   static String update(Draft draft, Command.UpdatePayload command) {
     PayloadRecord payload = known(draft, command.kind(), command.id());
-    if (payload.version() != command.version()) {
-      throw Refusal.outOfSequence();
-    }
+    Refusal.requireSameVersion(payload.version(), command.version());
     draft.payloads =
         draft.payloads.with(payload.with(command.labels(), 0, draft.version(), draft.at()));
     return payload.id();

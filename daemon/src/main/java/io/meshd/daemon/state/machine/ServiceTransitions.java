@@ -75,9 +75,7 @@ final class ServiceTransitions {
     if (!spec.name().equals(old.name())) {
       throw new Refusal(Outcome.Reason.UNIMPLEMENTED, "renaming services is not supported");
     }
-    if (command.version() != old.version()) {
-      throw Refusal.outOfSequence();
-    }
+    Refusal.requireSameVersion(command.version(), old.version());
     if (command.rollback() == null) {
       EndpointSpecCheck.checkNodes(draft.nodes, draft.format, spec, old.spec());
     }

@@ -9,9 +9,9 @@ import io.meshd.daemon.observe.doctor.check.Check;
 import io.meshd.daemon.observe.doctor.check.Notes;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.Times;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.format.DateTimeParseException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,7 +37,10 @@ public record PortHealthCheck(List<PortStatus> ports, ClusterState state, Instan
     Set<String> withTasks =
         state.tasks().values().stream()
             .filter(task -> task.serving() && task.status().state() == TaskState.RUNNING)
-            .filter(task -> isBefore(task.status().timestamp(), now.minus(SETTLED)))
+            .filter(
+                task ->
+                    Times.parse(task.status().timestamp(), Instant.MIN)
+                        .isBefore(now.minus(SETTLED)))
             .map(task -> task.serviceName())
             .collect(Collectors.toSet());
     Map<String, String> nodes = new HashMap<>();
@@ -74,14 +77,6 @@ public record PortHealthCheck(List<PortStatus> ports, ClusterState state, Instan
         .sorted()
         .limit(MOST_NODES)
         .collect(Collectors.joining(", ", "the tasks' nodes (", ")"));
-  }
-
-  private static boolean isBefore(String timestamp, Instant limit) {
-    try {
-      return Instant.parse(timestamp).isBefore(limit);
-    } catch (DateTimeParseException _) {
-      return true;
-    }
   }
 
   private static FindingCode code(PortProblem.Cause cause) {
