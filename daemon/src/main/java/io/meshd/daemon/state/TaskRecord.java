@@ -137,8 +137,7 @@ public record TaskRecord(
     }
 
     public Status withOpenPorts(@Nullable List<String> ports) {
-      return new Status(
-          state, timestamp, message, err, pid, exitCode, hostPorts, containerId, imageId, ports);
+      return copy(err, hostPorts, ports, null);
     }
 
     /** This status with the error cut to a length that every report and log entry can hold. */
@@ -166,48 +165,24 @@ public record TaskRecord(
     }
 
     public Status withListeners(@Nullable Integer count) {
-      return new Status(
-          state,
-          timestamp,
-          message,
-          err,
-          pid,
-          exitCode,
-          hostPorts,
-          containerId,
-          imageId,
-          openPorts,
-          count);
+      return copy(err, hostPorts, openPorts, count);
     }
 
     public Status withoutPorts() {
-      return new Status(
-          state,
-          timestamp,
-          message,
-          err,
-          pid,
-          exitCode,
-          null,
-          containerId,
-          imageId,
-          null,
-          listeners);
+      return copy(err, null, null, listeners);
     }
 
     public Status withError(@Nullable String other) {
+      return copy(other, hostPorts, openPorts, listeners);
+    }
+
+    private Status copy(
+        @Nullable String error,
+        @Nullable List<Services.PortConfig> host,
+        @Nullable List<String> open,
+        @Nullable Integer count) {
       return new Status(
-          state,
-          timestamp,
-          message,
-          other,
-          pid,
-          exitCode,
-          hostPorts,
-          containerId,
-          imageId,
-          openPorts,
-          listeners);
+          state, timestamp, message, error, pid, exitCode, host, containerId, imageId, open, count);
     }
 
     public Status in(TaskState other, String since) {

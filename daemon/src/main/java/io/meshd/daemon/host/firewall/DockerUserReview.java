@@ -144,14 +144,10 @@ public final class DockerUserReview {
                 switch (option.name()) {
                   case "-p" -> option.value().equals(port.protocol()) != option.negated();
                   case "--dport", "--dports", "--ctorigdstport" ->
-                      lists(option.value(), port.port()) != option.negated();
+                      IptablesWalk.hasPort(List.of(option.value().split(",", -1)), port.port())
+                          != option.negated();
                   default -> true;
                 });
-  }
-
-  /** {@code ports}: such as 80,8000:8080. */
-  private static boolean lists(String ports, int port) {
-    return IptablesWalk.hasPort(List.of(ports.split(",", -1)), port);
   }
 
   /** Whether the host has an IPv6 address beyond its links and loopback. */

@@ -205,7 +205,7 @@ final class NodeCollector implements MultiCollector {
           "1 if an update or rollback of a service is paused, otherwise 0." + LEADER_ONLY,
           services,
           labels,
-          each -> each.paused() ? 1 : 0);
+          each -> each.service().updatePaused() ? 1 : 0);
     }
 
     private void networks(List<AddressUsage.Capacity> networks) {

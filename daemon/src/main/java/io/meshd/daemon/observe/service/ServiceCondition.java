@@ -57,9 +57,4 @@ public record ServiceCondition(
   public boolean down() {
     return missing > 0 && ready == 0 && !ServiceSpecs.job(service.spec());
   }
-
-  /** Whether an update or a rollback waits for the operator. */
-  public boolean paused() {
-    return service.updatePaused();
-  }
 }

@@ -47,19 +47,13 @@ public final class Ipv6RequestCheck {
 
   private static Cidr6 range(Cidr6 subnet, String text) {
     Cidr6 range = NetworkRequestCheck.parse("range", text, Cidr6::parse);
-    if (!subnet.contains(range)) {
-      throw Refusal.invalid(
-          "ipam configuration: subnet " + subnet + " does not contain range " + text);
-    }
+    NetworkRequestCheck.requireInside(subnet.contains(range), subnet, "range " + text);
     return range;
   }
 
   private static Ipv6 gateway(Cidr6 subnet, String text) {
     Ipv6 gateway = NetworkRequestCheck.parse("gateway", text, Ipv6::parse);
-    if (!subnet.contains(gateway)) {
-      throw Refusal.invalid(
-          "ipam configuration: subnet " + subnet + " does not contain gateway " + text);
-    }
+    NetworkRequestCheck.requireInside(subnet.contains(gateway), subnet, "gateway " + text);
     if (gateway.equals(subnet.network())) {
       throw Refusal.invalid(
           "ipam configuration: invalid gateway %s: it is the subnet-router anycast address of %s"

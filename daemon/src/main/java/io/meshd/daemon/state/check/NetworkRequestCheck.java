@@ -168,6 +168,12 @@ public final class NetworkRequestCheck {
     }
   }
 
+  static void requireInside(boolean inside, Object subnet, String what) {
+    if (!inside) {
+      throw Refusal.invalid("ipam configuration: subnet " + subnet + " does not contain " + what);
+    }
+  }
+
   static Cidr subnet(String text) {
     Cidr subnet = parse("subnet", text, Cidr::parse);
     if (subnet.prefix() < AddressPool.MIN_PREFIX || subnet.prefix() > AddressPool.MAX_PREFIX) {
@@ -187,19 +193,13 @@ public final class NetworkRequestCheck {
 
   private static Cidr range(Cidr subnet, String text) {
     Cidr range = parse("range", text, Cidr::parse);
-    if (!subnet.contains(range)) {
-      throw Refusal.invalid(
-          "ipam configuration: subnet " + subnet + " does not contain range " + text);
-    }
+    requireInside(subnet.contains(range), subnet, "range " + text);
     return range;
   }
 
   private static void checkGateway(Cidr subnet, String text) {
     int gateway = parse("gateway", text, Ipv4::parse);
-    if (!subnet.contains(gateway)) {
-      throw Refusal.invalid(
-          "ipam configuration: subnet " + subnet + " does not contain gateway " + text);
-    }
+    requireInside(subnet.contains(gateway), subnet, "gateway " + text);
     long offset = subnet.offset(gateway);
     if (offset == 0 || offset == subnet.size() - 1) {
       throw Refusal.invalid(

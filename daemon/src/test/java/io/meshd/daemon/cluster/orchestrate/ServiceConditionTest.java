@@ -86,7 +86,7 @@ class ServiceConditionTest {
     return "%d/%d".formatted(now.ready(), now.desired())
         + (now.down() ? " down" : now.missing() > 0 ? " missing " + now.missing() : "")
         + (now.crashLooping() > 0 ? " loop" : "")
-        + (now.paused() ? " paused" : "");
+        + (now.service().updatePaused() ? " paused" : "");
   }
 
   private void assertReason(String words) {
@@ -238,7 +238,7 @@ class ServiceConditionTest {
     update(changed(published(3)));
     sim.crashing = sim.cluster.service("web")::isUpToDate;
     sim.run(Duration.ofSeconds(1));
-    assertTrue(condition().paused());
+    assertTrue(condition().service().updatePaused());
 
     sim.crashing = task -> false;
     update(published(3));

@@ -108,7 +108,7 @@ public record ServiceCheck(ExaminedNode here, ClusterState live, QuorumCheck quo
               .formatted(logs, name));
     }
     Services.UpdateStatus update = condition.service().updateStatus();
-    if (condition.paused() && update != null) {
+    if (update != null && update.paused()) {
       boolean rollback = update.is(UpdateState.ROLLBACK_PAUSED);
       notes.warning(
           FindingCode.UPDATE_PAUSED,
