@@ -14,7 +14,6 @@ import io.meshd.daemon.state.Authority;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeCondition;
-import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.dataplane.sys.thread.ControlLoop;
@@ -119,17 +118,13 @@ public final class AuthorityRotation implements StateListener, AutoCloseable {
       return;
     }
     ClusterCa ca = Authorities.signing(state);
-    Outcome outcome =
-        AuditedProposer.byLeader(leading)
-            .propose(
-                new Command.FinishAuthority(
-                    Instant.now().toString(),
-                    cluster.version(),
-                    JoinToken.create(ca.root()).toString(),
-                    JoinToken.create(ca.root()).toString()));
-    if (outcome instanceof Outcome.Refused refused) {
-      throw new IOException(refused.message());
-    }
+    AuditedProposer.byLeader(leading)
+        .commit(
+            new Command.FinishAuthority(
+                Instant.now().toString(),
+                cluster.version(),
+                JoinToken.create(ca.root()).toString(),
+                JoinToken.create(ca.root()).toString()));
     LOG.info("finished the CA rotation: all nodes have a certificate from the new CA");
   }
 

@@ -9,7 +9,6 @@ import io.meshd.daemon.state.KeyRotation;
 import io.meshd.daemon.state.KeyRotation.Step;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.NodeRecord.NodeState;
-import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.dataplane.sys.thread.AlignedSleep;
 import io.meshd.dataplane.sys.thread.ControlLoop;
@@ -146,9 +145,8 @@ public final class KeyRotator implements AutoCloseable {
       advance(leading, cluster, true);
     } else if (rotation == null) {
       if (isDue(cluster)) {
-        propose(
-            AuditedProposer.byLeader(leading),
-            new Command.RequestKeyRotation(clock.instant().toString()));
+        AuditedProposer.byLeader(leading)
+            .commit(new Command.RequestKeyRotation(clock.instant().toString()));
         LOG.info("requested rotation of the gossip and data keys");
       }
     } else if (rotation.step() == Step.WANTED) {
@@ -212,8 +210,7 @@ public final class KeyRotator implements AutoCloseable {
 
   private void advance(Proposer leading, ClusterRecord cluster, boolean withKeys)
       throws IOException {
-    propose(
-        leading,
+    leading.commit(
         new Command.AdvanceKeyRotation(
             clock.instant().toString(),
             cluster.keysVersion(),
@@ -222,12 +219,6 @@ public final class KeyRotator implements AutoCloseable {
     ClusterRecord now = leading.state().cluster();
     KeyRotation next = now == null ? null : now.keyRotation();
     LOG.info("key rotation: {}", next == null ? "done" : next.step());
-  }
-
-  private static void propose(Proposer leading, Command command) throws IOException {
-    if (leading.propose(command) instanceof Outcome.Refused refused) {
-      throw new IOException(refused.message());
-    }
   }
 
   @Override

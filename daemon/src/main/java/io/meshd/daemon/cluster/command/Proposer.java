@@ -3,6 +3,7 @@ package io.meshd.daemon.cluster.command;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.format.Command;
+import java.io.IOException;
 
 /** Proposes commands on a manager. Its methods block: call them from a virtual thread. */
 public interface Proposer {
@@ -13,6 +14,13 @@ public interface Proposer {
    * UNKNOWN when a leader took it and did not answer.
    */
   Outcome propose(Command command);
+
+  /** Throws on a refusal, so that the calling control loop records it and retries. */
+  default void commit(Command command) throws IOException {
+    if (propose(command) instanceof Outcome.Refused refused) {
+      throw new IOException(refused.message());
+    }
+  }
 
   /**
    * Waits until {@link #state} holds every change that any manager acknowledged before this call,

@@ -4,7 +4,6 @@ import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.command.WhileLeading;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
-import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
@@ -48,10 +47,7 @@ public final class TermKeeper implements AutoCloseable {
     if (leading == null || !isDue()) {
       return;
     }
-    Command command = new Command.BeginTerm(Instant.now().toString(), null);
-    if (leading.propose(command) instanceof Outcome.Refused refused) {
-      throw new IOException(refused.message());
-    }
+    leading.commit(new Command.BeginTerm(Instant.now().toString(), null));
     recorded = election;
   }
 
