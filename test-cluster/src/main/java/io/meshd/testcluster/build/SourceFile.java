@@ -15,6 +15,9 @@ final class SourceFile {
   final Path path;
   final List<Path> classes = new ArrayList<>();
 
+  /** Changes whenever one of its class files is written or removed. */
+  long classesStamp;
+
   /** Such as {@code io/meshd/api/Json}. */
   private final String name;
 
@@ -35,15 +38,6 @@ final class SourceFile {
     return Files.exists(file)
         ? ((FileTime) Files.getAttribute(file, "unix:ctime")).to(TimeUnit.MICROSECONDS)
         : 0;
-  }
-
-  /** Changes whenever one of its class files is written or removed. */
-  long classesStamp() throws IOException {
-    long sum = 0;
-    for (Path file : classes) {
-      sum += Files.getLastModifiedTime(file).to(TimeUnit.MICROSECONDS);
-    }
-    return sum;
   }
 
   /** The bytecode has the types that the source leaves unnamed, as in {@code a.b().c()}. */

@@ -4,8 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import java.io.IOException;
+import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -14,8 +18,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * Removes the output that no longer matches its sources, in all modules. Maven then needs to
@@ -116,7 +122,7 @@ public final class StaleClasses {
             source.path,
             new Built(
                 changedAt,
-                source.classesStamp(),
+                source.classesStamp,
                 digest(outline.declarations()),
                 digest(outline.hierarchy())));
       }
@@ -144,7 +150,7 @@ public final class StaleClasses {
       Built before = built.get(source.path);
       if (before == null
           || before.changedAt != SourceFile.changedAt(source.path)
-          || before.classesStamp != source.classesStamp()) {
+          || before.classesStamp != source.classesStamp) {
         changed.add(source);
       }
     }
@@ -162,7 +168,7 @@ public final class StaleClasses {
       if (now == null || (before == null && source.classes.isEmpty())) {
         newDeclarations.add(source);
       } else if (before == null
-          || before.classesStamp != source.classesStamp()
+          || before.classesStamp != source.classesStamp
           || !before.hierarchy.equals(digest(now.hierarchy()))) {
         newHierarchy.add(source);
       } else if (!before.declarations.equals(digest(now.declarations()))) {
@@ -202,29 +208,49 @@ public final class StaleClasses {
 
   private void scan(Path input, Path output) throws IOException {
     Path java = input.resolve("java");
-    for (String file : files(java)) {
-      if (file.endsWith(".java")) {
-        SourceFile source = new SourceFile(java, file.replace(".java", ""));
-        sources.put(source.path, source);
-      }
-    }
-    for (String file : files(output)) {
-      if (file.endsWith(".class")) {
-        SourceFile source = new SourceFile(java, file.replace(".class", "").split("\\$", 2)[0]);
-        sources.computeIfAbsent(source.path, _ -> source).classes.add(output.resolve(file));
-      } else {
-        resources.put(output.resolve(file), input.resolve("resources").resolve(file));
-      }
-    }
+    Map<String, SourceFile> byName = new HashMap<>();
+    Function<String, SourceFile> create = name -> new SourceFile(java, name);
+    forEachFile(
+        java,
+        (file, _) -> {
+          if (file.endsWith(".java")) {
+            byName.computeIfAbsent(typeName(file), create);
+          }
+        });
+    forEachFile(
+        output,
+        (file, modified) -> {
+          if (file.endsWith(".class")) {
+            SourceFile source = byName.computeIfAbsent(typeName(file), create);
+            source.classes.add(output.resolve(file));
+            source.classesStamp += modified.to(TimeUnit.MICROSECONDS);
+          } else {
+            resources.put(output.resolve(file), input.resolve("resources").resolve(file));
+          }
+        });
+    byName.values().forEach(source -> sources.put(source.path, source));
   }
 
-  private static List<String> files(Path directory) throws IOException {
-    if (!Files.isDirectory(directory)) {
-      return List.of();
-    }
-    try (Stream<Path> files =
-        Files.find(directory, Integer.MAX_VALUE, (_, file) -> !file.isDirectory())) {
-      return files.map(file -> directory.relativize(file).toString()).toList();
+  /** The top-level type of a file: {@code a/B} for {@code a/B$C.class}. */
+  private static String typeName(String file) {
+    int nested = file.indexOf('$');
+    return file.substring(0, nested < 0 ? file.lastIndexOf('.') : nested);
+  }
+
+  /** Passes each file's relative path and modification time. */
+  private static void forEachFile(Path directory, BiConsumer<String, FileTime> action)
+      throws IOException {
+    if (Files.isDirectory(directory)) {
+      int prefix = directory.toString().length() + 1;
+      Files.walkFileTree(
+          directory,
+          new SimpleFileVisitor<>() {
+            @Override
+            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
+              action.accept(file.toString().substring(prefix), attributes.lastModifiedTime());
+              return FileVisitResult.CONTINUE;
+            }
+          });
     }
   }
 
