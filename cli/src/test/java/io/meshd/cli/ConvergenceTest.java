@@ -3,6 +3,7 @@ package io.meshd.cli;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.io.IOException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -119,6 +120,7 @@ final class ConvergenceTest {
 
   /** Docker waits for ever. */
   @Test
+  @Tag("slow")
   void jobThatIsGivenUpIsError() throws IOException {
     String tasks =
         jobTask(0, 1, "complete", "complete") + "," + jobTask(1, 1, "failed", "shutdown");

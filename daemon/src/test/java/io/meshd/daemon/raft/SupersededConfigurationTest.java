@@ -14,10 +14,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A change of the members that its leader could not finish, and that a later leader abandoned. */
+@Tag("slow")
 final class SupersededConfigurationTest {
   private final RaftInvariants invariants = new RaftInvariants();
   private final LoadedManagers managers;

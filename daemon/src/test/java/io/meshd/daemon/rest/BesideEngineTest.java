@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The API on a node whose Docker Engine has networks and containers of its own. */
-@Tag("root")
+@Tag("slow")
 final class BesideEngineTest extends ApiOnSocket {
   private static final String ENGINES_ID =
       "e1e1e1e1e1e1e1e1e1e1e1e1e1e1e1e1e1e1e1e1e1e1e1e1e1e1e1e1e1e1e1e1";

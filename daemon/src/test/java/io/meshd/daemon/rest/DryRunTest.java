@@ -13,11 +13,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Calls are answered as if they were made, and nothing is made. */
-@Tag("root")
 final class DryRunTest extends ApiOnSocket {
   private static final String NETWORK = creation("/networks", "a", "{\"Name\":\"ov1\",%s}");
 

@@ -11,7 +11,6 @@ import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.format.Command;
 import java.io.IOException;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -20,7 +19,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * {@code docker inspect X} without a type tries container, image, network, volume, service, task
  * and node in turn, and goes on only after a 404.
  */
-@Tag("root")
 final class InspectTest extends ApiOnSocket {
   private String kindOf(String reference) throws IOException {
     for (String path :

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What Docker's API has gained since version 1.47. */
-@Tag("root")
+@Tag("slow")
 final class NewerApiTest extends ApiOnSocket {
   private static final String SWAP =
       """

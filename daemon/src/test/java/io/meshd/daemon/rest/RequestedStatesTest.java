@@ -4,12 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.daemon.http.RawHttpClient;
 import java.io.IOException;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Which spellings of states and modes the API accepts, and its errors for the others. */
-@Tag("root")
 final class RequestedStatesTest extends ApiOnSocket {
   @ParameterizedTest
   @CsvSource(

@@ -14,10 +14,8 @@ import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.format.Command;
 import java.io.IOException;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("root")
 final class RestApiTest extends ApiOnSocket {
   @Test
   void servesPingVersionAndInfo() throws IOException {

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
  * parts fails this test until it is validated or listed here. Do not list one that reaches a
  * firewall script, a path on the node, a command line of meshd or a metric.
  */
-@Tag("root")
+@Tag("slow")
 final class UserTextTest extends ApiOnSocket {
   private static String fullSpec(String secret, String config) {
     return """

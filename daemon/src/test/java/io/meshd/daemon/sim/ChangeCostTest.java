@@ -3,12 +3,14 @@ package io.meshd.daemon.sim;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * What a change costs must not grow with the cluster. Counts what does not depend on the machine;
  * {@code test-cluster/bench changes} measures the rest.
  */
+@Tag("slow")
 class ChangeCostTest {
   private static final int NODES = 40;
 

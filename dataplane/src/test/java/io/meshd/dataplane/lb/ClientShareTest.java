@@ -19,12 +19,14 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Greedy clients that want all flows of a node, beside one that wants a few. The test sets the
  * time.
  */
+@Tag("slow")
 class ClientShareTest {
   private static final int CAPACITY = 1 << 14;
   private static final int TCP = 6;

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.Test;
  * flow's seed; {@code -Dmeshd.seed=SEED} begins with that flow. {@code -Dmeshd.long=true} takes a
  * million flows.
  */
+@Tag("slow")
 class OffloadOracleTest {
   private static final int FLOWS = Boolean.getBoolean("meshd.long") ? 1_000_000 : 2_000;
   private static final long SEED = Long.getLong("meshd.seed", 1);

@@ -16,12 +16,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Records reach all followers and recover from faults. The comments name faults of other gossip
  * databases that a test guards against.
  */
+@Tag("slow")
 class RecordReplicatorTest {
   @Test
   void changeReachesFollowersOnly() {

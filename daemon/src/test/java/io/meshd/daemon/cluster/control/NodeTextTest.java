@@ -31,12 +31,14 @@ import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tries each string that a worker reports with {@link HostileText}, which includes what its Engine
  * and registries say. Docker's clients print the state as it is, so it must get only inert text.
  */
+@Tag("slow")
 final class NodeTextTest extends ManagerAndNodes {
   private static final String AT = "2026-01-01T00:00:00Z";
   private static final String SERVICE = "s".repeat(25);

@@ -22,6 +22,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -53,6 +54,7 @@ class PendingTasksTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
+  @Tag("slow")
   void noTaskStaysPendingByMistake(long seed) {
     Random random = new Random(seed);
     Set<String> reasons = new HashSet<>();

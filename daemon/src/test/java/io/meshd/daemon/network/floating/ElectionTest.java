@@ -18,9 +18,11 @@ import java.util.Random;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs the election of 2 to 8 simulated nodes on a link, each scenario with many seeds. */
+@Tag("slow")
 class ElectionTest {
   private static final int SECOND = 4;
   private static final String ADDRESS = "192.0.2.50";

@@ -10,8 +10,10 @@ import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class SilentNodesTest {
   @Test
   void machineWithoutDaemonIsUnattendedUntilItsLeaseEnds() throws IOException {

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code service logs} of two tasks, one on this node and one on n2. */
-@Tag("root")
+@Tag("slow")
 final class ServiceLogsTest extends ApiOnSocket {
   private static final String LOGS = "/services/web/logs?stdout=1&stderr=1";
   private static final Instant TIME = Instant.parse("2026-01-02T03:04:05.1Z");

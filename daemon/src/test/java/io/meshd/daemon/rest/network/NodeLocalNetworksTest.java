@@ -24,11 +24,9 @@ import java.io.InputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The cluster's part of macvlan, ipvlan and bridge networks of the scope swarm. */
-@Tag("root")
 final class NodeLocalNetworksTest extends ApiOnSocket {
   private static final String LAN =
       """

@@ -17,11 +17,9 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What the leader does with the calls that are open to workers. The caller, n1, is demoted. */
-@Tag("root")
 final class WorkerRequestsTest extends ApiOnSocket {
   private static final String SWARM_ID = "s".repeat(25);
 

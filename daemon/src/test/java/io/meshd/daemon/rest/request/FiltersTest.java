@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Filters match as Docker's do. */
-@Tag("root")
+@Tag("slow")
 final class FiltersTest extends ApiOnSocket {
   private String names(String path, String filters, String field) throws IOException {
     return String.join(" ", new TreeSet<>(values(get(path + "?" + filters(filters)), field)));

@@ -19,11 +19,9 @@ import io.meshd.daemon.state.format.Command;
 import java.io.IOException;
 import java.util.Map;
 import java.util.function.Consumer;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The {@code io.meshd.*} labels of services and networks, as the API's clients send them. */
-@Tag("root")
 final class LabelSettingsTest extends ApiOnSocket {
   private static final String DOCKER = "Docker-Client/28.2.2 (linux)";
   private static final String ALLOW_FROM = "io.meshd.allow-from";

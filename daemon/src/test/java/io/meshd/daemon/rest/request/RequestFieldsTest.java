@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The treatment of a request's fields, unknown ones included. */
-@Tag("root")
+@Tag("slow")
 final class RequestFieldsTest extends ApiOnSocket {
   private static final String NO_EXTERNAL_CA =
       "external CAs are not supported: to use your own CA, run \"swarm ca --rotate --ca-cert FILE"

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Deep or repetitive input overflows no stack, and takes no exponential time. */
-@Tag("root")
+@Tag("slow")
 final class RequestLimitsTest extends ApiOnSocket {
   private static String nested(int levels) {
     return "[".repeat(levels - 1) + "]".repeat(levels - 1);

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Timeout;
  * Puts null and extreme numbers into every field of a service's spec. The API refuses the spec with
  * a reason, or the service gets through a crash, an update and its removal without an exception.
  */
-@Tag("root")
+@Tag("slow")
 class ExtremeValuesTest extends ApiOnSocket {
   private static final String SPEC =
       """

@@ -10,11 +10,9 @@ import io.meshd.daemon.state.TestCluster;
 import java.io.IOException;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Labels without a field in the spec, while a manager is too old for them. */
-@Tag("root")
 final class LabelGatesTest extends ApiOnSocket {
   private static final String WAITING =
       SERVICE.replace("\"Labels\":{}", "\"Labels\":{\"io.meshd.wait-for\":\"db\"}");

@@ -12,11 +12,9 @@ import io.meshd.daemon.rest.ApiOnSocket;
 import io.meshd.daemon.state.TestCluster;
 import java.io.IOException;
 import java.util.Base64;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Services whose templates read a label that they do not have. */
-@Tag("root")
 final class MissingLabelsTest extends ApiOnSocket {
   private static final String TENANT = "\"tenant\":\"a\"";
   private static final String READS_TENANT = "\"Env\":[\"V=data-{{.Service.Labels.tenant}}\"]";

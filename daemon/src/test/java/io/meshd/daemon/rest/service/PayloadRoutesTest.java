@@ -9,11 +9,9 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code /secrets} and {@code /configs} with the requests of Docker's clients. */
-@Tag("root")
 final class PayloadRoutesTest extends ApiOnSocket {
   private static String body(String name, int bytes) {
     return "{\"Name\":\"%s\",\"Labels\":{\"a\":\"b\"},\"Data\":\"%s\"}"

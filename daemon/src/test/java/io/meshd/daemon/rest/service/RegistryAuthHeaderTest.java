@@ -18,11 +18,9 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Registry credentials in requests for services. */
-@Tag("root")
 final class RegistryAuthHeaderTest extends ApiOnSocket {
   private static String auth(String json) {
     return Base64.getUrlEncoder().encodeToString(json.getBytes(StandardCharsets.UTF_8));

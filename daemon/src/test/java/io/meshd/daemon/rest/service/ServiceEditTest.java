@@ -15,13 +15,11 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Edits of a service made with meshctl, by clients that do not know all of its fields. */
-@Tag("root")
 final class ServiceEditTest extends ApiOnSocket {
   private static final Map<String, String> MESHCTL = Map.of("User-Agent", "meshctl");
 

@@ -12,14 +12,12 @@ import io.meshd.daemon.state.SwarmSettings;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The spec in {@code POST /swarm/init}. */
-@Tag("root")
 final class SwarmInitTest extends ApiOnSocket {
   private final TestSwarm node = TestSwarm.beforeInit(machine);
 

@@ -27,10 +27,12 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Applies long random sequences of commands and checks that the state stays consistent. */
+@Tag("slow")
 class RandomHistoryTest {
   private static final int COMMANDS = Boolean.getBoolean("meshd.long") ? 10_000 : 1000;
 
