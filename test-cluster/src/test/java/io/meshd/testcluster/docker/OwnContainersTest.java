@@ -138,6 +138,21 @@ class OwnContainersTest {
     cluster.createNetwork("back", "--attachable", "--subnet", "10.5.0.0/24");
   }
 
+  /** The stopped container keeps the network in the Engine for a while. */
+  @Test
+  void connectToRemovedNetworkLeavesTheContainerUnchanged() {
+    cluster.createNetwork("gone", "--attachable");
+    docker("create --name keeper --network gone" + SLEEP);
+    docker("run -d --name bystander" + SLEEP);
+    docker("network rm gone");
+
+    assertEquals(
+        "Error response from daemon: network gone not found",
+        attempt("network connect gone bystander").err().strip());
+    assertEquals("1", docker("inspect -f '{{len .NetworkSettings.Networks}}' bystander"));
+    docker("rm -f keeper bystander");
+  }
+
   @Test
   void containerMayBeOlderThanItsNetworkAndConnectAgainOnlyWhileStopped() {
     docker("create --name early --network late" + SLEEP);

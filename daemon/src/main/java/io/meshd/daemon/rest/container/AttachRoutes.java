@@ -161,6 +161,10 @@ final class AttachRoutes {
           409, "%s is already attached to network %s".formatted(container.name(), network));
     }
     if (container.isRunning()) {
+      // Engine 28 would fail too, but keep the network in the container's settings.
+      if (mirror.isRemoved(network, control.state())) {
+        throw new ApiException(404, "network " + network + " not found");
+      }
       networks.prepare(container);
     }
     if (!again || container.isRunning()) {

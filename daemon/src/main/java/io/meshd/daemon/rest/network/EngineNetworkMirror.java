@@ -217,12 +217,7 @@ public final class EngineNetworkMirror {
    * stopped containers on it cannot start any more.
    */
   void dropRemoved(String name, ClusterState state) throws IOException {
-    JsonNode existing = find(name);
-    if (existing == null
-        || state.cluster() == null // not known yet
-        || !isMadeHere(existing)
-        || !existing.path("Name").asText().equals(name)
-        || state.networks().containsKey(existing.path("Options").path(OPTION).asText())) {
+    if (!isRemoved(name, state)) {
       return;
     }
     try {
@@ -230,6 +225,16 @@ public final class EngineNetworkMirror {
     } catch (ApiException e) {
       LOG.info("cannot remove network {} from the Docker Engine yet: {}", name, e.text());
     }
+  }
+
+  /** Whether the Engine has a mirror of that name whose network the cluster has removed. */
+  public boolean isRemoved(String name, ClusterState state) throws IOException {
+    JsonNode existing = find(name);
+    return existing != null
+        && state.cluster() != null // else not known yet
+        && isMadeHere(existing)
+        && existing.path("Name").asText().equals(name)
+        && original(existing, state) == null;
   }
 
   /** Asks by the name too: a container that was never started does not have the network's ID. */
