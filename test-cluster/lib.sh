@@ -90,12 +90,14 @@ make_userns() {
 build() {
   [ -z "${MESHD_BUILT:-}" ] || return 0
   local stamp=$TC/target/.built
-  if [ $# = 0 ] && [ -e "$stamp" ] && [ -z "$(find "$TC/.." -newer "$stamp" -type f \( -path '*/src/main/*' -o -name pom.xml \) \
+  if [ $# = 0 ] && [ -e "$stamp" ] && [ -z "$(find "$TC/.." -newer "$stamp" \( -path '*/src/main/*' -o -name pom.xml \) \
     -not -path '*/target/*' -print -quit 2>/dev/null)" ]; then return; fi
+  mkdir -p "$TC/target"
+  touch "$stamp.$$" # an edit during the build is newer
   say "building meshd (the first time this downloads Maven and the libraries)"
   (cd "$TC/.." && MAVEN_OPTS="--sun-misc-unsafe-memory-access=allow ${MAVEN_OPTS:-}" "$TC/lib/incremental" ./mvnw -q -B -T2 package -Dmaven.test.skip=true "$@") >&2 || die "the build failed"
   rm -f "$TC"/target/*.aot # made with another JDK, perhaps
-  touch "$stamp"
+  mv "$stamp.$$" "$stamp"
 }
 
 # build_and_train: also makes the AOT caches. They only make starts faster, so a failure stops nothing.

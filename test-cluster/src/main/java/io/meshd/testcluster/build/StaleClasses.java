@@ -61,11 +61,14 @@ public final class StaleClasses {
     stateFile = root.resolve("target/built-sources");
     String parent = Files.readString(root.resolve("pom.xml"));
     StringBuilder poms = new StringBuilder(parent);
-    for (var match : Pattern.compile("<module>(.*?)<").matcher(parent).results().toList()) {
-      Path module = root.resolve(match.group(1));
+    List<Path> modules =
+        Pattern.compile("<module>(.*?)<")
+            .matcher(parent)
+            .results()
+            .map(match -> root.resolve(match.group(1)))
+            .toList();
+    for (Path module : modules) {
       poms.append(Files.readString(module.resolve("pom.xml")));
-      scan(module.resolve("src/main"), module.resolve("target/classes"));
-      scan(module.resolve("src/test"), module.resolve("target/test-classes"));
     }
     settings = digest(poms.append(Runtime.version()).toString());
     List<String> lines = Files.exists(stateFile) ? Files.readAllLines(stateFile) : List.of();
@@ -76,6 +79,10 @@ public final class StaleClasses {
             Path.of(words[4]),
             new Built(Long.parseLong(words[0]), Long.parseLong(words[1]), words[2], words[3]));
       }
+    }
+    for (Path module : modules) {
+      scan(module.resolve("src/main"), module.resolve("target/classes"));
+      scan(module.resolve("src/test"), module.resolve("target/test-classes"));
     }
   }
 
@@ -111,7 +118,6 @@ public final class StaleClasses {
   void record(Path start) throws IOException {
     List<SourceFile> changed = changed();
     Map<Path, SourceOutline> outlines = outlines(changed);
-    built.keySet().retainAll(sources.keySet());
     for (SourceFile source : changed) {
       SourceOutline outline = outlines.get(source.path);
       long changedAt = SourceFile.changedAt(source.path);
@@ -229,6 +235,13 @@ public final class StaleClasses {
           }
         });
     byName.values().forEach(source -> sources.put(source.path, source));
+    // A file that was deleted after a failed build has left no class either.
+    for (Path path : built.keySet()) {
+      if (path.startsWith(java)) {
+        sources.computeIfAbsent(
+            path, _ -> create.apply(typeName(java.relativize(path).toString())));
+      }
+    }
   }
 
   /** The top-level type of a file: {@code a/B} for {@code a/B$C.class}. */

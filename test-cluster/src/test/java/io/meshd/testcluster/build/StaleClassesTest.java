@@ -79,6 +79,16 @@ final class StaleClassesTest {
   }
 
   @Test
+  void noticesFileThatIsDeletedAfterFailedBuild() throws IOException {
+    edit("a/Maker", "null;", "null");
+    Path start = nextTick();
+    assertEquals("Maker", removed());
+    new StaleClasses(root).record(start);
+    Files.delete(root.resolve(source("a/Maker")));
+    assertEquals("Chain Maker", removed());
+  }
+
+  @Test
   void newFileMayShadowAnotherType() throws IOException {
     write(source("b/Thread"), "package b; class Thread {}");
     assertEquals("Distant", removed());
