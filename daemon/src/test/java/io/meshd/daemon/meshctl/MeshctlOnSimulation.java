@@ -1,5 +1,7 @@
 package io.meshd.daemon.meshctl;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
 import com.google.common.hash.Hashing;
 import io.meshd.cli.Meshctl;
 import io.meshd.daemon.cluster.orchestrate.Simulation;
@@ -25,6 +27,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 
 /**
@@ -77,6 +80,11 @@ abstract class MeshctlOnSimulation extends ApiOnSocket {
     socket = folder.resolve("s");
     InstantSource time = simulation::now;
     serve(leader, time.withZone(ZoneOffset.UTC), () -> id("" + random.nextLong()));
+  }
+
+  @AfterEach
+  void scheduledActionsHaveRun() {
+    assertFalse(clock.hasScheduledActions(), "the test ended before an action of after() was due");
   }
 
   /** Runs a command line, whose words are separated by spaces. */
@@ -171,8 +179,8 @@ abstract class MeshctlOnSimulation extends ApiOnSocket {
   }
 
   /**
-   * The IDs of the service's tasks that last reported to run, read from the state and not by
-   * meshctl.
+   * The IDs of the service's tasks that last reported to run, also on a lost node, read from the
+   * state and not by meshctl.
    */
   List<String> running(String service) {
     return runningTasks(service).map(TaskRecord::id).toList();

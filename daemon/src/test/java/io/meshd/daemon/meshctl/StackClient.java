@@ -2,6 +2,7 @@ package io.meshd.daemon.meshctl;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -32,6 +33,7 @@ final class StackClient extends DockerClient {
   private final String file;
 
   StackClient(String file) {
+    assertFalse(file.contains("services:"), "StackClient takes service specs, not a Compose file");
     this.file = file.replaceAll("(Delay|Monitor): (\\d+)s", "$1: $2000000000");
   }
 

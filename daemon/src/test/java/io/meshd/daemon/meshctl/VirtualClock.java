@@ -76,6 +76,10 @@ final class VirtualClock extends WaitClock {
     actions.sort(Comparator.comparing(Scheduled::at));
   }
 
+  boolean hasScheduledActions() {
+    return !actions.isEmpty();
+  }
+
   void advance(Duration time) {
     Instant end = now().plus(time);
     while (!actions.isEmpty() && !actions.getFirst().at().isAfter(end)) {
