@@ -1,12 +1,18 @@
 package io.meshd.testcluster.harness;
 
-/** Waits until the three nodes of a cluster forward by the state that n1 has at present. */
+import java.util.List;
+
+/** Waits until the nodes of a cluster forward by the state that n1 has at present. */
 public final class ServedState {
   private ServedState() {}
 
   public static void await(Cluster cluster) {
+    await(cluster, SharedCluster.NODES);
+  }
+
+  public static void await(Cluster cluster, List<String> nodes) {
     double version = gauge(cluster, "n1", "meshd_state_version");
-    for (String node : SharedCluster.NODES) {
+    for (String node : nodes) {
       CommandWait.await(node + " has applied version " + version + " of the state")
           .until(() -> gauge(cluster, node, "meshd_served_state_version") >= version);
     }

@@ -12,6 +12,7 @@ import io.meshd.testcluster.harness.NodeApi;
 import io.meshd.testcluster.harness.PortClient;
 import io.meshd.testcluster.harness.RequestLoad;
 import io.meshd.testcluster.harness.Scenario;
+import io.meshd.testcluster.harness.ServedState;
 import io.meshd.testcluster.harness.ServiceCommands;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -306,6 +307,8 @@ class ManagersTest {
   @Test
   @Order(5)
   void workerReportsItsTasksThroughAnotherManager() {
+    // The other managers were workers a moment ago, and n4 must have learned of their promotion.
+    ServedState.await(cluster, List.of("n4"));
     String leader = awaitLeader("n1", MANAGERS);
     String address =
         cluster.meshctl(List.of("node", "inspect", "--format", "{{.Status.Addr}}", leader));
