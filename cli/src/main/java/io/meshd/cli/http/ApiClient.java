@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.NullNode;
 import io.meshd.api.Json;
 import io.meshd.api.Paths;
+import io.meshd.api.Tasks;
 import io.meshd.api.http.HttpWire;
 import io.meshd.api.http.UnixHttp;
 import io.meshd.api.settings.ServiceSetting;
@@ -50,7 +51,7 @@ public final class ApiClient {
    * @param host {@code unix:///path} or {@code tcp://host[:port]}
    */
   public ApiClient(String host) {
-    this(host, httpOf(host), "/v" + Paths.COMMON_API_VERSION);
+    this(host, httpOf(host, ServiceSetting.USER_AGENT), "/v" + Paths.COMMON_API_VERSION);
   }
 
   public String host() {
@@ -62,15 +63,20 @@ public final class ApiClient {
     return new ApiClient(host, http, "");
   }
 
+  /** A client that gets tasks as Docker's clients do; see {@link Tasks#keepsDesiredState}. */
+  public ApiClient forDisplay() {
+    return new ApiClient(host, httpOf(host, "meshctl-ps"), prefix);
+  }
+
   private ApiClient(String host, UnixHttp http, String prefix) {
     this.prefix = prefix;
     this.host = host;
     this.http = http;
   }
 
-  private static UnixHttp httpOf(String host) {
+  private static UnixHttp httpOf(String host, String agent) {
     if (host.startsWith(UNIX) && host.length() > UNIX.length()) {
-      return new UnixHttp(Path.of(host.substring(UNIX.length())), ServiceSetting.USER_AGENT);
+      return new UnixHttp(Path.of(host.substring(UNIX.length())), agent);
     }
     HttpWire.Dialer dialer =
         host.startsWith(TCP) ? TcpDialer.of(host.substring(TCP.length()), System.getenv()) : null;
@@ -79,7 +85,7 @@ public final class ApiClient {
           "unable to parse meshd host \"%s\": expected unix:///path or tcp://host:port"
               .formatted(host));
     }
-    return new UnixHttp(dialer, ServiceSetting.USER_AGENT);
+    return new UnixHttp(dialer, agent);
   }
 
   public <T> T get(String path, Class<T> type) {

@@ -30,7 +30,7 @@ public final class NodePs extends CliCommand {
         String id = api().getTree(NodeReference.path(api(), name)).path("ID").asText();
         List<FilterSpec> filters = new ArrayList<>(flags.filters());
         filters.add(new FilterSpec("node", id));
-        tasks.addAll(api().list(Paths.TASKS, filters, Tasks.Task[].class));
+        tasks.addAll(api().forDisplay().list(Paths.TASKS, filters, Tasks.Task[].class));
       } catch (Failure e) {
         errors.append(e.text()).append('\n');
       }

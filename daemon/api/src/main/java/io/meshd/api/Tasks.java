@@ -13,6 +13,15 @@ public final class Tasks {
   /** The message of a task that is shown as running, and is not ready. */
   public static final String OPENING = "started, not listening on all published ports yet";
 
+  /**
+   * Whether this client gets the desired state {@code running} for a task that has ended and awaits
+   * its restart. By that, the waiting commands of every meshctl tell a crash loop from a task that
+   * was stopped. All other clients get {@code shutdown}, as from Swarm.
+   */
+  public static boolean keepsDesiredState(@Nullable String userAgent) {
+    return userAgent != null && (userAgent.equals("meshctl") || userAgent.startsWith("meshctl/"));
+  }
+
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Task(
       @JsonProperty("ID") String id,

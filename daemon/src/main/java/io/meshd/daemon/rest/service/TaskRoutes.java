@@ -4,6 +4,7 @@ import com.google.common.collect.Lists;
 import io.meshd.api.ApiEnum;
 import io.meshd.api.Paths;
 import io.meshd.api.TaskState;
+import io.meshd.api.Tasks;
 import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.http.Exchange;
@@ -53,18 +54,25 @@ final class TaskRoutes {
             .map(reference -> node(state, reference, requestingNode))
             .collect(Collectors.toSet());
     Boolean upToDate = filters.flag("_up-to-date");
+    boolean meshctl = isMeshctl(exchange);
     List<TaskRecord> tasks =
         state.tasks().values().stream()
             .filter(task -> services.isEmpty() || services.contains(task.serviceId()))
             .filter(task -> nodes.isEmpty() || nodes.contains(AwaitedNode.shownNodeId(task)))
             .filter(
-                task -> desired.isEmpty() || desired.contains(TaskView.desiredState(task).word()))
+                task ->
+                    desired.isEmpty()
+                        || desired.contains(TaskView.desiredState(task, meshctl).word()))
             .filter(task -> upToDate == null || upToDate == upToDate(task, state))
             .filter(task -> matches(task, filters, state.services().get(task.serviceId())))
             .sorted(Comparator.comparing(TaskRecord::createdAt).thenComparing(TaskRecord::id))
             .toList();
     // Each view exists only while it is sent.
-    exchange.respond(200, Lists.transform(tasks, task -> TaskView.of(task, state)));
+    exchange.respond(200, Lists.transform(tasks, task -> TaskView.of(task, state, meshctl)));
+  }
+
+  private static boolean isMeshctl(Exchange exchange) {
+    return Tasks.keepsDesiredState(exchange.header("User-Agent"));
   }
 
   private static String node(ClusterState state, String reference, String requestingNode) {
@@ -102,6 +110,7 @@ final class TaskRoutes {
 
   private void inspect(Exchange exchange, Proposer proposer) {
     ClusterState state = proposer.state();
-    exchange.respond(200, TaskView.of(Lookup.task(state, exchange.param("id")), state));
+    exchange.respond(
+        200, TaskView.of(Lookup.task(state, exchange.param("id")), state, isMeshctl(exchange)));
   }
 }

@@ -23,6 +23,11 @@ public final class TaskView {
   private TaskView() {}
 
   public static Tasks.Task of(TaskRecord task, ClusterState state) {
+    return of(task, state, false);
+  }
+
+  /** {@code forMeshctl}: see {@link Tasks#keepsDesiredState}. */
+  static Tasks.Task of(TaskRecord task, ClusterState state, boolean forMeshctl) {
     String nodeId = AwaitedNode.shownNodeId(task);
     return new Tasks.Task(
         task.id(),
@@ -35,7 +40,7 @@ public final class TaskView {
         task.slot() > 0 ? task.slot() : null,
         nodeId.isEmpty() ? null : nodeId,
         status(task),
-        desiredState(task).word(),
+        desiredState(task, forMeshctl).word(),
         attachments(task, state),
         task.jobIteration() == null ? null : new Services.Version(task.jobIteration()));
   }
@@ -43,10 +48,11 @@ public final class TaskView {
   /**
    * The desired state in Swarm's words. A job's task is to be complete, where the state says that
    * it is to run. A task that nobody follows is to be complete in the state, and to shut down here,
-   * unless it completed its part of a job.
+   * unless it completed its part of a job. The same holds for a task that awaits its restart.
    */
-  static TaskState desiredState(TaskRecord task) {
-    TaskState desired = task.desiredState();
+  static TaskState desiredState(TaskRecord task, boolean forMeshctl) {
+    boolean awaitsRestart = task.wanted() && task.status().state().terminal();
+    TaskState desired = awaitsRestart && !forMeshctl ? TaskState.COMPLETE : task.desiredState();
     boolean ofJob = task.jobIteration() != null;
     if (desired.compareTo(TaskState.COMPLETE) > 0 || (!ofJob && desired != TaskState.COMPLETE)) {
       return desired;
@@ -68,7 +74,7 @@ public final class TaskView {
         started
             ? new Tasks.ContainerStatus(
                 Objects.requireNonNullElse(status.containerId(), task.id()),
-                Objects.requireNonNullElse(status.pid(), 0),
+                status.state().terminal() ? 0 : Objects.requireNonNullElse(status.pid(), 0),
                 Objects.requireNonNullElse(status.exitCode(), 0),
                 status.imageId())
             : null,
