@@ -69,6 +69,13 @@ public record ServiceRecord(
     return updateStatus != null && updateStatus.completedAt() == null;
   }
 
+  /**
+   * Whether an update or rollback is running, or the leader has yet to begin one if it is needed.
+   */
+  public boolean mayBeUpdating() {
+    return updateStatus == null || (hasOpenUpdate() && !updatePaused());
+  }
+
   /** The virtual IPs that the spec asks for, without those that only outdated tasks need. */
   public List<Services.VirtualIp> ownVirtualIps() {
     int ingress = ServiceSpecs.publishesIngress(ports) ? 1 : 0;

@@ -1,6 +1,7 @@
 package io.meshd.daemon.meshctl;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -87,5 +88,39 @@ class StartOrderTest extends MeshctlOnSimulation {
     givenStack(WEB);
     meshctl("service update --label-rm io.meshd.wait-for s_web");
     assertEquals(1, running("s_web").size());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "stop-first, 2, Replicated",
+    "start-first, 2, Replicated",
+    "stop-first, 8, Replicated",
+    "stop-first, 8, Global"
+  })
+  void newTaskWaitsForADatabaseThatIsChangedAfterIt(String order, int seconds, String mode) {
+    String web =
+        WEB.replace(
+            "v1", "v1 stop=6s, Mode: {%s: {}}, UpdateConfig: {Order: %s}".formatted(mode, order));
+    givenStack(web + db("v1"));
+    after(seconds, () -> deploy(db("v2 start=20s"), "--detach").orFail());
+    after(seconds + 19, () -> assertFalse(runningScripts("s_web").contains("v2 stop=6s")));
+    deploy(web.replace("v1", "v2")).assertPrints("waiting for service s_db", "is deployed");
+  }
+
+  @Test
+  void nextRunOfAJobWaitsForADatabaseThatIsChangedAfterIt() {
+    String job = WEB.replace("v1", "run=30s, Mode: {ReplicatedJob: {}}");
+    givenStack(job + db("v1"));
+    after(19, () -> assertEquals(List.of(), running("s_web")));
+    deploy(job + db("v2 start=20s")).assertPrints("s_web: 1/1 complete");
+  }
+
+  @Test
+  void runningServicesThatWaitForEachOtherAreUpdated() {
+    givenStack(WEB + "db: {Script: v1}");
+    deploy(
+            WEB.replace("v1", "v2")
+                + "db: {Script: v2, Labels: {io.meshd.wait-for: web}, UpdateConfig: {Order: start-first}}")
+        .orFail();
   }
 }

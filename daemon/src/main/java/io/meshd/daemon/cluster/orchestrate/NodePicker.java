@@ -362,8 +362,13 @@ final class NodePicker {
 
   /** Leaves a task without a node, until a change of the state ends the reason. */
   Choice postpone(String why) {
-    wait = Wait.ANYTHING;
+    watchEverything();
     return new Choice("", why);
+  }
+
+  /** Makes each change of the state look at the service again. */
+  void watchEverything() {
+    wait = Wait.ANYTHING;
   }
 
   /** What the tasks wait for that got no node since the last call. */

@@ -49,12 +49,7 @@ final class ServiceTasks {
   private final TaskHistory history;
   private final JobRun job;
   private final Succession succession;
-
-  /** As {@link StartOrder#obstacle} gives it. */
-  private final @Nullable String awaitedService;
-
-  /** What every task gets while the first start waits; otherwise null. */
-  private NodePicker.@Nullable Choice heldBack;
+  private final StartWait startWait;
 
   /** What the first attempt to create a task for a global service's update has shown. */
   private @Nullable String progress;
@@ -69,7 +64,6 @@ final class ServiceTasks {
       Plan plan,
       TaskStarts starts,
       @Nullable String awaitedService) {
-    this.awaitedService = awaitedService;
     this.state = state;
     this.service = service;
     this.picker = picker;
@@ -79,6 +73,7 @@ final class ServiceTasks {
     this.updated = new UpdatedTasks(state, service, plan);
     this.history = new TaskHistory(state, service, plan);
     this.succession = new Succession(state, plan);
+    this.startWait = new StartWait(state, service, plan, updated, awaitedService);
     this.job = new JobRun(state, service, plan);
   }
 
@@ -105,10 +100,8 @@ final class ServiceTasks {
         tasks.add(task);
       }
     }
-    if (awaitedService != null) {
-      // Also makes each change of the state look at a waiting update again.
-      NodePicker.Choice wait = picker.postpone(FixedText.TASK_AWAITS_SERVICE.text(awaitedService));
-      heldBack = tasks.stream().allMatch(StartOrder::waits) ? wait : null;
+    if (startWait.examine(tasks)) {
+      picker.watchEverything();
     }
     return ServiceSpecs.global(service.spec()) ? global(tasks) : replicated(tasks);
   }
@@ -136,7 +129,7 @@ final class ServiceTasks {
     }
     schedule(bySlot.values());
     new RollingUpdate(service, plan, starts, updated, succession, this::create)
-        .advance(bySlot.values(), awaitedService);
+        .advance(bySlot.values(), startWait.ofUpdate());
     bySlot.values().forEach(this::endLeaving);
     return bySlot.values();
   }
@@ -160,6 +153,7 @@ final class ServiceTasks {
   /** Picks the node for a task that has no addresses yet, as soon as those of its slot are free. */
   private NodePicker.Choice pickWithAddresses(
       Slot slot, Services.TaskSpec task, List<TaskRecord> leaving) {
+    NodePicker.Choice heldBack = startWait.of(slot);
     if (heldBack != null) {
       return heldBack;
     }
@@ -273,10 +267,10 @@ final class ServiceTasks {
             updated,
             succession,
             slot -> createGlobal(slot, takePending(pending, slot.nodeId)))
-        .advance(inUse, awaitedService);
+        .advance(inUse, startWait.ofUpdate());
     // Tasks are left if their node is not eligible any more, or no update waits for it.
     pending.values().forEach(left -> left.forEach(task -> plan.end(task, TaskState.REMOVE)));
-    if (awaitedService == null) {
+    if (startWait.ofUpdate() == null) {
       explainUpdate(unready);
     }
     return all.values();
@@ -351,6 +345,7 @@ final class ServiceTasks {
       }
       return;
     }
+    NodePicker.Choice heldBack = startWait.of(slot);
     NodePicker.Choice choice = heldBack != null ? heldBack : picker.pick(service, node);
     AwaitedNode awaited =
         new AwaitedNode(slot.nodeId, updated.hasEnded(slot) || (hadTask && holdsUpdate(waiting)));
@@ -411,7 +406,7 @@ final class ServiceTasks {
 
   private void assign(Slot slot, TaskRecord task) {
     NodePicker.Choice choice =
-        heldBack != null || task.attachments().isEmpty()
+        startWait.of(slot) != null || task.attachments().isEmpty()
             ? pickWithAddresses(slot, task.spec(), List.of())
             : picker.pick(service, task.spec(), List.of());
     assignOrExplain(task, choice, null);

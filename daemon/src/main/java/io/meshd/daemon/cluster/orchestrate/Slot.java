@@ -65,6 +65,11 @@ final class Slot {
             task -> task.jobIteration() != null && task.status().state() == TaskState.COMPLETE);
   }
 
+  /** The newest task that has had a node. */
+  @Nullable TaskRecord lastPlaced() {
+    return tasks.stream().filter(task -> !task.nodeId().isEmpty()).findFirst().orElse(null);
+  }
+
   boolean vacant() {
     return live.isEmpty() && !restartBlocked && !created && stopping.isEmpty();
   }

@@ -102,16 +102,12 @@ final class UpdatedTasks {
     if (slot.live.isEmpty() || !slot.live.stream().allMatch(task -> task.nodeId().isEmpty())) {
       return false;
     }
-    for (TaskRecord task : slot.tasks) {
-      if (!task.nodeId().isEmpty()) {
-        return hasLostNode(task);
-      }
-    }
-    return true;
+    TaskRecord last = slot.lastPlaced();
+    return last == null || hasLostNode(last);
   }
 
   /** Whether the task has lost its node. An update may have shut it down before the node failed. */
-  private boolean hasLostNode(TaskRecord task) {
+  boolean hasLostNode(TaskRecord task) {
     NodeRecord node = state.nodes().get(task.nodeId());
     return node == null
         || node.drained()

@@ -213,7 +213,8 @@ final class Replicas {
     TaskRecord before = replica.size() > 1 ? replica.get(1) : null;
     boolean afterFailure = before != null && hasFailed(before) && service.isUpToDate(before);
     if (FixedText.TASK_AWAITS_SERVICE.matches(task.status().err())) {
-      return new Gap(Gap.Kind.FIRST_START, time(task.createdAt()), describe(task));
+      Gap.Kind waiting = before == null ? Gap.Kind.FIRST_START : Gap.Kind.STARTING;
+      return new Gap(waiting, time(task.createdAt()), describe(task));
     }
     if (task.nodeId().isEmpty()) {
       Gap.Kind waiting = anyStops ? Gap.Kind.STOPPING : Gap.Kind.BLOCKED;

@@ -31,17 +31,25 @@ public final class StartOrder {
                   ? List.of(task.serviceId())
                   : List.of());
 
-  /** Whether the task is held back at its service's first start. */
+  /** Whether the task is held back until an awaited service is ready. */
   public static boolean waits(TaskRecord task) {
     return task.nodeId().isEmpty() && FixedText.TASK_AWAITS_SERVICE.matches(task.status().err());
   }
 
-  /** The first awaited service without a healthy task, with the reason; null if there is none. */
+  /**
+   * The first awaited service without a healthy task that will stay, with the reason; null if there
+   * is none.
+   */
   public @Nullable String obstacle(ClusterState state, ServiceRecord service) {
     List<String> unready =
         WaitFor.of(service.spec()).stream().filter(name -> !isReady(state, name)).toList();
     if (unready.isEmpty()) {
-      return null;
+      return WaitFor.of(service.spec()).stream()
+          .flatMap(name -> find(state, name).stream())
+          .filter(target -> isAboutToRestart(state, target) && !leadsTo(state, target, service))
+          .map(target -> target.name() + " to be updated")
+          .findFirst()
+          .orElse(null);
     }
     String first = unready.getFirst();
     return unready.stream()
@@ -52,6 +60,11 @@ public final class StartOrder {
                 + (lacksHealthCheck(state, first)
                     ? " to run (its spec has no health check)"
                     : " to be healthy"));
+  }
+
+  private boolean isAboutToRestart(ClusterState state, ServiceRecord target) {
+    return target.mayBeUpdating()
+        && healthy.of(state.tasks(), target.id()).stream().noneMatch(target::isUpToDate);
   }
 
   private boolean isReady(ClusterState state, String name) {

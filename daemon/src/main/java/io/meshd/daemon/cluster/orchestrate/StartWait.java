@@ -1,0 +1,126 @@
+package io.meshd.daemon.cluster.orchestrate;
+
+import com.google.common.collect.Comparators;
+import io.meshd.api.Services;
+import io.meshd.api.SpecOutline;
+import io.meshd.api.TaskState;
+import io.meshd.api.settings.WaitFor;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.FixedText;
+import io.meshd.daemon.state.RestartTiming;
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.view.StartOrder;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which tasks of a service wait for the services of its label {@link WaitFor}: those of its
+ * first start and of its updates, but no replacement of a task that failed or lost its node.
+ *
+ * <p>A deploy sends its services one by one, in any order. So an update also waits until its stack
+ * has stopped changing, because the awaited service may be next.
+ */
+final class StartWait {
+  /** Longer than a client takes for a service, with its request to the registry. */
+  private static final Duration QUIET = Duration.ofSeconds(5);
+
+  private static final Duration LONGEST_DEPLOY = Duration.ofMinutes(1);
+
+  private final ClusterState state;
+  private final ServiceRecord service;
+  private final Plan plan;
+  private final UpdatedTasks updated;
+  private final @Nullable String obstacle;
+  private @Nullable String ofUpdate;
+  private boolean firstStart;
+
+  /** {@code obstacle}: as {@link StartOrder#obstacle} gives it. */
+  StartWait(
+      ClusterState state,
+      ServiceRecord service,
+      Plan plan,
+      UpdatedTasks updated,
+      @Nullable String obstacle) {
+    this.state = state;
+    this.service = service;
+    this.plan = plan;
+    this.updated = updated;
+    this.obstacle = obstacle;
+  }
+
+  /** Call it first. Returns whether changes of other services can start or end a wait. */
+  boolean examine(List<TaskRecord> tasks) {
+    List<String> names = WaitFor.of(service.spec());
+    if (names.isEmpty()) {
+      return false;
+    }
+    firstStart = tasks.stream().allMatch(StartOrder::waits);
+    boolean changing =
+        service.jobStatus() != null
+            ? firstStart && service.previousSpec() != null
+            : service.mayBeUpdating() && tasks.stream().anyMatch(this::awaitsUpdate);
+    ofUpdate =
+        obstacle == null && changing && !plan.hasPassed(endOfDeploy())
+            ? names.getFirst() + ", in case the same deploy changes it"
+            : obstacle;
+    return changing || obstacle != null;
+  }
+
+  private boolean awaitsUpdate(TaskRecord task) {
+    return task.desiredState() != TaskState.SHUTDOWN && !updated.isCurrent(task);
+  }
+
+  /** Why an update may not take its next slot, or null. */
+  @Nullable String ofUpdate() {
+    return ofUpdate;
+  }
+
+  /** What the slot's next task gets in place of a node; null if it may start. */
+  NodePicker.@Nullable Choice of(Slot slot) {
+    String why = firstStart ? ofUpdate : obstacle;
+    return why != null && (firstStart || isInUpdate(slot))
+        ? new NodePicker.Choice("", FixedText.TASK_AWAITS_SERVICE.text(why))
+        : null;
+  }
+
+  private boolean isInUpdate(Slot slot) {
+    TaskRecord last = slot.lastPlaced();
+    return last != null
+        && service.mayBeUpdating()
+        && !service.rolledBack()
+        && !updated.isCurrent(last)
+        && !RestartTiming.endedByItself(last)
+        && !updated.hasLostNode(last);
+  }
+
+  private Instant endOfDeploy() {
+    Instant own = changedAt(service);
+    Instant latest = own.plus(LONGEST_DEPLOY);
+    String stack = stackOf(service);
+    if (stack == null || latest.isBefore(plan.now())) {
+      return own.plus(QUIET);
+    }
+    Instant last =
+        state.services().values().stream()
+            .filter(other -> stack.equals(stackOf(other)))
+            .map(this::changedAt)
+            .reduce(own, Comparators::max);
+    return Comparators.min(latest, last.plus(QUIET));
+  }
+
+  /** The last change by a user. The status of an update changes the record later on. */
+  private Instant changedAt(ServiceRecord changed) {
+    Services.UpdateStatus update = changed.updateStatus();
+    return plan.time(
+        update == null || update.startedAt() == null ? changed.updatedAt() : update.startedAt());
+  }
+
+  private static @Nullable String stackOf(ServiceRecord member) {
+    Map<String, String> labels = member.spec().labels();
+    return labels == null ? null : labels.get(SpecOutline.STACK_LABEL);
+  }
+}
