@@ -107,4 +107,14 @@ class StackUpdateTest extends MeshctlOnSimulation {
         .assertPrints("2/2 running; WARNING: not updated on 1 paused node");
     assertEquals(List.of("v1", "v2", "v2"), runningScripts("s_agent"));
   }
+
+  @ParameterizedTest
+  @CsvSource({"exit=0, stop-first", "exit=0, start-first", "v1, start-first"})
+  void changedPeriodicTaskRunsOnEveryNode(String before, String order) {
+    String file =
+        "clean: {Script: %s, Mode: {Global: {}}, UpdateConfig: {Order: %s}, TaskTemplate: {RestartPolicy: {Delay: 86400s}}}";
+    givenStack(file.formatted(before, order));
+    deploy(file.formatted("v2 exit=0", order)).assertPrints("s_clean: 3/3 complete");
+    assertEquals("completed", meshctl("service inspect -f {{.UpdateStatus.State}} s_clean"));
+  }
 }

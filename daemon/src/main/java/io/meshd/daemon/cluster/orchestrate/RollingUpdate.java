@@ -3,6 +3,7 @@ package io.meshd.daemon.cluster.orchestrate;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
 import io.meshd.api.UpdateState;
+import io.meshd.api.settings.PeriodicWork;
 import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.RestartTiming;
 import io.meshd.daemon.state.ServiceRecord;
@@ -25,9 +26,10 @@ import org.jspecify.annotations.Nullable;
  * <p>A slot is busy from the end of its old task until its first new task has run for the update's
  * delay or has ended. The parallelism limits the number of busy slots. A slot that has lost its
  * node and finds no other is not busy. A first task that ends by itself within the monitor time is
- * a failure; its restarts do not count. The update is complete when every first task has been
- * monitored for that time. Once the last slot has its new task, the monitor time is longer than the
- * delay, as in Swarm: no later slot would show that the tasks crash.
+ * a failure, unless it is periodic and has completed; its restarts do not count. The update is
+ * complete when every first task has been monitored for that time. Once the last slot has its new
+ * task, the monitor time is longer than the delay, as in Swarm: no later slot would show that the
+ * tasks crash.
  */
 final class RollingUpdate {
   /** Swarm's default time within which the end of a new task counts as a failure of the update. */
@@ -209,7 +211,8 @@ final class RollingUpdate {
         slot.live.stream()
             .filter(updated::isCurrent)
             .filter(task -> !config.startsFirst() || canTakeOver(slot, task))
-            .min(Comparator.comparing(task -> task.status().state() != TaskState.RUNNING));
+            .min(Comparator.comparing(task -> task.status().state() != TaskState.RUNNING))
+            .or(() -> Optional.ofNullable(slot.newest()).filter(this::isPeriodicCompletion));
     if (keep.isEmpty()) {
       return;
     }
@@ -295,7 +298,7 @@ final class RollingUpdate {
   }
 
   private boolean hasFailed(Slot slot, TaskRecord first, Instant allReplacedAt) {
-    if (!RestartTiming.endedByItself(first)) {
+    if (!RestartTiming.endedByItself(first) || isPeriodicCompletion(first)) {
       return false;
     }
     if (!slot.live.stream().allMatch(updated::isCurrent)) {
@@ -303,6 +306,12 @@ final class RollingUpdate {
     }
     boolean earlier = plan.time(first.status().timestamp()).isBefore(allReplacedAt);
     return starts.endedWithin(first, earlier ? monitor() : lastMonitor());
+  }
+
+  private boolean isPeriodicCompletion(TaskRecord task) {
+    return task.status().state() == TaskState.COMPLETE
+        && updated.isCurrent(task)
+        && PeriodicWork.is(service.spec());
   }
 
   private void complete(Collection<Slot> slots) {
