@@ -90,6 +90,13 @@ groups:
         annotations:
           summary: "The update or rollback of service {{ $labels.service }} is paused"
           description: "Correct the service with `meshctl service update`, or roll it back."
+      - alert: MeshdUpdateBlocked
+        expr: max by (service) (meshd_cluster_service_update_blocked) == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The update or rollback of service {{ $labels.service }} cannot proceed"
+          description: "`meshctl doctor` has the reason and the fix."
       - alert: MeshdSubnetNearlyFull
         expr: max by (network) (meshd_cluster_network_free_addresses and meshd_cluster_network_nearly_full == 1)
         for: 5m

@@ -54,6 +54,7 @@ public enum FindingCode implements ApiEnum {
       "The label wait-for names a missing service, a job, a cycle or a service without replicas"),
   WAIT_FOR_UNCHECKED("The label wait-for names a service whose spec has no health check"),
   JOB_FAILED("A job has failed, and its restart policy allows no further attempt"),
+  UPDATE_BLOCKED("An update or rollback is running, but its next task cannot start"),
   UPDATE_PAUSED("An update or rollback of a service is paused"),
   SUBNET_NEARLY_FULL("An overlay has few free addresses"),
   SUBNET_FULL("An overlay has no free address"),

@@ -133,6 +133,11 @@ public record ServiceRecord(
     return updateStatus != null && updateStatus.rollback();
   }
 
+  /** The settings of the last update, which may be a rollback. */
+  public Services.@Nullable UpdateConfig updateConfig() {
+    return rolledBack() ? spec.rollbackConfig() : spec.updateConfig();
+  }
+
   /** Whether an update or a rollback waits for the operator. */
   public boolean updatePaused() {
     return updateStatus != null && updateStatus.paused();

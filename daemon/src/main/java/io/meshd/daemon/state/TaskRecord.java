@@ -193,7 +193,8 @@ public record TaskRecord(
 
   /** Docker's container name: web.1.id for replicated, web.nodeid.id for global services. */
   public String name() {
-    return serviceName + "." + (slot > 0 ? Long.toString(slot) : nodeId) + "." + id;
+    String place = slot > 0 ? Long.toString(slot) : AwaitedNode.shownNodeId(this);
+    return serviceName + (place.isEmpty() ? "" : "." + place) + "." + id;
   }
 
   /** Such as web.1, or for a task without a slot, web.HOSTNAME. */

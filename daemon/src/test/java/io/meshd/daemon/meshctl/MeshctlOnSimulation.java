@@ -6,6 +6,7 @@ import com.google.common.hash.Hashing;
 import io.meshd.cli.Meshctl;
 import io.meshd.daemon.cluster.orchestrate.Simulation;
 import io.meshd.daemon.cluster.orchestrate.TaskScript;
+import io.meshd.daemon.observe.doctor.cluster.ServiceCheck;
 import io.meshd.daemon.rest.ApiOnSocket;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
@@ -184,6 +185,11 @@ abstract class MeshctlOnSimulation extends ApiOnSocket {
    */
   List<String> running(String service) {
     return runningTasks(service).map(TaskRecord::id).toList();
+  }
+
+  /** What doctor on the leader finds about services. */
+  String findings() {
+    return ServiceCheck.of("host1", machine.state(), simulation.now()).toString();
   }
 
   /** How many of those tasks each node has, such as {@code 2/1/0}. */

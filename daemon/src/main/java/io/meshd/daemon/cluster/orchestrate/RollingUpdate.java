@@ -62,8 +62,7 @@ final class RollingUpdate {
     this.create = create;
     this.updated = updated;
     this.succession = succession;
-    Services.UpdateConfig chosen =
-        service.rolledBack() ? service.spec().rollbackConfig() : service.spec().updateConfig();
+    Services.UpdateConfig chosen = service.updateConfig();
     config = chosen == null ? new Services.UpdateConfig(1L, null, null, null, null, null) : chosen;
   }
 

@@ -206,6 +206,13 @@ final class NodeCollector implements MultiCollector {
           services,
           labels,
           each -> each.service().updatePaused() ? 1 : 0);
+      gauges(
+          "meshd_cluster_service_update_blocked",
+          "1 if a running update or rollback of a service cannot proceed, otherwise 0."
+              + LEADER_ONLY,
+          services,
+          labels,
+          each -> each.blockedUpdate() == null ? 0 : 1);
     }
 
     private void networks(List<AddressUsage.Capacity> networks) {

@@ -11,7 +11,7 @@ import java.time.Instant;
  */
 record Gap(Kind kind, Instant since, String reason) {
   /** Long enough to pull a large image, or for a health check's start period. */
-  private static final Duration SLOW_START = Duration.ofMinutes(10);
+  static final Duration SLOW_START = Duration.ofMinutes(10);
 
   private static final Duration MOMENT = Duration.ofSeconds(6);
 

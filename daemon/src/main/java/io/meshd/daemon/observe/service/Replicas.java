@@ -114,7 +114,8 @@ final class Replicas {
             .filter(this::hasGivenUp)
             .map(replica -> describe(replica.getFirst()))
             .findFirst()
-            .orElse(null));
+            .orElse(null),
+        anyStops ? null : BlockedUpdate.of(service, tasks, now, this::describe));
   }
 
   private boolean hasGivenUp(List<TaskRecord> replica) {

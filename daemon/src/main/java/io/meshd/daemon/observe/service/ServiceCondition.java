@@ -35,7 +35,8 @@ public record ServiceCondition(
     long crashLooping,
     @Nullable String lastCrash,
     @Nullable Restarts restarts,
-    @Nullable String jobFailure) {
+    @Nullable String jobFailure,
+    @Nullable BlockedUpdate blockedUpdate) {
 
   /** {@code faulty}: false for what may be periodic work, or daily reboots. */
   public record Restarts(Duration interval, boolean faulty, String last) {}

@@ -8,6 +8,7 @@ import io.meshd.api.UpdateState;
 import io.meshd.daemon.observe.doctor.check.Check;
 import io.meshd.daemon.observe.doctor.check.ExaminedNode;
 import io.meshd.daemon.observe.doctor.check.Notes;
+import io.meshd.daemon.observe.service.BlockedUpdate;
 import io.meshd.daemon.observe.service.ServiceCondition;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Constraint;
@@ -106,6 +107,21 @@ public record ServiceCheck(ExaminedNode here, ClusterState live, QuorumCheck quo
           "job %s has failed, and is not tried again: %s".formatted(name, condition.jobFailure()),
           "%s; then run it again with `meshctl service update --force %s`, or remove it"
               .formatted(logs, name));
+    }
+    reportUpdate(condition, tasks, notes);
+  }
+
+  /** {@code tasks}: the command that lists them. */
+  private static void reportUpdate(ServiceCondition condition, String tasks, Notes notes) {
+    String name = condition.service().name();
+    BlockedUpdate blocked = condition.blockedUpdate();
+    if (blocked != null) {
+      notes.warning(
+          FindingCode.UPDATE_BLOCKED,
+          "service %s: its %s cannot proceed: %s"
+              .formatted(
+                  name, condition.service().rolledBack() ? "rollback" : "update", blocked.reason()),
+          blocked.fix());
     }
     Services.UpdateStatus update = condition.service().updateStatus();
     if (update != null && update.paused()) {
