@@ -8,13 +8,18 @@ import io.meshd.cli.format.HumanText;
 import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.http.ApiClient;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 @Command(description = "Spread the replicas of services evenly again")
 public final class ServiceRebalance extends CliCommand {
+  private static final int MOST_PASSES = 10;
+
   @Option(names = "--dry-run", description = "Print the moves without making them")
   boolean dryRun;
 
@@ -22,6 +27,11 @@ public final class ServiceRebalance extends CliCommand {
       names = {"-f", "--force"},
       description = "Move tasks of the named services even if they have writable mounts")
   boolean force;
+
+  private final Set<String> skipped = new HashSet<>();
+
+  /** The IDs of the services whose moves a dry run has printed. */
+  private final List<String> assumed = new ArrayList<>();
 
   @Override
   public Arguments rule() {
@@ -47,36 +57,51 @@ public final class ServiceRebalance extends CliCommand {
                                 Paths.SERVICES + "/" + ApiClient.encode(name),
                                 Services.Service.class))
                 .toList();
-    int exitCode = 0;
-    for (Services.Service service : services) {
-      String name = service.spec().name();
-      Rebalance plan = ask(service, true);
-      if (plan.skipped() != null) {
-        (arguments.isEmpty() ? out() : session().err())
-            .println(name + ": skipped, because " + plan.skipped());
-        exitCode = arguments.isEmpty() ? 0 : 1;
-      } else if (plan.moves().isEmpty()) {
-        out().println(name + ": balanced");
-      } else if (dryRun) {
-        plan.moves()
-            .forEach(
-                move ->
-                    out()
-                        .printf(
-                            "%s.%d: would move from %s to %s%n",
-                            name, move.slot(), move.from(), move.to()));
-      } else {
-        move(service, plan.moves().size());
+    // The moves of one service change the nodes' totals, and so what is best for the others.
+    for (int pass = 0; pass < MOST_PASSES; pass++) {
+      boolean moved = false;
+      for (Services.Service service : services) {
+        moved |= rebalance(service, pass == 0);
+      }
+      if (!moved) {
+        return arguments.isEmpty() || skipped.isEmpty() ? 0 : 1;
       }
     }
-    return exitCode;
+    throw new Failure("rebalance stopped, because the cluster keeps changing");
+  }
+
+  /** Returns whether tasks have moved. */
+  private boolean rebalance(Services.Service service, boolean firstPass) {
+    String name = service.spec().name();
+    Rebalance plan = ask(service, true);
+    if (plan.skipped() != null) {
+      if (skipped.add(name)) {
+        (arguments.isEmpty() ? out() : session().err())
+            .println(name + ": skipped, because " + plan.skipped());
+      }
+    } else if (plan.moves().isEmpty()) {
+      if (firstPass) {
+        out().println(name + ": balanced");
+      }
+    } else if (dryRun) {
+      assumed.add(HumanText.shortId(service.id()));
+      for (Rebalance.Move move : plan.moves()) {
+        out()
+            .printf("%s.%d: would move from %s to %s%n", name, move.slot(), move.from(), move.to());
+      }
+    } else {
+      move(service, plan.moves().size());
+      return true;
+    }
+    return false;
   }
 
   private Rebalance ask(Services.Service service, boolean onlyPlan) {
+    String after = assumed.isEmpty() ? "" : "&after=" + String.join(",", assumed);
     return api()
         .post(
-            "%s?service=%s&force=%b&dry-run=%b"
-                .formatted(Paths.REBALANCE, service.id(), force, onlyPlan),
+            "%s?service=%s&force=%b&dry-run=%b%s"
+                .formatted(Paths.REBALANCE, service.id(), force, onlyPlan, after),
             null,
             Rebalance.class);
   }

@@ -1,6 +1,7 @@
 package io.meshd.daemon.meshctl;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -110,5 +111,24 @@ class ServiceRebalanceTest extends MeshctlOnSimulation {
     givenUnbalanced("");
     after(2, () -> meshctl("service update -d --label-add a=b web"));
     run(REBALANCE).assertFails("rebalance stopped, because the service was changed");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"stop-first", "start-first"})
+  void fillsAnEmptyNodeAlthoughEachServiceIsSpread(String order) {
+    loseNode(3);
+    for (String name : List.of("a", "b", "c", "d")) {
+      givenService(name, "--replicas 2 --update-order " + order, "");
+    }
+    returnNode(3);
+    assertEquals(
+        2,
+        meshctl("service rebalance --dry-run")
+            .lines()
+            .filter(line -> line.contains("would move"))
+            .count());
+    meshctl("service rebalance");
+    assertEquals(2, meshctl("node ps -q host3").lines().count());
+    assertTrue(meshctl("service rebalance").lines().allMatch(line -> line.endsWith("balanced")));
   }
 }

@@ -303,39 +303,46 @@ final class NodePicker {
             .thenComparing(node -> failed.avoids(node.id()))
             .thenComparingInt(staying)
             .thenComparingInt(node -> failed.suspicious(node.id()))
-            .thenComparingInt(node -> loads.tasks(node.id()) + placed.tasks(node.id())));
+            .thenComparingInt(this::allTasks));
   }
 
-  private Comparator<NodeRecord> crowding(ServiceRecord service, ToIntFunction<NodeRecord> tasks) {
-    return new SpreadOrder(service.spec().taskTemplate().placement(), nodes(), tasks)
+  private int allTasks(NodeRecord node) {
+    return loads.tasks(node.id()) + placed.tasks(node.id());
+  }
+
+  /** {@code leaving}: how many tasks of the service do not count on a node. */
+  private Comparator<NodeRecord> crowding(
+      ServiceRecord service, ToIntFunction<NodeRecord> leaving) {
+    ToIntFunction<NodeRecord> staying = node -> tasksOf(service, node) - leaving.applyAsInt(node);
+    return new SpreadOrder(service.spec().taskTemplate().placement(), nodes(), staying)
         .comparator()
-        .thenComparingInt(tasks);
+        .thenComparingInt(staying)
+        .thenComparingInt(node -> allTasks(node) - leaving.applyAsInt(node));
   }
 
   /** The ready and active nodes, those with most tasks of the service first. */
   List<NodeRecord> mostCrowded(ServiceRecord service) {
     return nodes().stream()
         .filter(NodePicker::available)
-        .sorted(crowding(service, node -> tasksOf(service, node)).reversed())
+        .sorted(crowding(service, _ -> 0).reversed())
         .toList();
   }
 
   /**
    * The node that a task of {@code from} would get now, and counts it there; null unless that
-   * spreads the service more evenly.
+   * spreads the service more evenly, or else the tasks of all services.
    */
   @Nullable NodeRecord pickBetter(ServiceRecord service, NodeRecord from) {
     Demand demand = demand(service, service.spec().taskTemplate());
-    ToIntFunction<NodeRecord> staying =
-        node -> tasksOf(service, node) - (node.id().equals(from.id()) ? 1 : 0);
+    ToIntFunction<NodeRecord> leaving = node -> node.id().equals(from.id()) ? 1 : 0;
     NodeRecord best =
         best(
             demand,
             nodes().stream()
                 .filter(node -> node.id().equals(from.id()) || obstacle(demand, node).isEmpty())
                 .toList(),
-            staying);
-    if (crowding(service, staying).compare(best, from) >= 0) {
+            node -> tasksOf(service, node) - leaving.applyAsInt(node));
+    if (crowding(service, leaving).compare(best, from) >= 0) {
       return null;
     }
     var _ = place(demand, best.id());

@@ -79,11 +79,23 @@ public final class Rebalancing {
 
   /** Returns the moves, in the order in which they should be made. */
   public List<Move> moves(Instant now) {
+    return moves(now, List.of());
+  }
+
+  /** The same after the moves of other services, which a dry run has not made. */
+  public List<Move> moves(Instant now, List<ServiceRecord> earlier) {
     NodeLoads loads = new NodeLoads();
     state.tasks().values().forEach(task -> loads.change(null, task));
     RecentFailures failures = new RecentFailures();
     failures.follow(state);
     NodePicker picker = new NodePicker(state, now, loads, new RemovedPorts(), failures);
+    for (ServiceRecord other : earlier) {
+      var _ = new Rebalancing(state, other).plan(picker, loads);
+    }
+    return plan(picker, loads);
+  }
+
+  private List<Move> plan(NodePicker picker, NodeLoads loads) {
     ListMultimap<String, TaskRecord> unmoved = ArrayListMultimap.create();
     tasks.stream()
         .filter(TaskRecord::running)

@@ -11,8 +11,10 @@ import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.rest.request.Lookup;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.ServiceRecord;
 import java.time.Instant;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Begins a service's next moves. The client waits for them, and asks again. */
 record RebalanceRoutes(ClusterAccess cluster, Ids ids) {
@@ -25,17 +27,23 @@ record RebalanceRoutes(ClusterAccess cluster, Ids ids) {
     if (name == null || name.isEmpty()) {
       throw new ApiException(400, "the parameter service is required");
     }
-    exchange.respond(200, move(proposer, name, exchange.flag("force"), exchange.flag("dry-run")));
+    exchange.respond(200, move(proposer, name, exchange));
   }
 
   /** One at a time, so that a second client sees the moves of the first. */
-  private synchronized Rebalance move(
-      Proposer proposer, String name, boolean force, boolean dryRun) {
+  private synchronized Rebalance move(Proposer proposer, String name, Exchange exchange) {
+    boolean dryRun = exchange.flag("dry-run");
     ClusterState state = proposer.state();
     Rebalancing plan = new Rebalancing(state, Lookup.service(state, name));
-    String obstacle = plan.obstacle(force);
+    String obstacle = plan.obstacle(exchange.flag("force"));
+    List<ServiceRecord> earlier =
+        Stream.ofNullable(dryRun ? exchange.query("after") : null)
+            .flatMap(references -> Stream.of(references.split(",", -1)))
+            .distinct()
+            .map(reference -> Lookup.service(state, reference))
+            .toList();
     List<Rebalancing.Move> moves =
-        obstacle == null ? plan.moves(Instant.parse(cluster.now())) : List.of();
+        obstacle == null ? plan.moves(Instant.parse(cluster.now()), earlier) : List.of();
     if (!dryRun && !moves.isEmpty()) {
       moves = plan.batch(moves);
       ClusterAccess.propose(proposer, plan.begin(moves, cluster.now(), ids));
