@@ -7,12 +7,16 @@ import io.meshd.api.Services;
 import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
 import io.meshd.cli.command.CliCommand;
+import io.meshd.cli.command.ClusterPoll;
 import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.FilterSpec;
 import io.meshd.cli.grammar.GoDuration;
+import io.meshd.cli.service.Progress;
+import io.meshd.cli.task.TaskWaits;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -29,18 +33,22 @@ public final class NodeDrain extends CliCommand {
   @Option(
       names = "--timeout",
       paramLabel = "duration",
-      description = "Fail if tasks still run after this time (ns|us|ms|s|m|h) (default no limit)")
+      description =
+          "Fail if tasks still run after this time (ns|us|ms|s|m|h) (default: wait as long as tasks can stop)")
   GoDuration timeout = new GoDuration(0);
 
   /** The tasks that have not ended, by ID. */
   private final Map<String, Shown> waiting = new LinkedHashMap<>();
 
-  private final Map<String, String> serviceNames = new HashMap<>();
+  private final Map<String, Services.ServiceSpec> specs = new HashMap<>();
 
   /** The tasks that this poll has read, by service ID. */
   private final Map<String, List<Tasks.Task>> ofService = new HashMap<>();
 
   private record Shown(String name, String step) {}
+
+  /** {@code hung}: the names of the tasks that should have stopped long ago. */
+  private record Reading(Map<String, Shown> tasks, List<String> hung, Nodes.Node node) {}
 
   @Override
   public Arguments rule() {
@@ -54,10 +62,16 @@ public final class NodeDrain extends CliCommand {
     }
     Nodes.Node node = api().get(NodeReference.path(api(), argument(0)), Nodes.Node.class);
     String name = node.description().hostname();
-    services().forEach(service -> serviceNames.put(service.id(), service.spec().name()));
+    services().forEach(service -> specs.put(service.id(), service.spec()));
     NodeEditor.set(api(), node.id(), "Availability", Availability.DRAIN);
+    TaskWaits waits = new TaskWaits(session().clock());
+    Progress retries = new Progress.Plain(out());
     boolean drained =
-        session().clock().until(Duration.ofNanos(timeout.nanos()), () -> isDrained(node.id()));
+        new ClusterPoll(session().clock(), error -> retries.show("retrying", error))
+            .until(
+                Duration.ofNanos(timeout.nanos()),
+                () -> read(node.id(), waits),
+                now -> isDrained(now, waits));
     warnOfMissingReplicas();
     warnOfQuorum(node);
     if (!drained) {
@@ -73,7 +87,8 @@ public final class NodeDrain extends CliCommand {
     return 0;
   }
 
-  private boolean isDrained(String id) {
+  private Reading read(String id, TaskWaits waits) {
+    List<String> hung = new ArrayList<>();
     ofService.clear();
     Map<String, Shown> now = new LinkedHashMap<>();
     for (Tasks.Task task :
@@ -81,9 +96,16 @@ public final class NodeDrain extends CliCommand {
       if (!task.status().hasEnded()) {
         now.put(task.id(), describe(task));
       }
+      if (waits.doesNotStop(task, specs.get(task.serviceId()))) {
+        hung.add(name(task));
+      }
     }
     // After the tasks: the leader forgets some of those on a node that is down.
-    Nodes.Node node = api().get(Paths.NODES + "/" + id, Nodes.Node.class);
+    return new Reading(now, hung, api().get(Paths.NODES + "/" + id, Nodes.Node.class));
+  }
+
+  private boolean isDrained(Reading now, TaskWaits waits) {
+    Nodes.Node node = now.node;
     String name = node.description().hostname();
     if (!node.spec().is(Availability.DRAIN)) {
       throw new Failure(
@@ -94,14 +116,28 @@ public final class NodeDrain extends CliCommand {
       throw new Failure(
           name + " is set to drain, but it is down and cannot confirm that its tasks have stopped");
     }
-    show(now);
-    return now.isEmpty() && node.status().state().equals("ready");
+    show(now.tasks);
+    boolean ready = TaskWaits.isReady(node);
+    if (timeout.nanos() == 0 && (waits.staysUnready(node) || (ready && !now.hung.isEmpty()))) {
+      throw new Failure(
+          "%s is not drained, and the drain continues: %s; run `meshctl doctor`"
+              .formatted(
+                  name,
+                  ready
+                      ? "it does not stop " + String.join(", ", now.hung)
+                      : TaskWaits.describe(node)));
+    }
+    return now.tasks.isEmpty() && ready;
+  }
+
+  private String name(Tasks.Task task) {
+    Services.ServiceSpec spec = specs.get(task.serviceId());
+    return (spec == null ? task.serviceId() : spec.name())
+        + (task.slot() == null || task.slot() == 0 ? "" : "." + task.slot());
   }
 
   private Shown describe(Tasks.Task task) {
-    String name =
-        serviceNames.getOrDefault(task.serviceId(), task.serviceId())
-            + (task.slot() == null || task.slot() == 0 ? "" : "." + task.slot());
+    String name = name(task);
     if (task.jobIteration() != null && task.desires(TaskState.COMPLETE)) {
       return new Shown(name, "waiting for the job to finish");
     }

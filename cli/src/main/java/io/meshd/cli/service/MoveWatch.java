@@ -6,10 +6,13 @@ import io.meshd.api.Rebalance;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
+import io.meshd.cli.command.ClusterPoll;
+import io.meshd.cli.command.Stopwatches;
 import io.meshd.cli.command.WaitClock;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.FilterSpec;
 import io.meshd.cli.http.ApiClient;
+import io.meshd.cli.task.TaskWaits;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -24,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 final class MoveWatch {
   private final ApiClient api;
   private final WaitClock clock;
+  private final ClusterPoll poll;
+  private final TaskWaits waits;
+  private final Stopwatches idle;
   private final Services.Service service;
   private final Progress progress;
   private final Set<String> earlier;
@@ -31,9 +37,15 @@ final class MoveWatch {
   private final Set<String> seen = new HashSet<>();
   private final Map<String, String> hostnames = new HashMap<>();
 
+  private record Reading(
+      List<Tasks.Task> tasks, Services.Service service, List<Nodes.Node> nodes) {}
+
   MoveWatch(ApiClient api, WaitClock clock, Services.Service service, Progress progress) {
     this.api = api;
     this.clock = clock;
+    poll = new ClusterPoll(clock, error -> progress.show("retrying", error));
+    waits = new TaskWaits(clock);
+    idle = new Stopwatches(clock);
     this.service = service;
     this.progress = progress;
     earlier = tasks().stream().map(Tasks.Task::id).collect(Collectors.toSet());
@@ -44,11 +56,12 @@ final class MoveWatch {
   /** Waits until the old tasks have ended and the new ones are ready. */
   void await(List<Rebalance.Move> moves) {
     moves.forEach(move -> slots.add(move.slot()));
-    var _ = clock.until(Duration.ZERO, () -> areDone(moves, checkedTasks()));
+    var _ = poll.until(Duration.ZERO, this::read, now -> areDone(moves, now));
   }
 
-  private boolean areDone(List<Rebalance.Move> moves, List<Tasks.Task> tasks) {
-    return moves.stream().filter(move -> !isDone(move, tasks)).toList().isEmpty();
+  private boolean areDone(List<Rebalance.Move> moves, Reading now) {
+    check(now.tasks);
+    return moves.stream().filter(move -> !isDone(move, now)).toList().isEmpty();
   }
 
   void delay() {
@@ -63,12 +76,24 @@ final class MoveWatch {
   }
 
   private void watchFor(Duration time) {
-    var _ = clock.until(time, () -> checkedTasks().isEmpty());
+    long begun = clock.nanoTime();
+    var _ =
+        poll.until(
+            Duration.ZERO,
+            this::read,
+            now -> areDone(List.of(), now) && clock.nanoTime() - begun >= time.toNanos());
   }
 
-  private boolean isDone(Rebalance.Move move, List<Tasks.Task> tasks) {
+  private Reading read() {
+    return new Reading(
+        tasks(),
+        api.get(Paths.SERVICES + "/" + service.id(), Services.Service.class),
+        api.list(Paths.NODES, List.of(), Nodes.Node[].class));
+  }
+
+  private boolean isDone(Rebalance.Move move, Reading now) {
     List<Tasks.Task> slot =
-        tasks.stream().filter(task -> Objects.equals(task.slot(), move.slot())).toList();
+        now.tasks.stream().filter(task -> Objects.equals(task.slot(), move.slot())).toList();
     Tasks.Task old =
         slot.stream()
             .filter(task -> task.id().equals(move.taskId()) && !task.status().hasEnded())
@@ -92,29 +117,40 @@ final class MoveWatch {
         name(move.slot()),
         "%s from %s to %s".formatted(done ? "moved" : "moving", move.from(), to));
     if (!done) {
-      requireUndisturbed(move, old);
+      requireProgress(move, old, next, now);
     }
     return done;
   }
 
-  /** After either of these, the move may never end. */
-  private void requireUndisturbed(Rebalance.Move move, Tasks.@Nullable Task old) {
-    if (!api.get(Paths.SERVICES + "/" + service.id(), Services.Service.class)
-        .spec()
-        .equals(service.spec())) {
+  /** After any of these, the move may never end. */
+  private void requireProgress(
+      Rebalance.Move move, Tasks.@Nullable Task old, Tasks.@Nullable Task next, Reading now) {
+    if (!now.service.spec().equals(service.spec())) {
       throw stopped(move.slot(), "the service was changed");
     }
-    if (old != null
-        && api.get(Paths.NODES + "/" + old.nodeId(), Nodes.Node.class)
-            .status()
-            .state()
-            .equals("down")) {
-      throw stopped(move.slot(), "node " + move.from() + " is down");
+    for (Nodes.Node node : now.nodes) {
+      boolean away = waits.staysUnready(node) || node.status().state().equals("down");
+      if (away && (isOn(old, node) || isOn(next, node))) {
+        throw stopped(move.slot(), TaskWaits.describe(node));
+      }
+    }
+    if (old != null && waits.doesNotStop(old, service.spec())) {
+      throw stopped(move.slot(), "node " + move.from() + " does not stop the old task");
+    }
+    boolean busy =
+        (old != null && TaskWaits.isStopping(old)) || (next != null && TaskWaits.isStarting(next));
+    if (idle.hasHeld(move.taskId(), !busy, ClusterPoll.PATIENCE)) {
+      throw stopped(
+          move.slot(),
+          Objects.requireNonNullElse(now.service.schedulingError(), "its new task does not start"));
     }
   }
 
-  private List<Tasks.Task> checkedTasks() {
-    List<Tasks.Task> tasks = tasks();
+  private static boolean isOn(Tasks.@Nullable Task task, Nodes.Node node) {
+    return task != null && node.id().equals(task.nodeId());
+  }
+
+  private void check(List<Tasks.Task> tasks) {
     Set<String> present = new HashSet<>();
     for (Tasks.Task task : tasks) {
       Long slot = task.slot();
@@ -141,7 +177,6 @@ final class MoveWatch {
           service.spec().name() + ": rebalance stopped, because a new task has ended");
     }
     seen.addAll(present);
-    return tasks;
   }
 
   private List<Tasks.Task> tasks() {

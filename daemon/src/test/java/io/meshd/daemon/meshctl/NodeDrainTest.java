@@ -111,4 +111,26 @@ class NodeDrainTest extends MeshctlOnSimulation {
     result.assertPrints("host2 is drained");
     assertTrue(result.err().contains("without host2, 1 of 3 managers are reachable"), result.err());
   }
+
+  @Test
+  void endsWithTheNameOfATaskThatOutlastsItsGracePeriod() {
+    givenService("db", ON_HOST2 + " --stop-grace-period 2m", "stop=never");
+    MeshctlResult result = run(DRAIN);
+    result.assertFails("it does not stop db.1");
+    result.assertTookSeconds(250, 253);
+  }
+
+  @Test
+  void endsIfTheNodeStaysUnready() {
+    silenceNode(2);
+    run(DRAIN).assertFails("node host2 is not ready");
+  }
+
+  @Test
+  void survivesAnElection() {
+    givenService("db", ON_HOST2, "stop=10s");
+    after(1, () -> leader.responds = false);
+    after(5, () -> leader.responds = true);
+    run(DRAIN).assertPrints("retrying", "host2 is drained");
+  }
 }

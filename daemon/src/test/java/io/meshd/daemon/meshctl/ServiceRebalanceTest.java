@@ -131,4 +131,19 @@ class ServiceRebalanceTest extends MeshctlOnSimulation {
     assertEquals(2, meshctl("node ps -q host3").lines().count());
     assertTrue(meshctl("service rebalance").lines().allMatch(line -> line.endsWith("balanced")));
   }
+
+  @Test
+  void endsIfTheNewNodeStaysUnready() {
+    givenUnbalanced("--update-order start-first");
+    after(1, () -> silenceNode(3));
+    run(REBALANCE).assertFails("node host3 is not ready");
+  }
+
+  @Test
+  void survivesAnElection() {
+    givenUnbalanced("");
+    after(1, () -> leader.responds = false);
+    after(5, () -> leader.responds = true);
+    run(REBALANCE).assertPrints("retrying", "web: moved 2 tasks");
+  }
 }
