@@ -63,7 +63,7 @@ public sealed interface Progress {
     private final PrintStream out;
     private final Map<String, String> shown = new HashMap<>();
 
-    Plain(PrintStream out) {
+    public Plain(PrintStream out) {
       this.out = out;
     }
 

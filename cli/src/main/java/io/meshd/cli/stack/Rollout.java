@@ -1,11 +1,15 @@
 package io.meshd.cli.stack;
 
+import io.meshd.api.Availability;
+import io.meshd.api.Nodes;
 import io.meshd.api.RestartCondition;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
 import io.meshd.api.UpdateState;
+import io.meshd.api.settings.PeriodicWork;
 import io.meshd.cli.format.HumanText;
+import io.meshd.cli.task.TaskWaits;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -14,6 +18,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -21,17 +26,16 @@ import java.util.stream.Stream;
  *
  * @param current the tasks of its spec, or of a job's present run, oldest first
  * @param skippedNodes the number of paused nodes that keep a task of an earlier spec
+ * @param nodes by ID
  */
 record Rollout(
     Services.Service service,
     List<Tasks.Task> current,
     List<Tasks.Task> outdated,
-    long skippedNodes) {
+    long skippedNodes,
+    Map<String, Nodes.Node> nodes) {
   /** Docker's default monitor time. The leader also reacts to a change within it. */
   private static final Duration STABLE = Duration.ofSeconds(5);
-
-  /** A task that is restarted no sooner is periodic work, and not a server that keeps exiting. */
-  private static final Duration PERIODIC = Duration.ofMinutes(1);
 
   private static final Duration RECENT = Duration.ofMinutes(2);
 
@@ -48,10 +52,15 @@ record Rollout(
   record Verdict(State state, String text, Duration proof, List<String> taskIds) {}
 
   /** The update of a global service leaves the tasks of paused nodes as they are. */
-  Rollout without(Set<String> pausedNodes) {
+  Rollout withoutPausedNodes() {
     if (!isGlobal()) {
       return this;
     }
+    Set<String> pausedNodes =
+        nodes.values().stream()
+            .filter(node -> node.spec().is(Availability.PAUSE))
+            .map(Nodes.Node::id)
+            .collect(Collectors.toSet());
     long skipped =
         outdated.stream()
             .filter(task -> task.desires(TaskState.RUNNING))
@@ -63,7 +72,8 @@ record Rollout(
         service,
         current,
         outdated.stream().filter(task -> !pausedNodes.contains(task.nodeId())).toList(),
-        skipped);
+        skipped,
+        nodes);
   }
 
   Verdict judge(Instant now) {
@@ -71,7 +81,7 @@ record Rollout(
     List<String> ids = replicas.stream().map(Tasks.Task::id).toList();
     long wanted = wanted(replicas);
     long complete = replicas.stream().filter(this::isComplete).count();
-    long good = replicas.stream().filter(this::isGood).count();
+    long good = good();
     String count =
         "%d/%d %s"
             .formatted(
@@ -139,20 +149,50 @@ record Rollout(
   private List<Tasks.Task> replicas() {
     Map<String, Tasks.Task> newest = new TreeMap<>();
     for (Tasks.Task task : current) {
-      newest.merge(
-          isGlobal() ? "" + task.nodeId() : "" + task.slot(),
-          task,
-          (old, next) -> isGood(old) && !isWanted(next) ? old : next);
+      newest.merge(slot(task), task, (old, next) -> isGood(old) && !isWanted(next) ? old : next);
     }
     return newest.values().stream()
         .filter(task -> isWanted(task) || isComplete(task) || hasGivenUp(task))
         .toList();
   }
 
+  String slot(Tasks.Task task) {
+    return isGlobal() ? "" + task.nodeId() : "" + task.slot();
+  }
+
+  /** The number of replicas that run or have completed. */
+  long good() {
+    return replicas().stream().filter(this::isGood).count();
+  }
+
+  Stream<Tasks.Task> tasks() {
+    return Stream.concat(outdated.stream(), current.stream());
+  }
+
+  Optional<Nodes.Node> node(Tasks.Task task) {
+    return Optional.ofNullable(task.nodeId()).map(nodes::get);
+  }
+
+  /** Whether the task has ended by itself, and was not meant to. */
+  boolean hasFailed(Tasks.Task task) {
+    return !isComplete(task)
+        && Stream.of(TaskState.values()).filter(task::is).anyMatch(TaskState::endedByItself);
+  }
+
+  /** The deploy's last failed task, unless it was rejected and so has no log. */
+  Optional<Tasks.Task> lastCrash() {
+    boolean rollback = service.updateStatus() != null && service.updateStatus().rollback();
+    return (rollback ? outdated : current)
+        .reversed().stream()
+            .filter(this::hasFailed)
+            .findFirst()
+            .filter(task -> !task.is(TaskState.REJECTED));
+  }
+
   private long wanted(List<Tasks.Task> replicas) {
     if (isGlobal()) {
       // A stack may have an agent for nodes that this cluster lacks.
-      long nodes =
+      long used =
           Stream.concat(
                   replicas.stream(),
                   outdated.stream().filter(task -> task.desires(TaskState.RUNNING)))
@@ -160,7 +200,7 @@ record Rollout(
               .distinct()
               .count();
       boolean needsTask = isJob() || (service.endpoint().ports() != null && skippedNodes == 0);
-      return Math.max(nodes, needsTask ? 1 : 0);
+      return Math.max(used, needsTask ? 1 : 0);
     }
     return mode()
         .map(Services.ServiceMode::replicated)
@@ -174,7 +214,10 @@ record Rollout(
   }
 
   private boolean isGood(Tasks.Task task) {
-    return isComplete(task) || (task.desires(TaskState.RUNNING) && task.is(TaskState.RUNNING));
+    return isComplete(task)
+        || (task.desires(TaskState.RUNNING)
+            && task.is(TaskState.RUNNING)
+            && node(task).filter(TaskWaits::isLost).isEmpty());
   }
 
   private static boolean isWanted(Tasks.Task task) {
@@ -184,23 +227,23 @@ record Rollout(
   private boolean isComplete(Tasks.Task task) {
     return task.is(TaskState.COMPLETE)
         && (isJob()
-            || has(RestartCondition.NONE)
-            || has(RestartCondition.ON_FAILURE)
-            || policy().map(Services.RestartPolicy::delay).orElse(0L) >= PERIODIC.toNanos());
+            || PeriodicWork.is(service.spec())
+            || (!PeriodicWork.publishesPorts(service.spec())
+                && (has(RestartCondition.NONE) || has(RestartCondition.ON_FAILURE))));
   }
 
   private boolean hasGivenUp(Tasks.Task task) {
     return !isWanted(task)
-        && !isComplete(task)
-        && Stream.of(TaskState.values()).filter(task::is).anyMatch(TaskState::endedByItself)
+        && hasFailed(task)
         && (has(RestartCondition.NONE)
+            || (has(RestartCondition.ON_FAILURE) && task.is(TaskState.COMPLETE))
             || policy().map(Services.RestartPolicy::maxAttempts).orElse(0L) > 0);
   }
 
   /** The lifetime of a task that has just failed, which its successor must exceed. */
   private Duration recentFailure(Instant now) {
     return current.stream()
-        .filter(task -> !isJob() && task.is(TaskState.FAILED))
+        .filter(task -> !isJob() && hasFailed(task) && !task.is(TaskState.REJECTED))
         .filter(task -> HumanText.instant(task.updatedAt()).isAfter(now.minus(RECENT)))
         .map(
             task ->
@@ -238,7 +281,7 @@ record Rollout(
     return outdated.stream().anyMatch(task -> task.desires(TaskState.RUNNING));
   }
 
-  private boolean isJob() {
+  boolean isJob() {
     return service.jobStatus() != null;
   }
 
@@ -250,11 +293,11 @@ record Rollout(
     return Optional.ofNullable(service.spec().mode());
   }
 
-  private Optional<Services.RestartPolicy> policy() {
+  Optional<Services.RestartPolicy> policy() {
     return Optional.ofNullable(service.spec().taskTemplate().restartPolicy());
   }
 
-  private boolean has(RestartCondition condition) {
+  boolean has(RestartCondition condition) {
     return policy().filter(policy -> policy.is(condition)).isPresent();
   }
 }

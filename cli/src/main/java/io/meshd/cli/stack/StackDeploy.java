@@ -7,10 +7,6 @@ import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.GoDuration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -21,9 +17,6 @@ import picocli.CommandLine.Option;
       "The installed docker client reads the files. The exit code is 0 only if the deployed services run and the jobs have completed."
     })
 public final class StackDeploy extends CliCommand {
-  /** Only the client's output tells this deploy's services from others of the stack. */
-  private static final Pattern DEPLOYED = Pattern.compile("(?:Creating|Updating) service (\\S+)");
-
   @Option(
       names = {"-c", "--compose-file"},
       paramLabel = "strings",
@@ -54,7 +47,7 @@ public final class StackDeploy extends CliCommand {
       names = "--timeout",
       paramLabel = "duration",
       description =
-          "Fail if the stack has not converged after this time (ns|us|ms|s|m|h) (default no limit)")
+          "Fail if the stack has not converged after this time (ns|us|ms|s|m|h) (default: wait as long as there is progress)")
   GoDuration timeout = new GoDuration(0);
 
   @Option(
@@ -73,7 +66,7 @@ public final class StackDeploy extends CliCommand {
       throw new Failure("--timeout must not be negative");
     }
     DockerClient docker = session().docker();
-    Set<String> deployed = new TreeSet<>();
+    DeployedSpecs deployed = new DeployedSpecs(api());
     int code =
         docker.run(
             api().host(),
@@ -82,12 +75,10 @@ public final class StackDeploy extends CliCommand {
             line -> {
               out().println(line);
               out().flush();
-              Matcher service = DEPLOYED.matcher(line);
-              if (service.lookingAt()) {
-                deployed.add(service.group(1));
-              }
+              deployed.onOutput(line);
             });
     if (code == 0 && !detach) {
+      deployed.readSent();
       new StackWatch(session(), argument(0), deployed, quiet).await(timeout);
       out().println("Stack " + argument(0) + " is deployed");
     }

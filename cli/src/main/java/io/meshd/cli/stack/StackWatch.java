@@ -1,156 +1,217 @@
 package io.meshd.cli.stack;
 
-import io.meshd.api.Availability;
-import io.meshd.api.Nodes;
-import io.meshd.api.Paths;
 import io.meshd.api.Services;
-import io.meshd.api.SpecOutline;
-import io.meshd.api.TaskState;
-import io.meshd.api.Tasks;
+import io.meshd.cli.command.ClusterPoll;
 import io.meshd.cli.command.Session;
+import io.meshd.cli.command.Stopwatches;
 import io.meshd.cli.command.WaitClock;
 import io.meshd.cli.format.HumanText;
 import io.meshd.cli.grammar.Failure;
-import io.meshd.cli.grammar.FilterSpec;
 import io.meshd.cli.grammar.GoDuration;
-import io.meshd.cli.http.ApiClient;
 import io.meshd.cli.service.Progress;
 import java.time.Duration;
-import java.util.List;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Predicate;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Waits until each service of a deploy has kept a final {@link Rollout.Verdict} for long enough.
+ * Without a timeout, it also ends when the {@link Prospects} of one are hopeless.
  */
 final class StackWatch {
-  /** Covers an election, and a restart of the daemon. */
-  private static final Duration API_OUTAGE = Duration.ofMinutes(1);
+  /** The leader's reason for a task or an update that the label wait-for holds back. */
+  private static final Pattern AWAITS = Pattern.compile("waiting for service ([\\w-]+)");
 
-  private final ApiClient api;
+  /** Time for another deploy to create an awaited service. */
+  private static final Duration MISSING = Duration.ofMinutes(1);
+
+  private final Session session;
   private final WaitClock clock;
   private final String stack;
-  private final Set<String> deployed;
+  private final DeployedSpecs deployed;
   private final Progress progress;
-  private final Map<String, Seen> seen = new TreeMap<>();
-  private long respondedNanos;
+  private final Stopwatches missing;
 
-  private record Seen(Rollout.Verdict verdict, long sinceNanos) {}
+  /** The services of the last reading, by name. */
+  private final Map<String, Watched> all = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
 
-  /** {@code deployed}: the services' names; empty for all of the stack. */
-  StackWatch(Session session, String stack, Set<String> deployed, boolean quiet) {
-    this.api = session.api();
+  /** The names of those that the deploy has sent. */
+  private final Set<String> own;
+
+  private final class Watched {
+    final Prospects prospects = new Prospects(clock);
+    Rollout rollout;
+    Rollout.Verdict verdict;
+    long sinceNanos = clock.nanoTime();
+
+    Watched(Rollout first) {
+      rollout = first;
+      verdict = first.judge(clock.now());
+    }
+
+    void update(Rollout next) {
+      Rollout.Verdict before = verdict;
+      rollout = next;
+      verdict = next.judge(clock.now());
+      sinceNanos = before.equals(verdict) ? sinceNanos : clock.nanoTime();
+    }
+
+    String name() {
+      return rollout.service().spec().name();
+    }
+
+    boolean is(Rollout.State state) {
+      return verdict.state() == state && clock.nanoTime() - sinceNanos >= verdict.proof().toNanos();
+    }
+
+    Optional<String> awaited() {
+      return AWAITS.matcher(verdict.text()).results().map(match -> match.group(1)).findFirst();
+    }
+
+    String describe(String remark) {
+      return "\n  "
+          + name()
+          + ": "
+          + verdict.text()
+          + remark
+          + rollout.lastCrash().map(task -> CrashLog.of(session, task)).orElse("");
+    }
+  }
+
+  StackWatch(Session session, String stack, DeployedSpecs deployed, boolean quiet) {
+    this.session = session;
     this.clock = session.clock();
     this.stack = stack;
     this.deployed = deployed;
     this.progress = Progress.of(session, quiet);
+    this.missing = new Stopwatches(clock);
+    this.own = new TreeSet<>(deployed.names());
   }
 
   /**
    * @throws Failure with the cause
    */
   void await(GoDuration timeout) {
-    respondedNanos = clock.nanoTime();
-    if (!clock.until(Duration.ofNanos(timeout.nanos()), this::isDone)) {
+    RolloutReader reader = new RolloutReader(session.api(), stack);
+    boolean done =
+        new ClusterPoll(clock, error -> progress.show("retrying", HumanText.ellipsis(error, 68)))
+            .until(
+                Duration.ofNanos(timeout.nanos()),
+                () ->
+                    reader.read(
+                        all.values().stream().flatMap(one -> one.awaited().stream()).toList()),
+                rollouts -> isDone(rollouts, timeout.nanos() == 0));
+    if (!done) {
+      String rest =
+          own()
+              .filter(one -> !one.is(Rollout.State.DONE))
+              .map(
+                  one ->
+                      one.describe(
+                          one.verdict.state() == Rollout.State.DONE
+                              ? ", but not for long enough"
+                              : ""))
+              .collect(Collectors.joining());
       throw new Failure(
           "stack %s has not converged after %s, and its deploy continues:%s"
-              .formatted(stack, timeout, describe(one -> !is(one, Rollout.State.DONE))));
+              .formatted(stack, timeout, rest));
     }
   }
 
-  private boolean isDone() {
-    Map<String, Rollout> rollouts;
-    try {
-      rollouts = read();
-      respondedNanos = clock.nanoTime();
-    } catch (Failure e) {
-      if (clock.nanoTime() - respondedNanos > API_OUTAGE.toNanos()) {
-        throw e;
-      }
-      progress.show("retrying", HumanText.ellipsis(e.text(), 68));
-      return false;
+  private Stream<Watched> own() {
+    return own.stream().flatMap(name -> Stream.ofNullable(all.get(name)));
+  }
+
+  private boolean isDone(Map<String, Rollout> rollouts, boolean mayGiveUp) {
+    if (own.isEmpty()) {
+      own.addAll(rollouts.keySet());
     }
-    for (String name : deployed.isEmpty() ? rollouts.keySet() : deployed) {
-      Rollout rollout = rollouts.get(name);
-      if (rollout == null) {
-        throw new Failure("service " + name + " was removed during the deploy");
-      }
-      Rollout.Verdict verdict = rollout.judge(clock.now());
-      seen.merge(
-          name,
-          new Seen(verdict, clock.nanoTime()),
-          (old, now) -> old.verdict.equals(verdict) ? old : now);
-      progress.show(
-          name,
-          progress instanceof Progress.Terminal
-              ? HumanText.ellipsis(verdict.text(), Math.max(12, 76 - name.length()))
-              : verdict.text());
+    all.keySet().retainAll(rollouts.keySet());
+    rollouts.forEach((name, now) -> all.computeIfAbsent(name, _ -> new Watched(now)).update(now));
+    own.forEach(name -> show(requireUnchanged(name)));
+    String failures =
+        own()
+            .filter(one -> one.is(Rollout.State.FAILED))
+            .map(one -> one.describe(""))
+            .collect(Collectors.joining());
+    if (failures.isEmpty() && mayGiveUp) {
+      failures = hopeless();
     }
-    String failures = describe(one -> is(one, Rollout.State.FAILED));
     if (!failures.isEmpty()) {
       throw new Failure("the deploy of stack " + stack + " has failed:" + failures);
     }
-    return seen.values().stream().allMatch(one -> is(one, Rollout.State.DONE));
+    return own().allMatch(one -> one.is(Rollout.State.DONE));
   }
 
-  private boolean is(Seen one, Rollout.State state) {
-    return one.verdict.state() == state
-        && clock.nanoTime() - one.sinceNanos >= one.verdict.proof().toNanos();
-  }
-
-  private String describe(Predicate<Seen> which) {
-    return seen.entrySet().stream()
-        .filter(one -> which.test(one.getValue()))
-        .map(
-            one ->
-                "\n  "
-                    + one.getKey()
-                    + ": "
-                    + one.getValue().verdict.text()
-                    + (one.getValue().verdict.state() == Rollout.State.DONE
-                        ? ", but not for long enough"
-                        : ""))
-        .collect(Collectors.joining());
-  }
-
-  /**
-   * Reads the services last, so that a rollback's tasks are never taken for those of the deploy.
-   */
-  private Map<String, Rollout> read() {
-    FilterSpec label = new FilterSpec("label", SpecOutline.STACK_LABEL + "=" + stack);
-    Map<String, List<Tasks.Task>> current = tasks(label, true);
-    Map<String, List<Tasks.Task>> outdated = tasks(label, false);
-    Set<String> paused =
-        api.list(Paths.NODES, List.of(), Nodes.Node[].class).stream()
-            .filter(node -> node.spec().is(Availability.PAUSE))
-            .map(Nodes.Node::id)
-            .collect(Collectors.toSet());
-    Map<String, Rollout> rollouts = new TreeMap<>();
-    for (Services.Service service :
-        api.list(Paths.SERVICES, List.of(label), Services.Service[].class)) {
-      rollouts.put(
-          service.spec().name(),
-          new Rollout(
-                  service,
-                  current.getOrDefault(service.id(), List.of()),
-                  outdated.getOrDefault(service.id(), List.of()),
-                  0)
-              .without(paused));
+  private Watched requireUnchanged(String name) {
+    Watched one = all.get(name);
+    if (one == null) {
+      throw new Failure("service " + name + " was removed during the deploy");
     }
-    return rollouts;
+    Services.UpdateStatus update = one.rollout.service().updateStatus();
+    // A rollback fails the deploy with its own cause.
+    if ((update == null || !update.rollback())
+        && deployed.isOvertaken(one.rollout.service().spec())) {
+      throw new Failure(
+          "the deploy of stack %s was overtaken: somebody else has changed service %s meanwhile"
+              .formatted(stack, name));
+    }
+    return one;
   }
 
-  private Map<String, List<Tasks.Task>> tasks(FilterSpec label, boolean upToDate) {
-    return api
-        .list(
-            Paths.TASKS,
-            List.of(label, new FilterSpec("_up-to-date", "" + upToDate)),
-            Tasks.Task[].class)
-        .stream()
-        .filter(task -> !task.desires(TaskState.REMOVE))
-        .collect(Collectors.groupingBy(Tasks.Task::serviceId));
+  private void show(Watched one) {
+    progress.show(
+        one.name(),
+        progress instanceof Progress.Terminal
+            ? HumanText.ellipsis(one.verdict.text(), Math.max(12, 76 - one.name().length()))
+            : one.verdict.text());
+  }
+
+  /** Describes the services that only a person can help, also those that are merely awaited. */
+  private String hopeless() {
+    Set<Watched> needed = new LinkedHashSet<>();
+    own().forEach(one -> addWithAwaited(one, needed));
+    boolean busy = false;
+    for (Watched one : needed) {
+      busy |= one.prospects.follow(one.rollout);
+    }
+    StringBuilder found = new StringBuilder();
+    for (Watched one : needed) {
+      if (busy || one.is(Rollout.State.DONE)) {
+        one.prospects.forgive();
+      } else if (one.verdict.state() == Rollout.State.DONE || awaitsUnready(one)) {
+        one.prospects.restartIdleTime();
+      }
+      boolean lacksTarget = one.awaited().filter(name -> !all.containsKey(name)).isPresent();
+      String why = one.prospects.hopeless(one.rollout);
+      if (missing.hasHeld(one.name(), lacksTarget, MISSING)) {
+        found.append(one.describe(""));
+      } else if (why != null) {
+        found.append(one.describe(" (" + why + ")"));
+      }
+    }
+    return found.toString();
+  }
+
+  private void addWithAwaited(Watched one, Set<Watched> chain) {
+    if (chain.add(one)) {
+      one.awaited().map(all::get).ifPresent(next -> addWithAwaited(next, chain));
+    }
+  }
+
+  /** Whether the service's wait leads to one that is not ready for a reason of its own. */
+  private boolean awaitsUnready(Watched one) {
+    Set<Watched> chain = new HashSet<>();
+    addWithAwaited(one, chain);
+    return chain.size() > 1
+        && chain.stream()
+            .anyMatch(last -> last.awaited().isEmpty() && !last.is(Rollout.State.DONE));
   }
 }

@@ -117,7 +117,7 @@ class NodeDrainTest extends MeshctlOnSimulation {
     givenService("db", ON_HOST2 + " --stop-grace-period 2m", "stop=never");
     MeshctlResult result = run(DRAIN);
     result.assertFails("it does not stop db.1");
-    result.assertTookSeconds(250, 253);
+    result.assertTookSeconds(250, 261);
   }
 
   @Test

@@ -152,4 +152,19 @@ class StackDeployTest extends MeshctlOnSimulation {
     result.assertFails(RaftProposer.NO_LEADER);
     result.assertTookSeconds(61, 64);
   }
+
+  @Test
+  void serverThatExitsWithZeroIsNoSuccess() {
+    deploy(
+            "web: {Script: exit=0, EndpointSpec: {Ports: [{TargetPort: 80}]}, TaskTemplate: {RestartPolicy: {Condition: on-failure}}}")
+        .assertFails("has exited with 0");
+  }
+
+  @Test
+  void taskOnALostNodeDoesNotCountEvenIfItIsNeverReplaced() {
+    after(2, () -> loseNode(3));
+    deploy(
+            "web: {Mode: {Replicated: {Replicas: 3}}, TaskTemplate: {RestartPolicy: {Condition: none}}}")
+        .assertFails("2/3 running", "node host3 is down");
+  }
 }

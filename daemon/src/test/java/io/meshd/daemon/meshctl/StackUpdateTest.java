@@ -117,4 +117,19 @@ class StackUpdateTest extends MeshctlOnSimulation {
     deploy(file.formatted("v2 exit=0", order)).assertPrints("s_clean: 3/3 complete");
     assertEquals("completed", meshctl("service inspect -f {{.UpdateStatus.State}} s_clean"));
   }
+
+  @Test
+  void deployOfTheOldFileOvertakesAWaitingDeploy() {
+    givenStack(web("v1", "Order: start-first"));
+    after(3, () -> deploy(web("v1", "Order: start-first")).orFail());
+    deploy(web("start=never", "Order: start-first")).assertFails("was overtaken", "s_web");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"--replicas 3, 0", "--force, 0", "--replicas 0, 1", "--env-add A=b, 1"})
+  void onlyAChangeOfWhatWasDeployedOvertakes(String flags, int exitCode) {
+    after(3, () -> meshctl("service update -d " + flags + " s_web"));
+    MeshctlResult result = deploy(web("start=5s", ""));
+    assertEquals(exitCode, result.exitCode(), result::toString);
+  }
 }

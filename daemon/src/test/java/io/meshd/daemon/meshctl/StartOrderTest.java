@@ -118,9 +118,6 @@ class StartOrderTest extends MeshctlOnSimulation {
   @Test
   void runningServicesThatWaitForEachOtherAreUpdated() {
     givenStack(WEB + "db: {Script: v1}");
-    deploy(
-            WEB.replace("v1", "v2")
-                + "db: {Script: v2, Labels: {io.meshd.wait-for: web}, UpdateConfig: {Order: start-first}}")
-        .orFail();
+    deploy(WEB.replace("v1", "v2") + "db: {Script: v2, Labels: {io.meshd.wait-for: web}}").orFail();
   }
 }

@@ -25,6 +25,10 @@ final class VirtualClock extends WaitClock {
    */
   private static final Duration IDLE_PAUSE = Duration.ofSeconds(1);
 
+  // A command that has waited for longer than any short time limit gets longer pauses.
+  private static final Duration LONG_WAIT = Duration.ofSeconds(65);
+  private static final Duration LONG_PAUSE = Duration.ofSeconds(10);
+
   private final Simulation simulation;
   private final TestCluster cluster;
   private final List<Scheduled> actions = new ArrayList<>();
@@ -51,7 +55,8 @@ final class VirtualClock extends WaitClock {
   public void pause(Duration time) {
     assertTrue(now().isBefore(deadline), "the command still waits after " + LIMIT);
     long version = cluster.state().version();
-    Instant latest = now().plus(IDLE_PAUSE);
+    boolean late = now().isAfter(deadline.minus(LIMIT).plus(LONG_WAIT));
+    Instant latest = now().plus(late ? LONG_PAUSE : IDLE_PAUSE);
     do {
       advance(time);
     } while (cluster.state().version() == version && now().isBefore(latest));

@@ -67,7 +67,7 @@ final class StartWait {
         obstacle == null && changing && !plan.hasPassed(endOfDeploy())
             ? names.getFirst() + ", in case the same deploy changes it"
             : obstacle;
-    return changing || obstacle != null;
+    return changing || obstacle != null || RollingUpdate.active(service);
   }
 
   private boolean awaitsUpdate(TaskRecord task) {
@@ -82,7 +82,7 @@ final class StartWait {
   /** What the slot's next task gets in place of a node; null if it may start. */
   NodePicker.@Nullable Choice of(Slot slot) {
     String why = firstStart ? ofUpdate : obstacle;
-    return why != null && (firstStart || isInUpdate(slot))
+    return why != null && (firstStart || (isInUpdate(slot) && !StartOrder.mayNeverEnd(why)))
         ? new NodePicker.Choice("", FixedText.TASK_AWAITS_SERVICE.text(why))
         : null;
   }

@@ -62,6 +62,11 @@ public final class StartOrder {
                     : " to be healthy"));
   }
 
+  /** Whether an {@link #obstacle} is a {@link #mistake}. */
+  public static boolean mayNeverEnd(String obstacle) {
+    return obstacle.contains(", which ");
+  }
+
   private boolean isAboutToRestart(ClusterState state, ServiceRecord target) {
     return target.mayBeUpdating()
         && healthy.of(state.tasks(), target.id()).stream().noneMatch(target::isUpToDate);

@@ -1,0 +1,84 @@
+package io.meshd.cli.stack;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.api.Json;
+import io.meshd.api.Paths;
+import io.meshd.api.Services;
+import io.meshd.cli.grammar.Failure;
+import io.meshd.cli.http.ApiClient;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Remembers the specs that a deploy has sent, to notice when somebody else replaces one. */
+final class DeployedSpecs {
+  /** Only the client's output tells this deploy's services from others of the stack. */
+  private static final Pattern SENDING = Pattern.compile("(?:Creating|Updating) service (\\S+)");
+
+  private final ApiClient api;
+  private final Set<String> names = new TreeSet<>();
+  private final Map<String, Services.ServiceSpec> specs = new HashMap<>();
+  private @Nullable String sending;
+
+  DeployedSpecs(ApiClient api) {
+    this.api = api;
+  }
+
+  /** Takes each line of the docker client, which names a service after it has sent the last one. */
+  void onOutput(String line) {
+    Matcher next = SENDING.matcher(line);
+    if (next.lookingAt()) {
+      readSent();
+      sending = next.group(1);
+      names.add(sending);
+    }
+  }
+
+  /** Reads the service that the client has named last. */
+  void readSent() {
+    String name = sending;
+    try {
+      if (name != null) {
+        specs.put(
+            name,
+            api.get(Paths.SERVICES + "/" + ApiClient.encode(name), Services.Service.class).spec());
+      }
+    } catch (Failure _) {
+      // The wait reads it again, and reports an error that lasts.
+    }
+  }
+
+  /** Empty if the client has named none. */
+  Set<String> names() {
+    return names;
+  }
+
+  /**
+   * More replicas, a forced restart and other update settings leave the deployed version in place.
+   */
+  boolean isOvertaken(Services.ServiceSpec now) {
+    Services.ServiceSpec sent = specs.computeIfAbsent(now.name(), _ -> now);
+    return !sent.equals(now)
+        && (replicas(now) < replicas(sent) || !essence(sent).equals(essence(now)));
+  }
+
+  private static JsonNode essence(Services.ServiceSpec spec) {
+    ObjectNode tree = Json.MAPPER.valueToTree(spec);
+    tree.withObject("/TaskTemplate").remove("ForceUpdate");
+    return tree.remove(List.of("Mode", "UpdateConfig", "RollbackConfig"));
+  }
+
+  private static long replicas(Services.ServiceSpec spec) {
+    return Optional.ofNullable(spec.mode())
+        .map(Services.ServiceMode::replicated)
+        .map(Services.Replicated::replicas)
+        .orElse(1L);
+  }
+}
