@@ -60,7 +60,8 @@ final class StackClient extends DockerClient {
   }
 
   private static ObjectNode complete(ObjectNode spec, String stack) {
-    ObjectNode container = spec.withObject("/TaskTemplate/ContainerSpec").put("Image", "image");
+    ObjectNode container = spec.withObject("/TaskTemplate/ContainerSpec");
+    container.put("Image", container.path("Image").asText("image"));
     container.withObject("/Labels").put(SpecOutline.STACK_LABEL, stack);
     spec.withObject("/Labels").put(SpecOutline.STACK_LABEL, stack);
     if (spec.has("Script")) {
