@@ -8,6 +8,7 @@ import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
 import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.command.ClusterPoll;
+import io.meshd.cli.command.Terminals;
 import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.FilterSpec;
@@ -37,6 +38,11 @@ public final class NodeDrain extends CliCommand {
           "Fail if tasks still run after this time (ns|us|ms|s|m|h) (default: wait as long as tasks can stop)")
   GoDuration timeout = new GoDuration(0);
 
+  @Option(
+      names = {"-f", "--force"},
+      description = "Do not prompt for confirmation if tasks leave local volumes behind")
+  boolean force;
+
   /** The tasks that have not ended, by ID. */
   private final Map<String, Shown> waiting = new LinkedHashMap<>();
 
@@ -62,7 +68,17 @@ public final class NodeDrain extends CliCommand {
     }
     Nodes.Node node = api().get(NodeReference.path(api(), argument(0)), Nodes.Node.class);
     String name = node.description().hostname();
-    services().forEach(service -> specs.put(service.id(), service.spec()));
+    List<Services.Service> services = services();
+    services.forEach(service -> specs.put(service.id(), service.spec()));
+    DrainQuestion question = new DrainQuestion(session());
+    if (question.warn(node, services)
+        && !force
+        && !node.spec().is(Availability.DRAIN)
+        && session().terminal()
+        && Terminals.isTerminal(0)
+        && !question.confirm(name)) {
+      throw new Failure(name + " was not drained");
+    }
     NodeEditor.set(api(), node.id(), "Availability", Availability.DRAIN);
     TaskWaits waits = new TaskWaits(session().clock());
     Progress retries = new Progress.Plain(out());

@@ -153,7 +153,7 @@ final class Convergence {
   /** The leader keeps trying, so the wait continues, as it does for a task without a node. */
   private void showSchedulingError(@Nullable String error) {
     if (!Objects.equals(error, schedulingError)) {
-      progress.show("scheduler", Objects.requireNonNullElse(error, "recovered"));
+      progress.show("scheduler", Objects.requireNonNullElse(error, "proceeding"));
       schedulingError = error;
     }
   }

@@ -70,7 +70,18 @@ final class Prospects {
     if (advanced) {
       restartIdleTime();
     }
-    return !rollout.tasks().filter(task -> isBusy(rollout, task)).toList().isEmpty();
+    return !rollout.tasks().filter(task -> isBusy(rollout, task)).toList().isEmpty()
+        || isPulling(rollout);
+  }
+
+  /** No task shows the pull that precedes the stop of an old one. */
+  private static boolean isPulling(Rollout rollout) {
+    Services.UpdateStatus update = rollout.service().updateStatus();
+    String message = update == null ? "" : String.valueOf(update.message());
+    return rollout.nodes().values().stream()
+        .filter(TaskWaits::isReady)
+        .anyMatch(
+            node -> message.endsWith("pulling the image on " + node.description().hostname()));
   }
 
   private void count(Rollout rollout, Tasks.Task task) {

@@ -1,5 +1,6 @@
 package io.meshd.cli.stack;
 
+import io.meshd.api.ServiceVolumes;
 import io.meshd.api.Services;
 import io.meshd.cli.command.ClusterPoll;
 import io.meshd.cli.command.Session;
@@ -99,6 +100,23 @@ final class StackWatch {
    * @throws Failure with the cause
    */
   void await(GoDuration timeout) {
+    try {
+      converge(timeout);
+    } finally {
+      own().forEach(this::warnOfMovedVolumes);
+    }
+  }
+
+  private void warnOfMovedVolumes(Watched one) {
+    ServiceVolumes volumes = one.rollout.service().localVolumes();
+    if (volumes != null) {
+      volumes
+          .moves()
+          .forEach(move -> session.err().println("WARNING: " + volumes.text(one.name(), move)));
+    }
+  }
+
+  private void converge(GoDuration timeout) {
     RolloutReader reader = new RolloutReader(session.api(), stack);
     boolean done =
         new ClusterPoll(clock, error -> progress.show("retrying", HumanText.ellipsis(error, 68)))

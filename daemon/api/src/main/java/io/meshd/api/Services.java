@@ -605,7 +605,8 @@ public final class Services {
       @JsonProperty("UpdateStatus") @Nullable UpdateStatus updateStatus,
       @JsonProperty("ServiceStatus") @Nullable ServiceStatus serviceStatus,
       @JsonProperty("JobStatus") @Nullable JobStatus jobStatus,
-      @Extension @JsonProperty("SchedulingError") @Nullable String schedulingError) {}
+      @Extension @JsonProperty("SchedulingError") @Nullable String schedulingError,
+      @Extension @JsonProperty("LocalVolumes") @Nullable ServiceVolumes localVolumes) {}
 
   public record Version(@JsonProperty("Index") long index) {}
 

@@ -201,7 +201,7 @@ public final class Node implements AutoCloseable {
       traffic.serve(tasks::onState, role::askAssignments);
       role.start(
           tasks.reconciler()::onCurrent,
-          List.of(roleChanges.follower(), control.watch(), api.events()));
+          List.of(roleChanges.follower(), control.watch(), api.events(), tasks.startPulls(role)));
       tasks.start();
     } catch (IOException | InterruptedException | RuntimeException e) {
       active = null;

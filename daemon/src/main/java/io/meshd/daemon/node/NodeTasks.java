@@ -6,6 +6,7 @@ import io.meshd.daemon.host.linux.LinuxException;
 import io.meshd.daemon.host.systemd.Watchdog;
 import io.meshd.daemon.node.config.MeshdConfig;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.view.StateHolder;
 import io.meshd.daemon.tasks.container.BridgeSteps;
@@ -159,6 +160,13 @@ final class NodeTasks implements AutoCloseable {
   void start() {
     opened.add(reconciler).start();
     opened.add(plugin).start();
+  }
+
+  /** The result needs whole states, since this node may have no task of the updated service. */
+  StateListener startPulls(CurrentRole role) {
+    return opened.add(
+        containers.startPulls(
+            role.get().identity().nodeId(), result -> role.get().reportPull(result)));
   }
 
   /** Takes the node's part of each state. */

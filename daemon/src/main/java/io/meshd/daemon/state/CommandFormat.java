@@ -134,8 +134,14 @@ public final class CommandFormat {
   /** Leaders that let a service wait for others. */
   public static final int START_ORDER = 14;
 
+  /** The nodes of the slots' local volumes. */
+  public static final int VOLUME_HOMES = 15;
+
+  /** Nodes that pull an update's image before its tasks exist. */
+  public static final int EARLY_PULLS = 15;
+
   /** The highest format that this meshd knows. */
-  public static final int CURRENT = GONE_NODES;
+  public static final int CURRENT = VOLUME_HOMES;
 
   /** The format of managers that announce none and of entries without a number. */
   public static final int FIRST = 1;

@@ -7,6 +7,8 @@ public enum FixedText implements Sentence {
   TASK_AWAITS_SERVICE("waiting for service %s"),
   UPDATE_AWAITS_SERVICE("update in progress, waiting for service %s"),
 
+  UPDATE_PULLS("update in progress, pulling the image on %s"),
+  PULL_FAILED("the image cannot be pulled"),
   /** Docker's message. */
   NETWORK_FULL("no available IPv4 addresses on this network's address pools: %s"),
   UPDATE_AWAITS_NODE(

@@ -1,5 +1,6 @@
 package io.meshd.daemon.state;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.google.common.collect.MapMaker;
 import io.meshd.api.Services;
 import io.meshd.api.UpdateState;
@@ -25,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  * @param jobStatus the current run of a job; null for other services
  * @param earlierPorts the ports of outdated tasks, by their {@code specVersion}, where they differ
  *     from {@code ports}; null in records of an earlier meshd, which knew only the previous spec's
+ * @param volumeHomes by slot; null for none
+ * @param imagePulls those of the running update, by node ID; null for none
  */
 public record ServiceRecord(
     String id,
@@ -41,7 +44,9 @@ public record ServiceRecord(
     @Nullable RegistryAuth registryAuth,
     @Nullable RegistryAuth previousRegistryAuth,
     Services.@Nullable JobStatus jobStatus,
-    @Nullable Map<Long, List<Services.PortConfig>> earlierPorts) {
+    @Nullable Map<Long, List<Services.PortConfig>> earlierPorts,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Map<Long, VolumeHome> volumeHomes,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Map<String, ImagePull> imagePulls) {
 
   /**
    * Earlier ports by their numbers: during an update, nodes look up each port for each task. The
@@ -52,6 +57,19 @@ public record ServiceRecord(
 
   public String name() {
     return spec.name();
+  }
+
+  public Map<Long, VolumeHome> homes() {
+    return volumeHomes == null ? Map.of() : volumeHomes;
+  }
+
+  public Map<String, ImagePull> pulls() {
+    return imagePulls == null ? Map.of() : imagePulls;
+  }
+
+  /** Identifies the running update or rollback by its start; null if there is none. */
+  public @Nullable String runningUpdate() {
+    return updateStatus != null && mayBeUpdating() ? updateStatus.startedAt() : null;
   }
 
   /** Number of the job's current run, or null if the service is no job. */
@@ -167,6 +185,8 @@ public record ServiceRecord(
     public Services.@Nullable JobStatus jobStatus = ServiceRecord.this.jobStatus;
     public @Nullable Map<Long, List<Services.PortConfig>> earlierPorts =
         ServiceRecord.this.earlierPorts;
+    public @Nullable Map<Long, VolumeHome> volumeHomes = ServiceRecord.this.volumeHomes;
+    public @Nullable Map<String, ImagePull> imagePulls = ServiceRecord.this.imagePulls;
 
     /** Builds the record with the revision's version and time. */
     public ServiceRecord build(Revision revision) {
@@ -191,7 +211,9 @@ public record ServiceRecord(
           registryAuth,
           previousRegistryAuth,
           jobStatus,
-          earlierPorts);
+          earlierPorts,
+          volumeHomes,
+          imagePulls);
     }
   }
 

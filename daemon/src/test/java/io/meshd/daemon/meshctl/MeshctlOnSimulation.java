@@ -2,11 +2,15 @@ package io.meshd.daemon.meshctl;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.hash.Hashing;
+import io.meshd.api.Json;
+import io.meshd.api.Nodes;
 import io.meshd.cli.Meshctl;
 import io.meshd.daemon.cluster.orchestrate.Simulation;
 import io.meshd.daemon.cluster.orchestrate.TaskScript;
 import io.meshd.daemon.observe.doctor.cluster.ServiceCheck;
+import io.meshd.daemon.observe.doctor.cluster.VolumeFindings;
 import io.meshd.daemon.rest.ApiOnSocket;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
@@ -28,6 +32,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 
@@ -175,6 +180,21 @@ abstract class MeshctlOnSimulation extends ApiOnSocket {
     setStatus(number, NodeRecord.NodeState.READY);
   }
 
+  /**
+   * Changes one of the labels by which a node describes its meshd and its Engine; null removes it.
+   */
+  void describeNode(int number, String label, @Nullable String value) {
+    NodeRecord node = Objects.requireNonNull(machine.state().nodes().get("n" + number));
+    ObjectNode description = Json.MAPPER.valueToTree(node.description());
+    ObjectNode labels = description.withObject("/Engine/Labels");
+    var _ = value == null ? labels.remove(label) : labels.put(label, value);
+    machine.done(
+        new Command.DescribeNode(
+            simulation.at(),
+            node.id(),
+            Json.MAPPER.convertValue(description, Nodes.NodeDescription.class)));
+  }
+
   private void setStatus(int number, NodeRecord.NodeState status) {
     machine.done(new Command.SetNodeStatus(simulation.at(), "n" + number, status, null));
   }
@@ -189,7 +209,8 @@ abstract class MeshctlOnSimulation extends ApiOnSocket {
 
   /** What doctor on the leader finds about services. */
   String findings() {
-    return ServiceCheck.of("host1", machine.state(), simulation.now()).toString();
+    return ServiceCheck.of("host1", machine.state(), simulation.now()).toString()
+        + VolumeFindings.of("host1", machine.state(), simulation.now());
   }
 
   /** How many of those tasks each node has, such as {@code 2/1/0}. */

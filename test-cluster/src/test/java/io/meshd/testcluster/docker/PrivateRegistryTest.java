@@ -388,6 +388,34 @@ class PrivateRegistryTest {
     await().atMost(TIMEOUT).until(() -> !hasCredentials("n2"));
   }
 
+  @Test
+  @Order(8)
+  void updatePullsOnceAndStopsNoTaskForAMissingImage() {
+    forgetImages();
+    meshctlService(
+            ("create -d --with-registry-auth --no-resolve-image --name kept --constraint node.hostname==n2"
+                    + " --update-monitor 1s --stop-signal KILL "
+                    + IMAGE
+                    + ":1 sleep 1000000")
+                .split(" ", -1))
+        .orFail();
+    Task old = services.awaitTask("kept");
+    CommandResult typo =
+        meshctlService("update", "--no-resolve-image", "--image", IMAGE + ":typo", "kept");
+    assertTrue(
+        typo.err().matches("(?s).*paused.*:typo on n2: .*not found.*rollback kept.*"),
+        typo.toString());
+    assertEquals(old, services.awaitTask("kept"));
+
+    String since = cluster.sh("n2", "date +%s.%N").strip();
+    meshctlService("update", "--no-resolve-image", "--image", IMAGE + ":2", "kept").orFail();
+    String events =
+        "docker events -f event=pull -f event=die -f event=start --format {{.Action}} --until $(date +%s.%N) --since ";
+    assertEquals(
+        List.of("pull", "die", "start"), cluster.sh("n2", events + since).lines().toList());
+    removeService("kept");
+  }
+
   private boolean hasCredentials(String node) {
     return cluster.run(node, "grep", "-q", "registryAuth", "/run/meshd/state.tasks").ok();
   }

@@ -74,6 +74,9 @@ public record Change(String verb, String kind, String name, String id, String se
       case Command.CreateService c -> new Change("create", "service", c.spec().name(), c.id());
       case Command.UpdateService c ->
           service(c.rollback() == null ? "update" : "rollback", before, c.service());
+      case Command.SetVolumeHomes c -> service("rebalance", before, c.serviceId());
+      case Command.RequestPulls c -> service("report", before, c.serviceId());
+      case Command.ReportPull c -> service("report", before, c.result().serviceId());
       case Command.SetUpdateStatus c -> service("report", before, c.serviceId());
       case Command.RemoveService c -> service("remove", before, c.service());
       case Command.CreateTasks c -> service("create-tasks", before, c.serviceId());

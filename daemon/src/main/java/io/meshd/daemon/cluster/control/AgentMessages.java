@@ -20,6 +20,7 @@ public final class AgentMessages {
   public static final String RENEW = AGENT + "/renew";
   public static final String ASSIGNMENTS = AGENT + "/assignments";
   public static final String DESCRIBE = AGENT + "/describe";
+  public static final String PULLED = AGENT + "/pulled";
   public static final String PAUSE = AGENT + "/pause";
 
   /** Parameter of {@link #PAUSE}: true when another daemon takes over at once. */

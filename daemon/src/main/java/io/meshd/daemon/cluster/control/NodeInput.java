@@ -6,6 +6,7 @@ import io.meshd.api.Json;
 import io.meshd.api.Nodes;
 import io.meshd.api.PlainText;
 import io.meshd.api.Services.PortConfig;
+import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.Times;
 import io.meshd.dataplane.IpAddress;
@@ -28,6 +29,7 @@ public final class NodeInput {
   // Limits in characters.
   private static final int MAX_NAME = 255;
   private static final int MAX_MESSAGE = 2000;
+  private static final int MAX_PULL_ERROR = 500;
   private static final int MAX_TEXT = 8000;
   private static final int MAX_LABELS = 64 << 10;
   private static final int MAX_ROOTS = 32 << 10;
@@ -104,6 +106,13 @@ public final class NodeInput {
         text(sent.imageId(), MAX_NAME),
         open == null ? null : open.stream().filter(OPEN_PORT.asMatchPredicate()).toList(),
         sent.listeners());
+  }
+
+  static ImagePull.Result pull(ImagePull.Result sent) {
+    return new ImagePull.Result(
+        PlainText.line(sent.serviceId(), MAX_NAME),
+        PlainText.line(sent.update(), MAX_NAME),
+        text(sent.error(), MAX_PULL_ERROR));
   }
 
   private static @Nullable String text(@Nullable String text, int max) {

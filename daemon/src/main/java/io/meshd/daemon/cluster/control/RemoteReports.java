@@ -3,6 +3,7 @@ package io.meshd.daemon.cluster.control;
 import io.meshd.api.Json;
 import io.meshd.api.Nodes;
 import io.meshd.daemon.security.Pem;
+import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.format.Command;
 import java.io.IOException;
 import java.io.InputStream;
@@ -172,6 +173,11 @@ public final class RemoteReports {
   /** Sends this node's description, with its certificate's issuer and the CAs that it trusts. */
   public void describe(Nodes.NodeDescription own) throws IOException, InterruptedException {
     var _ = post(AgentMessages.DESCRIBE, Json.bytes(new AgentMessages.DescribeCall(own)), limit);
+  }
+
+  /** Returns once the result is in the state. */
+  public void pulled(ImagePull.Result result) throws IOException, InterruptedException {
+    var _ = post(AgentMessages.PULLED, Json.bytes(result), limit);
   }
 
   private byte[] post(String path, byte[] body, Duration limit)

@@ -6,6 +6,7 @@ import io.meshd.daemon.cluster.command.RaftProposer;
 import io.meshd.daemon.cluster.command.WhileLeading;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.format.Command;
@@ -88,6 +89,14 @@ public final class TaskReportHandler {
       if (outcome.join() instanceof Outcome.Refused refused) {
         throw new ApiException(refused.reason().httpStatus(), refused.message());
       }
+    }
+  }
+
+  /** The same for the result of a pull. */
+  public void acceptPull(String nodeId, ImagePull.Result sent) {
+    Command report = new Command.ReportPull(Instant.now().toString(), nodeId, NodeInput.pull(sent));
+    if (writer().propose(report) instanceof Outcome.Refused refused) {
+      throw new ApiException(refused.reason().httpStatus(), refused.message());
     }
   }
 

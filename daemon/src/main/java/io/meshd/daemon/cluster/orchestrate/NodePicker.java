@@ -26,14 +26,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Picks the node for the next task. Among suitable nodes it follows the placement preferences, then
  * avoids nodes with many {@link RecentFailures} of the service's tasks, then prefers the fewest
- * tasks of the service, the fewest failures, the fewest tasks, and the lowest ID. Tasks placed by
- * this picker count too. A node whose check throws an exception is unsuitable.
+ * tasks of the service, the fewest failures, an {@link ImagePull}, the fewest tasks, and the lowest
+ * ID. Tasks placed by this picker count too. A node whose check throws an exception is unsuitable.
  */
 final class NodePicker {
   private final ClusterState state;
@@ -264,8 +265,13 @@ final class NodePicker {
    *
    * @param task may be older than the service's spec, which then decides only on the placement
    * @param leaving tasks of the service that end as soon as the new one runs
+   * @param avoided IDs of nodes that come last
    */
-  Choice pick(ServiceRecord service, Services.TaskSpec task, List<TaskRecord> leaving) {
+  Choice pick(
+      ServiceRecord service,
+      Services.TaskSpec task,
+      List<TaskRecord> leaving,
+      Set<String> avoided) {
     if (unplaced != null && unplaced.serviceId.equals(service.id()) && unplaced.task.equals(task)) {
       return unplaced.choice;
     }
@@ -286,24 +292,59 @@ final class NodePicker {
       unplaced = new Unplaced(service.id(), task, none);
       return none;
     }
-    return place(demand, best(demand, candidates, staying).id());
+    return place(demand, Collections.min(candidates, order(service, staying, avoided, "")).id());
   }
 
   private RecentFailures.Counts failuresOf(ServiceRecord service) {
     return failures.computeIfAbsent(service.id(), _ -> recentFailures.of(service, now));
   }
 
-  private NodeRecord best(
-      Demand demand, List<NodeRecord> candidates, ToIntFunction<NodeRecord> staying) {
-    RecentFailures.Counts failed = failuresOf(demand.service);
-    return Collections.min(
-        candidates,
-        new SpreadOrder(demand.placement(), nodes(), staying)
-            .comparator()
-            .thenComparing(node -> failed.avoids(node.id()))
-            .thenComparingInt(staying)
-            .thenComparingInt(node -> failed.suspicious(node.id()))
-            .thenComparingInt(this::allTasks));
+  /** Puts the best node first. {@code present}: the ID of a node that wins among equals. */
+  private Comparator<NodeRecord> order(
+      ServiceRecord service,
+      ToIntFunction<NodeRecord> staying,
+      Set<String> avoided,
+      String present) {
+    RecentFailures.Counts failed = failuresOf(service);
+    return Comparator.<NodeRecord, Boolean>comparing(node -> avoided.contains(node.id()))
+        .thenComparing(
+            new SpreadOrder(service.spec().taskTemplate().placement(), nodes(), staying)
+                .comparator())
+        .thenComparing(node -> failed.avoids(node.id()))
+        .thenComparingInt(staying)
+        .thenComparingInt(node -> failed.suspicious(node.id()))
+        .thenComparing(node -> !node.id().equals(present))
+        .thenComparingInt(node -> EarlyPulls.rank(service, node))
+        .thenComparingInt(this::allTasks);
+  }
+
+  /** The nodes that could take a task's replacement once it has ended, the best first. */
+  List<NodeRecord> forReplacementOf(ServiceRecord service, TaskRecord old) {
+    wait = Comparators.max(wait, Wait.LOADS);
+    Demand demand = demand(service, service.spec().taskTemplate());
+    List<TaskRecord> leaving = old.reachable() ? List.of(old) : List.of();
+    return nodes().stream()
+        .filter(
+            node ->
+                obstacle(demand, node)
+                    .map(
+                        found ->
+                            countOn(node, leaving) > 0
+                                && found.endsWithTask()
+                                && matches(service, node))
+                    .orElse(true))
+        .sorted(
+            order(
+                service,
+                node -> tasksOf(service, node) - countOn(node, leaving),
+                Set.of(),
+                old.nodeId()))
+        .toList();
+  }
+
+  /** See {@link RecentFailures#rejectedBy}. */
+  Set<String> rejectedBy(TaskRecord task) {
+    return recentFailures.rejectedBy(task);
   }
 
   private int allTasks(NodeRecord node) {
@@ -336,12 +377,12 @@ final class NodePicker {
     Demand demand = demand(service, service.spec().taskTemplate());
     ToIntFunction<NodeRecord> leaving = node -> node.id().equals(from.id()) ? 1 : 0;
     NodeRecord best =
-        best(
-            demand,
+        Collections.min(
             nodes().stream()
                 .filter(node -> node.id().equals(from.id()) || obstacle(demand, node).isEmpty())
                 .toList(),
-            node -> tasksOf(service, node) - leaving.applyAsInt(node));
+            order(
+                service, node -> tasksOf(service, node) - leaving.applyAsInt(node), Set.of(), ""));
     if (crowding(service, leaving).compare(best, from) >= 0) {
       return null;
     }
@@ -351,7 +392,12 @@ final class NodePicker {
 
   /** Checks the given node for a task of a global service; explains if it is unsuitable. */
   Choice pick(ServiceRecord service, NodeRecord node) {
-    Demand demand = demand(service, service.spec().taskTemplate());
+    return pick(service, service.spec().taskTemplate(), node);
+  }
+
+  /** The same for any task that can have only this node. */
+  Choice pick(ServiceRecord service, Services.TaskSpec task, NodeRecord node) {
+    Demand demand = demand(service, task);
     Optional<Obstacle> obstacle = obstacle(demand, node);
     return obstacle.isPresent()
         ? refuse(demand, Map.of(obstacle.get(), 1L))

@@ -25,6 +25,11 @@ enum Obstacle {
   MAX_REPLICAS,
   ERROR;
 
+  /** Whether the node's present task of the slot may be the cause. */
+  boolean endsWithTask() {
+    return this == RESOURCES || this == HOST_PORT || this == MAX_REPLICAS;
+  }
+
   private String explain(long count, @Nullable SpecGate<?> gate, @Nullable EngineFeature feature) {
     String on = count == 1 ? "1 node" : count + " nodes";
     return switch (this) {

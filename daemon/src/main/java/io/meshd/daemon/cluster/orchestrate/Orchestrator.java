@@ -178,6 +178,9 @@ public final class Orchestrator {
         batch.serviceIds().stream()
             .filter(id -> !skipped.contains(id))
             .forEach(id -> problems.succeeded(id, batch.step()));
+        if (batch.command() instanceof Command.SetVolumeHomes homes) {
+          VolumeHomes.log(homes, proposer.state());
+        }
         continue;
       }
       skipped.addAll(batch.serviceIds());

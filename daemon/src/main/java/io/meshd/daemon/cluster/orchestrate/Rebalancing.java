@@ -11,12 +11,16 @@ import io.meshd.daemon.state.RestartTiming;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.VolumeHome;
 import io.meshd.daemon.state.format.Command;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** The fewest moves that spread a service's tasks as the scheduler would spread new ones. */
@@ -126,6 +130,20 @@ public final class Rebalancing {
     return moves.stream()
         .limit(parallelism == 0 ? MAX_BATCH : Math.min(parallelism, MAX_BATCH))
         .toList();
+  }
+
+  /** Lets the replacements of these tasks leave their volumes, if any are held by them. */
+  public Optional<Command> release(List<Move> moves, String at) {
+    Map<Long, VolumeHome> released = new TreeMap<>();
+    for (Move move : moves) {
+      VolumeHome home = service.homes().get(move.task.slot());
+      if (home != null) {
+        released.put(move.task.slot(), new VolumeHome(home.nodeId(), home.left(), move.task.id()));
+      }
+    }
+    return released.isEmpty()
+        ? Optional.empty()
+        : Optional.of(new Command.SetVolumeHomes(at, service.id(), released));
   }
 
   /** The first half of these moves. The orchestrator then ends the old tasks, or replaces them. */

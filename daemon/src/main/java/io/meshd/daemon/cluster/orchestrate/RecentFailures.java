@@ -12,8 +12,10 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,7 +47,7 @@ final class RecentFailures {
     final Map<String, Integer> byNode = new HashMap<>();
     Instant last = Instant.EPOCH;
     int length;
-    boolean rejected;
+    final Set<String> rejectedBy = new HashSet<>();
 
     Streak(long specVersion) {
       this.specVersion = specVersion;
@@ -118,12 +120,20 @@ final class RecentFailures {
     streak.byNode.merge(task.nodeId(), 1, Integer::sum);
     streak.last = at;
     streak.length++;
-    streak.rejected |= task.status().state() == TaskState.REJECTED;
+    if (task.status().state() == TaskState.REJECTED) {
+      streak.rejectedBy.add(task.nodeId());
+    }
   }
 
   /** In either direction, because a clock may have been set back. */
   private static boolean within(Duration time, Instant one, Instant other) {
     return Duration.between(one, other).abs().compareTo(time) <= 0;
+  }
+
+  /** The IDs of the nodes that have rejected tasks in the latest failures of that task's slot. */
+  Set<String> rejectedBy(TaskRecord task) {
+    List<Streak> ofSlot = streaks.getOrDefault(task.serviceId(), Map.of()).get(task.slot());
+    return ofSlot == null ? Set.of() : ofSlot.getLast().rejectedBy;
   }
 
   Counts of(ServiceRecord service, Instant now) {
@@ -132,7 +142,7 @@ final class RecentFailures {
       for (Streak streak : ofSlot) {
         if (streak.specVersion == service.specVersion() && within(COUNTS, streak.last, now)) {
           addTo(counts.all, streak);
-          if (streak.rejected || streak.length >= MOVE_FROM) {
+          if (!streak.rejectedBy.isEmpty() || streak.length >= MOVE_FROM) {
             addTo(counts.suspicious, streak);
           }
         }

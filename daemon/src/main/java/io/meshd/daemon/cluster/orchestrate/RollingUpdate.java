@@ -5,6 +5,7 @@ import io.meshd.api.TaskState;
 import io.meshd.api.UpdateState;
 import io.meshd.api.settings.PeriodicWork;
 import io.meshd.daemon.state.FixedText;
+import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.RestartTiming;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
@@ -15,8 +16,10 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +48,7 @@ final class RollingUpdate {
   private final Services.UpdateConfig config;
   private final UpdatedTasks updated;
   private final Succession succession;
+  private final EarlyPulls pulls;
 
   /**
    * @param create creates a task for a slot
@@ -55,6 +59,7 @@ final class RollingUpdate {
       TaskStarts starts,
       UpdatedTasks updated,
       Succession succession,
+      EarlyPulls pulls,
       Consumer<Slot> create) {
     this.service = service;
     this.plan = plan;
@@ -62,6 +67,7 @@ final class RollingUpdate {
     this.create = create;
     this.updated = updated;
     this.succession = succession;
+    this.pulls = pulls;
     Services.UpdateConfig chosen = service.updateConfig();
     config = chosen == null ? new Services.UpdateConfig(1L, null, null, null, null, null) : chosen;
   }
@@ -85,6 +91,7 @@ final class RollingUpdate {
     boolean notStarted = shown == null || shown.state() == null || shown.state().isEmpty();
     if (slots.stream().noneMatch(this::needsUpdate)) {
       if (active) {
+        explainWait();
         complete(slots);
       } else if (notStarted && changesEndpoint()) {
         plan.updateStatus(service, UpdateState.UPDATING, IN_PROGRESS);
@@ -98,16 +105,31 @@ final class RollingUpdate {
       plan.explain(service, FixedText.UPDATE_AWAITS_SERVICE.text(awaitedService));
       return;
     }
-    if (shown != null && FixedText.UPDATE_AWAITS_SERVICE.matches(shown.message())) {
-      plan.explain(service, IN_PROGRESS);
-    }
     List<Slot> replaceable = slots.stream().filter(this::replaceable).toList();
     long parallelism = config.parallelism() == null ? 1 : config.parallelism();
     long free =
         parallelism == 0
             ? replaceable.size()
             : parallelism - slots.stream().filter(this::busy).count();
-    replaceable.stream().sorted(order()).limit(Math.max(0, free)).forEach(this::replace);
+    replaceable.stream()
+        .sorted(order())
+        .limit(Math.max(0, free))
+        .filter(pulls::isReady)
+        .forEach(this::replace);
+    pulls.ask();
+    explainWait();
+  }
+
+  /** Says that the update waits for a pull, or takes back a reason that no longer holds. */
+  private void explainWait() {
+    Services.UpdateStatus shown = service.updateStatus();
+    String message = shown == null ? null : shown.message();
+    if (pulls.progress() != null
+        || FixedText.UPDATE_AWAITS_SERVICE.matches(message)
+        || FixedText.UPDATE_PULLS.matches(message)
+        || ImagePull.failureIn(shown) != null) {
+      plan.explain(service, Objects.requireNonNullElse(pulls.progress(), IN_PROGRESS));
+    }
   }
 
   /**
@@ -168,7 +190,9 @@ final class RollingUpdate {
    * one is missing. Slots that lack a node come last: their new tasks would wait too.
    */
   private Comparator<Slot> order() {
-    return Comparator.<Slot, Boolean>comparing(updated::lacksNode).thenComparing(Slot::running);
+    return Comparator.<Slot, Boolean>comparing(updated::lacksNode)
+        .thenComparing(Slot::running)
+        .thenComparing(slot -> pulls.failure(slot) != null);
   }
 
   private void replace(Slot slot) {
@@ -324,10 +348,13 @@ final class RollingUpdate {
       elapsed &= first == null || (elapsed(first, lastMonitor()) && slot.live.size() < 2);
     }
     if (elapsed) {
+      // No task has this error, so the message keeps it.
+      String noImage = ImagePull.failureIn(update);
+      String cause = noImage == null ? "" : "; the update failed because " + noImage;
       plan.updateStatus(
           service,
           service.rolledBack() ? UpdateState.ROLLBACK_COMPLETED : UpdateState.COMPLETED,
-          service.rolledBack() ? "rollback completed" : "update completed");
+          service.rolledBack() ? "rollback completed" + cause : "update completed");
     }
   }
 
@@ -348,19 +375,26 @@ final class RollingUpdate {
         failed.add(first);
       }
     }
+    List<String> noImage =
+        slots.stream().flatMap(slot -> Stream.ofNullable(pulls.failure(slot))).toList();
+    int failures = failed.size() + noImage.size();
     double maxRatio = config.maxFailureRatio() == null ? 0 : config.maxFailureRatio();
-    if (failed.isEmpty() || (double) failed.size() / all <= maxRatio) {
+    if (failures == 0 || (double) failures / all <= maxRatio) {
       return false;
     }
     failed.sort(plan.newestFirst());
-    String cause = "due to failure or early termination of task " + failed.getFirst().id();
+    String cause =
+        failed.isEmpty()
+            ? "because " + noImage.getFirst()
+            : "due to failure or early termination of task " + failed.getFirst().id();
     Services.ServiceSpec previous = service.previousSpec();
     if (service.rolledBack()) {
       plan.updateStatus(service, UpdateState.ROLLBACK_PAUSED, "rollback paused " + cause);
     } else if ("rollback".equals(config.failureAction()) && previous != null) {
       plan.rollBack(service, previous, "update rolled back " + cause);
     } else {
-      plan.updateStatus(service, UpdateState.PAUSED, "update paused " + cause);
+      String advice = failed.isEmpty() ? pulls.advice() : "";
+      plan.updateStatus(service, UpdateState.PAUSED, "update paused " + cause + advice);
     }
     return true;
   }

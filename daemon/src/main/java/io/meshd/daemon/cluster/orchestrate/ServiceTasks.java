@@ -50,6 +50,9 @@ final class ServiceTasks {
   private final JobRun job;
   private final Succession succession;
   private final StartWait startWait;
+  private final VolumeHomes homes;
+  private final SlotPlacement placement;
+  private final EarlyPulls pulls;
 
   /** What the first attempt to create a task for a global service's update has shown. */
   private @Nullable String progress;
@@ -69,7 +72,10 @@ final class ServiceTasks {
     this.picker = picker;
     this.plan = plan;
     this.starts = starts;
-    this.slotBuilder = new SlotBuilder(state, service, plan);
+    this.homes = new VolumeHomes(state, service, plan);
+    this.placement = new SlotPlacement(state, service, picker, plan, homes);
+    this.pulls = new EarlyPulls(state, service, plan, placement);
+    this.slotBuilder = new SlotBuilder(state, service, plan, placement);
     this.updated = new UpdatedTasks(state, service, plan);
     this.history = new TaskHistory(state, service, plan);
     this.succession = new Succession(state, plan);
@@ -111,6 +117,7 @@ final class ServiceTasks {
     tasks.stream()
         .collect(Collectors.groupingBy(TaskRecord::slot))
         .forEach((number, of) -> bySlot.put(number, slotBuilder.build(number, "", of)));
+    homes.record(bySlot.values());
     int newSlots = plan.delays(Step.ADD) ? 0 : MAX_NEW_SLOTS;
     if (service.jobStatus() == null) {
       scale(bySlot, ServiceSpecs.replicas(service.spec()), newSlots);
@@ -122,13 +129,14 @@ final class ServiceTasks {
     bySlot.values().stream()
         .filter(slot -> slot.live.isEmpty())
         .forEach(slot -> slot.stopping.forEach(picker::keepPlace));
-    for (Slot slot : bySlot.values()) {
-      if (slot.vacant() && !slot.finished()) {
-        create(slot);
-      }
-    }
+    bySlot.values().stream()
+        .filter(slot -> slot.vacant() && !slot.finished())
+        .sorted(
+            Comparator.comparing(
+                slot -> homes.required(slot) == null)) // those with no choice first
+        .forEach(this::create);
     schedule(bySlot.values());
-    new RollingUpdate(service, plan, starts, updated, succession, this::create)
+    new RollingUpdate(service, plan, starts, updated, succession, pulls, this::create)
         .advance(bySlot.values(), startWait.ofUpdate());
     bySlot.values().forEach(this::endLeaving);
     return bySlot.values();
@@ -161,7 +169,7 @@ final class ServiceTasks {
       addresses = SlotAddresses.of(state, service.spec());
     }
     String obstacle = addresses.obstacle(slot.number);
-    return obstacle == null ? picker.pick(service, task, leaving) : picker.postpone(obstacle);
+    return obstacle == null ? placement.pick(slot, task, leaving) : picker.postpone(obstacle);
   }
 
   /**
@@ -266,11 +274,12 @@ final class ServiceTasks {
             starts,
             updated,
             succession,
+            pulls,
             slot -> createGlobal(slot, takePending(pending, slot.nodeId)))
         .advance(inUse, startWait.ofUpdate());
     // Tasks are left if their node is not eligible any more, or no update waits for it.
     pending.values().forEach(left -> left.forEach(task -> plan.end(task, TaskState.REMOVE)));
-    if (startWait.ofUpdate() == null) {
+    if (startWait.ofUpdate() == null && pulls.progress() == null) {
       explainUpdate(unready);
     }
     return all.values();
@@ -408,7 +417,7 @@ final class ServiceTasks {
     NodePicker.Choice choice =
         startWait.of(slot) != null || task.attachments().isEmpty()
             ? pickWithAddresses(slot, task.spec(), List.of())
-            : picker.pick(service, task.spec(), List.of());
+            : placement.pick(slot, task.spec(), List.of());
     assignOrExplain(task, choice, null);
   }
 

@@ -39,8 +39,10 @@ final class SlotBuilder {
   private final ClusterState state;
   private final ServiceRecord service;
   private final Plan plan;
+  private final SlotPlacement placement;
 
-  SlotBuilder(ClusterState state, ServiceRecord service, Plan plan) {
+  SlotBuilder(ClusterState state, ServiceRecord service, Plan plan, SlotPlacement placement) {
+    this.placement = placement;
     this.state = state;
     this.service = service;
     this.plan = plan;
@@ -327,6 +329,8 @@ final class SlotBuilder {
     if (!mayStay(task)) {
       return plan.now();
     }
-    return plan.time(task.updatedAt()).plus(RestartTiming.delay(slot.tasks, plan.now()));
+    // The delay grows with the slot's failures, but they say nothing about an untried node.
+    List<TaskRecord> counted = placement.hasUntriedNode(slot) ? List.of(task) : slot.tasks;
+    return plan.time(task.updatedAt()).plus(RestartTiming.delay(counted, plan.now()));
   }
 }

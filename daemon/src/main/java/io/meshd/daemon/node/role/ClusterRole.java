@@ -11,6 +11,7 @@ import io.meshd.daemon.observe.metrics.MetricsSnapshot;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.tasks.reconcile.TaskReports;
@@ -139,6 +140,9 @@ public abstract sealed class ClusterRole implements AutoCloseable
   public @Nullable HistoryConflict historyConflict() {
     return null;
   }
+
+  /** Returns once the result is in the state. */
+  public abstract void reportPull(ImagePull.Result result) throws IOException, InterruptedException;
 
   /** Delivers reports of this node's tasks, as {@link TaskReports.Sink} describes it. */
   public abstract void report(List<Command.Report> reports)

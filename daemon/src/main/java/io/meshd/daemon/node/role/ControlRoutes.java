@@ -34,6 +34,7 @@ import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.security.Pem;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.format.Command;
@@ -121,6 +122,7 @@ public final class ControlRoutes {
     routes.add(Access.ANYONE, "POST", AgentMessages.JOIN, call -> of(parts).join(call));
     routes.add(Access.NODES, "GET", AgentMessages.WATCH, call -> of(parts).watch(call));
     routes.add(Access.NODES, "POST", AgentMessages.REPORT, call -> of(parts).report(call));
+    routes.add(Access.NODES, "POST", AgentMessages.PULLED, call -> of(parts).pulled(call));
     routes.add(Access.NODES, "POST", AgentMessages.RENEW, call -> of(parts).renew(call));
     routes.add(Access.NODES, "POST", AgentMessages.ASSIGNMENTS, call -> of(parts).sign(call));
     routes.add(Access.NODES, "POST", AgentMessages.DESCRIBE, call -> of(parts).describe(call));
@@ -213,6 +215,11 @@ public final class ControlRoutes {
       liveness.heard(nodeId);
     }
     reports.accept(nodeId, call.reports());
+    exchange.respond(200, null);
+  }
+
+  private void pulled(Exchange exchange) {
+    reports.acceptPull(member(exchange), exchange.json(ImagePull.Result.class));
     exchange.respond(200, null);
   }
 

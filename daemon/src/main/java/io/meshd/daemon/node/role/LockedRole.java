@@ -5,6 +5,7 @@ import io.meshd.daemon.cluster.control.LeaderForwarder;
 import io.meshd.daemon.cluster.control.SwarmControl;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.state.format.Command;
 import java.io.IOException;
@@ -80,6 +81,11 @@ public final class LockedRole extends ClusterRole {
   @Override
   public String error() {
     return SwarmControl.LOCKED;
+  }
+
+  @Override
+  public void reportPull(ImagePull.Result result) throws IOException {
+    throw locked();
   }
 
   @Override

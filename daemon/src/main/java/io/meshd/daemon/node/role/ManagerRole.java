@@ -28,6 +28,7 @@ import io.meshd.daemon.raft.RaftTransport;
 import io.meshd.daemon.raft.ReplicatedLog;
 import io.meshd.daemon.raft.Strain;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.StateListener;
@@ -246,6 +247,19 @@ public final class ManagerRole extends ClusterRole {
     return successors == null
         ? remote.renew(request)
         : new RemoteReports(new ManagerAddresses(successors, _ -> {}), client).renew(request);
+  }
+
+  @Override
+  public void reportPull(ImagePull.Result result) throws IOException, InterruptedException {
+    if (!log.isLeader()) {
+      remote.pulled(result);
+      return;
+    }
+    try {
+      reportHandler.acceptPull(identity().nodeId(), result);
+    } catch (ApiException e) {
+      throw new IOException(e.text());
+    }
   }
 
   @Override

@@ -16,6 +16,7 @@ import io.meshd.daemon.host.disk.DiskProbe;
 import io.meshd.daemon.host.disk.LatestWrite;
 import io.meshd.daemon.security.NodeCredentials;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.StateListener;
 import io.meshd.daemon.state.format.Command;
 import java.io.IOException;
@@ -172,6 +173,11 @@ public final class WorkerRole extends ClusterRole {
     if (!watch.removed()) {
       remote.send(reports);
     }
+  }
+
+  @Override
+  public void reportPull(ImagePull.Result result) throws IOException, InterruptedException {
+    remote.pulled(result);
   }
 
   @Override

@@ -25,6 +25,7 @@ import io.meshd.daemon.observe.doctor.cluster.SchedulerFindings;
 import io.meshd.daemon.observe.doctor.cluster.ServiceCheck;
 import io.meshd.daemon.observe.doctor.cluster.StartOrderFindings;
 import io.meshd.daemon.observe.doctor.cluster.SubnetFindings;
+import io.meshd.daemon.observe.doctor.cluster.VolumeFindings;
 import io.meshd.daemon.observe.doctor.firewall.FirewallRulesCheck;
 import io.meshd.daemon.observe.doctor.peers.ControlCheck;
 import io.meshd.daemon.state.ClusterState;
@@ -177,6 +178,7 @@ public final class DoctorRoutes {
             hostname.get(), cluster.control().schedulingProblems(), proposer.state()));
     findings.addAll(ServiceCheck.of(hostname.get(), proposer.state(), clock.instant()));
     findings.addAll(StartOrderFindings.of(hostname.get(), proposer.state()));
+    findings.addAll(VolumeFindings.of(hostname.get(), proposer.state(), clock.instant()));
     findings.addAll(SubnetFindings.of(hostname.get(), proposer.state()));
     findings.addAll(RuleFindings.of(hostname.get(), proposer.state()));
     findings.addAll(AccessFindings.of(hostname.get(), proposer.state()));

@@ -3,6 +3,7 @@ package io.meshd.daemon.observe.service;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
 import io.meshd.daemon.state.FixedText;
+import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.Times;
@@ -34,6 +35,15 @@ public record BlockedUpdate(String reason, String fix) {
     Services.UpdateStatus update = service.updateStatus();
     if (update == null || !service.mayBeUpdating()) {
       return null;
+    }
+    String noImage = ImagePull.failureIn(update);
+    if (noImage != null && !service.rolledBack()) {
+      return new BlockedUpdate(noImage, "push the image, or roll the service back");
+    }
+    if (FixedText.UPDATE_PULLS.matches(update.message())
+        && isOlder(service.updatedAt(), Gap.SLOW_START, now)) {
+      return new BlockedUpdate(
+          String.valueOf(update.message()), "check that node's connection to the registry");
     }
     for (TaskRecord task : tasks) {
       if (!task.wanted() || !service.isUpToDate(task) || StartOrder.waits(task)) {

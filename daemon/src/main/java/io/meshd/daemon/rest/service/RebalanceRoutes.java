@@ -46,6 +46,8 @@ record RebalanceRoutes(ClusterAccess cluster, Ids ids) {
         obstacle == null ? plan.moves(Instant.parse(cluster.now()), earlier) : List.of();
     if (!dryRun && !moves.isEmpty()) {
       moves = plan.batch(moves);
+      plan.release(moves, cluster.now())
+          .ifPresent(release -> ClusterAccess.propose(proposer, release));
       ClusterAccess.propose(proposer, plan.begin(moves, cluster.now(), ids));
     }
     return new Rebalance(

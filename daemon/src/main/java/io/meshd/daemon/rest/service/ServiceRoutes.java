@@ -24,6 +24,7 @@ import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.format.Command;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -112,8 +113,13 @@ final class ServiceRoutes {
                 service ->
                     status
                         ? ServiceView.withStatus(
-                            service, tasks.getOrDefault(service.id(), List.of()), state, problems)
-                        : ServiceView.of(service, false, state, problems))
+                            service,
+                            tasks.getOrDefault(service.id(), List.of()),
+                            state,
+                            problems,
+                            Instant.parse(cluster.now()))
+                        : ServiceView.of(
+                            service, false, state, problems, Instant.parse(cluster.now())))
             .toList();
     exchange.respond(200, services);
   }
@@ -141,7 +147,8 @@ final class ServiceRoutes {
             service,
             exchange.flag("insertDefaults"),
             state,
-            cluster.control().schedulingProblems()));
+            cluster.control().schedulingProblems(),
+            Instant.parse(cluster.now())));
   }
 
   void create(Exchange exchange, Proposer proposer) throws InterruptedException {

@@ -4,10 +4,12 @@ import io.meshd.api.RestartCondition;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.LocalVolumes;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -25,8 +27,9 @@ final class ServiceView {
       ServiceRecord service,
       boolean insertDefaults,
       ClusterState state,
-      Map<String, String> problems) {
-    return view(service, insertDefaults, null, state, problems);
+      Map<String, String> problems,
+      Instant now) {
+    return view(service, insertDefaults, null, state, problems, now);
   }
 
   /** {@code tasks}: all of the service's. */
@@ -34,8 +37,9 @@ final class ServiceView {
       ServiceRecord service,
       List<TaskRecord> tasks,
       ClusterState state,
-      Map<String, String> problems) {
-    return view(service, false, status(service, tasks), state, problems);
+      Map<String, String> problems,
+      Instant now) {
+    return view(service, false, status(service, tasks), state, problems, now);
   }
 
   private static Services.Service view(
@@ -43,7 +47,8 @@ final class ServiceView {
       boolean insertDefaults,
       Services.@Nullable ServiceStatus status,
       ClusterState state,
-      Map<String, String> problems) {
+      Map<String, String> problems,
+      Instant now) {
     Services.ServiceSpec spec = completed(service.spec());
     Services.ServiceSpec previous = service.rollbackSpec();
     return new Services.Service(
@@ -61,7 +66,8 @@ final class ServiceView {
         service.updateStatus(),
         status,
         service.jobStatus(),
-        problems.getOrDefault(service.id(), problems.get("")));
+        problems.getOrDefault(service.id(), problems.get("")),
+        LocalVolumes.describe(state, service, now));
   }
 
   /** The virtual IPs on networks with IPv6, or null. Docker's clients expect one per network. */

@@ -168,6 +168,17 @@ public final class ClusterEvents implements StateListener {
   }
 
   @SuppressWarnings("ReferenceEquality") // a state shares what did not change with the one before
+  /** Where a service's volumes and images are is the scheduler's business, and no update. */
+  private static Object withoutPlacement(Object record) {
+    if (!(record instanceof ServiceRecord service)) {
+      return record;
+    }
+    ServiceRecord.Edit edit = service.new Edit();
+    edit.volumeHomes = null;
+    edit.imagePulls = null;
+    return edit.build();
+  }
+
   private <T> void diff(
       String type,
       Map<String, T> before,
@@ -193,7 +204,7 @@ public final class ClusterEvents implements StateListener {
           T old = before.get(id);
           if (old == null) {
             publish(type, "create", id, Map.of("name", name.apply(record)));
-          } else if (!old.equals(record)) {
+          } else if (!withoutPlacement(old).equals(withoutPlacement(record))) {
             Map<String, String> attributes = new LinkedHashMap<>();
             attributes.put("name", name.apply(record));
             changes(reader.of(old), reader.of(record), attributes);

@@ -15,6 +15,7 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.CommandFormat;
 import io.meshd.daemon.state.FixedText;
 import io.meshd.daemon.state.History;
+import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.Ipv6Subnet;
 import io.meshd.daemon.state.KeyRotation;
 import io.meshd.daemon.state.NetworkRecord;
@@ -25,6 +26,7 @@ import io.meshd.daemon.state.RegistryAuth;
 import io.meshd.daemon.state.SpecGate;
 import io.meshd.daemon.state.SwarmSettings;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.VolumeHome;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -80,6 +82,9 @@ import org.jspecify.annotations.Nullable;
       name = "remove-node-local-network"),
   @JsonSubTypes.Type(value = Command.SetDefaultPolicy.class, name = "set-default-policy"),
   @JsonSubTypes.Type(value = Command.BeginTerm.class, name = "begin-term"),
+  @JsonSubTypes.Type(value = Command.SetVolumeHomes.class, name = "set-volume-homes"),
+  @JsonSubTypes.Type(value = Command.RequestPulls.class, name = "request-pulls"),
+  @JsonSubTypes.Type(value = Command.ReportPull.class, name = "report-pull"),
 })
 public sealed interface Command {
 
@@ -360,6 +365,32 @@ public sealed interface Command {
     @Override
     public int meaning() {
       return CommandFormat.OWN_STATUS;
+    }
+  }
+
+  /** {@code homes}: by slot; other slots keep theirs. */
+  record SetVolumeHomes(String at, String serviceId, Map<Long, VolumeHome> homes)
+      implements Command {
+    @Override
+    public int format() {
+      return CommandFormat.VOLUME_HOMES;
+    }
+  }
+
+  /** Asks nodes to pull a service's image. Ignored unless that {@code update} is still running. */
+  record RequestPulls(String at, String serviceId, String update, List<String> nodeIds)
+      implements Command {
+    @Override
+    public int format() {
+      return CommandFormat.EARLY_PULLS;
+    }
+  }
+
+  /** Ignored unless the node was asked. */
+  record ReportPull(String at, String nodeId, ImagePull.Result result) implements Command {
+    @Override
+    public int format() {
+      return CommandFormat.EARLY_PULLS;
     }
   }
 

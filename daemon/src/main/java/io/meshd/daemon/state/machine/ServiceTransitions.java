@@ -61,6 +61,8 @@ final class ServiceTransitions {
             storedAuth(spec, command.registryAuth()),
             null,
             ServiceSpecs.job(spec) ? jobStatus(draft, 0) : null,
+            null,
+            null,
             null));
     allocateNodeAddresses(draft, spec, false);
     return command.id();
@@ -86,6 +88,7 @@ final class ServiceTransitions {
     PublishNetwork.check(draft.networks, spec);
     ServiceRecord.Edit edit = old.new Edit();
     edit.spec = spec;
+    edit.imagePulls = null;
     edit.previousSpec = old.spec();
     edit.previousSpecVersion = old.specVersion();
     edit.ports = PublishedPorts.allocate(draft, old.id(), spec, old.ports());
@@ -342,6 +345,9 @@ final class ServiceTransitions {
     }
     ServiceRecord.Edit edit = old.new Edit();
     edit.updateStatus = command.status();
+    if (command.status().paused() || command.status().completedAt() != null) {
+      edit.imagePulls = null;
+    }
     put(draft, edit.build(draft));
     return old.id();
   }

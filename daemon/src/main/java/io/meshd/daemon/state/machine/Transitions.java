@@ -66,6 +66,9 @@ final class Transitions {
       case Command.CreateService c -> ServiceTransitions.create(draft, c);
       case Command.UpdateService c -> ServiceTransitions.update(draft, c);
       case Command.SetUpdateStatus c -> ServiceTransitions.setUpdateStatus(draft, c);
+      case Command.SetVolumeHomes c -> PlacementTransitions.setHomes(draft, c);
+      case Command.RequestPulls c -> PlacementTransitions.requestPulls(draft, c);
+      case Command.ReportPull c -> PlacementTransitions.reportPull(draft, c);
       case Command.RemoveService c -> ServiceTransitions.remove(draft, c);
       case Command.CreateTasks c -> TaskTransitions.create(draft, c);
       case Command.AssignTasks c -> TaskTransitions.assign(draft, c);

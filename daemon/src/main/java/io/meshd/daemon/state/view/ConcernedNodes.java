@@ -95,6 +95,7 @@ public final class ConcernedNodes {
     }
 
     void add(ServiceRecord service) {
+      nodes.addAll(service.pulls().keySet());
       networks.addAll(NodeGroups.networks(service));
       all |= ServiceSpecs.publishesIngress(service.ports());
     }

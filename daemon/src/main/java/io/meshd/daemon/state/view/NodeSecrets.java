@@ -3,6 +3,7 @@ package io.meshd.daemon.state.view;
 import io.meshd.api.Services;
 import io.meshd.api.SpecOutline;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.PayloadReference;
 import io.meshd.daemon.state.PayloadStore;
 import io.meshd.daemon.state.RecordMap;
@@ -24,7 +25,8 @@ import org.pcollections.PMap;
 /**
  * Selects what a node may know. As in Swarm it gets whole records of its own tasks only, with their
  * registry credentials, secrets and configs, and their services' labels for templates. Of all
- * services and of other tasks it gets the {@link SpecOutline}.
+ * services and of other tasks it gets the {@link SpecOutline}. With an {@link ImagePull} it gets
+ * the image's name, and the credentials until it has reported.
  */
 public final class NodeSecrets {
   /** No node's ID. The empty one is that of tasks without a node. */
@@ -37,7 +39,7 @@ public final class NodeSecrets {
     Set<String> own = servicesOn(state, nodeId);
     return state
         .with(
-            RecordMap.of(each(state.services(), service -> shown(service, own))),
+            RecordMap.of(each(state.services(), service -> shown(service, own, nodeId))),
             RecordMap.of(each(state.tasks(), task -> shown(task, nodeId))))
         .with(PayloadStore.ofNode(state, nodeId));
   }
@@ -55,8 +57,15 @@ public final class NodeSecrets {
         placed.put(task.id(), withSpec(task, task.spec()));
       }
     }
+    Map<String, ServiceRecord> services =
+        each(
+            state.services(),
+            one -> one.pulls().isEmpty() ? one : outline(one, one.spec().labels()));
     return of(
-        state.redacted().with(state.services(), RecordMap.of(placed)).with(PayloadStore.EMPTY),
+        state
+            .redacted()
+            .with(RecordMap.of(services), RecordMap.of(placed))
+            .with(PayloadStore.EMPTY),
         nodeId);
   }
 
@@ -105,6 +114,7 @@ public final class NodeSecrets {
   public static Predicate<String> concerned(StateDelta all, ClusterState from, ClusterState to) {
     Set<String> nodes = new HashSet<>();
     RecordMap.eachChanged(from.tasks(), to.tasks(), task -> nodes.add(task.nodeId()));
+    all.services().puts().values().forEach(service -> nodes.addAll(service.pulls().keySet()));
     Set<String> labelled =
         all.services().puts().values().stream()
             .filter(NodeSecrets::hasLabels)
@@ -182,16 +192,25 @@ public final class NodeSecrets {
       StateDelta all, Map<String, ServiceRecord> services, Set<String> own, String nodeId) {
     return all.with(
             new StateDelta.Entries<>(
-                each(services, service -> shown(service, own)), all.services().deletes()),
+                each(services, service -> shown(service, own, nodeId)), all.services().deletes()),
             new StateDelta.Entries<>(
                 each(all.tasks().puts(), task -> shown(task, nodeId)), all.tasks().deletes()))
         .with(PayloadStore.EMPTY, PayloadStore.EMPTY);
   }
 
   /** {@code own}: IDs of the services that have a task on the node. */
-  private static ServiceRecord shown(ServiceRecord service, Set<String> own) {
+  private static ServiceRecord shown(ServiceRecord service, Set<String> own, String nodeId) {
     boolean labels = hasLabels(service) && own.contains(service.id());
-    return outline(service, (labels ? service.spec() : SpecOutline.of(service.spec())).labels());
+    ServiceRecord outline =
+        outline(service, (labels ? service.spec() : SpecOutline.of(service.spec())).labels());
+    ImagePull pull = service.pulls().get(nodeId);
+    if (pull == null) {
+      return outline;
+    }
+    ServiceRecord.Edit edit = outline.new Edit();
+    edit.imagePulls = Map.of(nodeId, pull);
+    edit.registryAuth = pull.pending() ? service.registryAuth() : null;
+    return edit.build();
   }
 
   private static ServiceRecord outline(
@@ -202,6 +221,9 @@ public final class NodeSecrets {
     edit.previousSpec = previous == null ? null : SpecOutline.withLabels(previous, null);
     edit.registryAuth = null;
     edit.previousRegistryAuth = null;
+    edit.volumeHomes = null;
+    edit.imagePulls = null;
+    edit.updateStatus = ImagePull.outline(service.updateStatus());
     return edit.build();
   }
 

@@ -269,6 +269,13 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
     last.read(selection, sink);
   }
 
+  /** Starts pulling for updates. The caller passes on the states, and closes the result. */
+  public RequestedPulls startPulls(String nodeId, RequestedPulls.Sink sink) {
+    RequestedPulls pulls = new RequestedPulls(nodeId, containers.images, sink);
+    pulls.start();
+    return pulls;
+  }
+
   /** Removes the containers of all tasks, for a node that leaves its cluster. */
   public void removeContainers() throws IOException {
     orphans.removeAll();

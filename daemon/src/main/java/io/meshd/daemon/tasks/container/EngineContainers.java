@@ -50,7 +50,7 @@ final class EngineContainers {
   private final EngineCalls calls;
   private final ExistingContainers existing;
   private final EngineNetworks networks;
-  private final EngineImages images;
+  final EngineImages images;
   private final Function<String, @Nullable String> registryAuth;
   private final PayloadFolders payloads;
   private final MountedSockets swarm;
@@ -126,7 +126,7 @@ final class EngineContainers {
       throw new IOException("this node has not received the task's secrets and configs yet");
     }
     DesiredContainer container = asked.with(files);
-    images.ensureAll(container, registryAuth.apply(task.id()), pulling);
+    images.ensureAll(task.serviceId(), container, registryAuth.apply(task.id()), pulling);
     if (container.networks().stream().anyMatch(network -> !network.internal())) {
       bridges.prepareEgress().run();
     }

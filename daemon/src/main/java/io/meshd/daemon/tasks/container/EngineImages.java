@@ -17,6 +17,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiPredicate;
 import java.util.function.LongConsumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -61,6 +62,8 @@ final class EngineImages {
   /** Registries that did not answer, with the time of that (System.nanoTime). */
   private final Map<String, Long> silent = new ConcurrentHashMap<>();
 
+  private volatile BiPredicate<String, String> justPulled = (_, _) -> false;
+
   EngineImages(EngineCalls calls) {
     this(calls, REGISTRY_ANSWERS);
   }
@@ -70,10 +73,21 @@ final class EngineImages {
     this.patience = patience;
   }
 
+  /** {@code pulled}: tests a service's ID and an image for whether its update has pulled it. */
+  void skipRefreshIf(BiPredicate<String, String> pulled) {
+    justPulled = pulled;
+  }
+
   /** Ensures a container's image and those that it mounts. The login goes only to its registry. */
-  void ensureAll(DesiredContainer container, @Nullable String registryAuth, LongConsumer pulling)
+  void ensureAll(
+      String serviceId,
+      DesiredContainer container,
+      @Nullable String registryAuth,
+      LongConsumer pulling)
       throws IOException {
-    ensure(container.image(), registryAuth, pulling);
+    if (!justPulled.test(serviceId, container.image()) || !has(container.image())) {
+      ensure(container.image(), registryAuth, pulling);
+    }
     for (Containers.Mount mount : container.mounts()) {
       if ("image".equals(mount.type())) {
         String image = mount.source();

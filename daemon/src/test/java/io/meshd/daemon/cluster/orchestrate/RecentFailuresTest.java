@@ -39,22 +39,22 @@ class RecentFailuresTest {
     assertEquals("{n1=3, n2=3, n3=3, n4=3}", sim.spread());
   }
 
-  /** Rejects the tasks that these nodes have not started, and waits for their restart. */
-  private void reject(int times, String... nodeIds) {
+  /** Fails the tasks that these nodes have not started, and waits for their restart. */
+  private void failStarts(int times, String... nodeIds) {
     sim.stuck = task -> List.of(nodeIds).contains(task.nodeId());
     for (int i = 0; i < times; i++) {
       sim.run(Duration.ofSeconds(61));
       sim.tasks(task -> task.status().state() == TaskState.ASSIGNED)
-          .forEach(task -> cluster.report(sim.at(), TaskState.REJECTED, task.id()));
+          .forEach(task -> cluster.report(sim.at(), TaskState.FAILED, task.id()));
     }
     sim.stuck = task -> false;
     sim.run(Duration.ofSeconds(61));
   }
 
   @Test
-  void fourRejectionsLeaveTheSpreadEven() {
+  void fourFailuresLeaveTheSpreadEven() {
     cluster.done(createService("s", spec("web", 4)));
-    reject(4, "n2", "n3");
+    failStarts(4, "n2", "n3");
     cluster.done(cluster.update("web", spec("web", 12)));
     sim.settle();
     assertEquals("{n1=3, n2=3, n3=3, n4=3}", sim.spread());
@@ -65,7 +65,7 @@ class RecentFailuresTest {
     long version = Objects.requireNonNull(cluster.state().cluster()).version();
     cluster.done(new Command.UpdateCluster(TestCluster.AT, version, 1, null, null));
     cluster.done(createService("s", spec("web", 4)));
-    reject(5, "n2");
+    failStarts(5, "n2");
     cluster.done(cluster.update("web", spec("web", 6)));
     sim.settle();
     assertEquals("{n1=2, n3=2, n4=2}", sim.spread());

@@ -1,7 +1,11 @@
 package io.meshd.daemon.cluster.orchestrate;
 
+import com.google.common.collect.Comparators;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
+import io.meshd.daemon.state.ImagePull;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.TestCluster;
@@ -14,6 +18,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +55,35 @@ final class ScriptedNodes {
       cluster.done(new Command.ReportTasks(at, List.of(report.knownTo(cluster.state()))));
     }
     return due;
+  }
+
+  /** Reports the pulls that are due, and returns the earliest time at which one is. */
+  Instant pull(BiFunction<String, String, TaskScript> scripts, Instant now) {
+    Instant first = Instant.MAX;
+    for (ServiceRecord service : cluster.state().services().values()) {
+      for (var request : new TreeMap<>(service.pulls()).entrySet()) {
+        NodeRecord node = cluster.state().nodes().get(request.getKey());
+        if (!request.getValue().pending()
+            || node == null
+            || node.status() != NodeRecord.NodeState.READY) {
+          continue;
+        }
+        TaskScript script = scripts.apply(request.getValue().image(), node.id());
+        String update = Objects.requireNonNull(service.runningUpdate());
+        Instant due =
+            began
+                .computeIfAbsent(service.id() + update + node.id(), _ -> now.plus(latency.get()))
+                .plus(script.start());
+        if (!due.isAfter(now)) {
+          String error = script.rejected() ? "manifest unknown" : null;
+          cluster.done(
+              new Command.ReportPull(
+                  Times.format(now), node.id(), new ImagePull.Result(service.id(), update, error)));
+        }
+        first = Comparators.min(first, due);
+      }
+    }
+    return first;
   }
 
   private static Transition next(TaskRecord task, TaskScript script) {

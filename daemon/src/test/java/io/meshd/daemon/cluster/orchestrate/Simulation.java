@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
@@ -50,6 +51,9 @@ public final class Simulation {
 
   /** What the other tasks do. It is asked again at every step, so a test can change it. */
   public Function<TaskRecord, TaskScript> scripts = TaskScript::of;
+
+  /** A pull of an image by a node's ID: it takes the script's {@code start}, or is rejected. */
+  public BiFunction<String, String, TaskScript> pulls = (_, _) -> TaskScript.parse("");
 
   /** Whether the state machine may refuse the leader's commands without failing the test. */
   public boolean allowsRefusals;
@@ -186,6 +190,9 @@ public final class Simulation {
       moved |= !due.isAfter(now);
       wakeAt = Comparators.min(wakeAt, due);
     }
+    Instant pulled = scriptedNodes.pull(pulls, now);
+    moved |= !pulled.isAfter(now);
+    wakeAt = Comparators.min(wakeAt, pulled);
     long wanted =
         cluster.state().services().values().stream()
             .filter(service -> !ServiceSpecs.global(service.spec()))

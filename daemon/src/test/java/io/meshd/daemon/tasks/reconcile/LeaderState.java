@@ -309,6 +309,8 @@ public final class LeaderState {
             null,
             null,
             null,
+            null,
+            null,
             null);
     put(service);
   }

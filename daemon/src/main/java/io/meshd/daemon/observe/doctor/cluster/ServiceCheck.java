@@ -12,6 +12,7 @@ import io.meshd.daemon.observe.service.BlockedUpdate;
 import io.meshd.daemon.observe.service.ServiceCondition;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Constraint;
+import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.ServiceSpecs;
 import java.time.Instant;
 import java.util.List;
@@ -124,15 +125,23 @@ public record ServiceCheck(ExaminedNode here, ClusterState live, QuorumCheck quo
           blocked.fix());
     }
     Services.UpdateStatus update = condition.service().updateStatus();
+    String noImage = ImagePull.failureIn(update);
+    if (noImage != null && condition.service().updateIs(UpdateState.ROLLBACK_COMPLETED)) {
+      notes.note(
+          FindingCode.UPDATE_ROLLED_BACK,
+          "service %s: its update was rolled back because %s".formatted(name, noImage),
+          "correct the image or the registry's login, and deploy again");
+    }
     if (update != null && update.paused()) {
       boolean rollback = update.is(UpdateState.ROLLBACK_PAUSED);
       notes.warning(
           FindingCode.UPDATE_PAUSED,
           "service %s: its %s is paused (%s)"
               .formatted(name, rollback ? "rollback" : "update", update.message()),
-          "see %s; then correct the service with `meshctl service update`%s"
+          "%scorrect the service with `meshctl service update`%s"
               .formatted(
-                  tasks, rollback ? "" : ", or run `meshctl service rollback " + name + "`"));
+                  noImage == null ? "see " + tasks + "; then " : "",
+                  rollback ? "" : ", or run `meshctl service rollback " + name + "`"));
     }
   }
 

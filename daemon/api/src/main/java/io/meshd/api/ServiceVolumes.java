@@ -1,0 +1,34 @@
+package io.meshd.api;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import java.util.List;
+
+/**
+ * The volumes of a service whose data stays behind when a task moves to another node.
+ *
+ * @param movable whether its placement allows such a move
+ * @param moves those of the last week
+ */
+public record ServiceVolumes(
+    @JsonProperty("Names") List<String> names,
+    @JsonProperty("Movable") boolean movable,
+    @JsonProperty("Moves") List<Move> moves) {
+
+  /** {@code from} and {@code to} are hostnames; {@code at} is RFC 3339. */
+  public record Move(
+      @JsonProperty("Slot") long slot,
+      @JsonProperty("From") String from,
+      @JsonProperty("To") String to,
+      @JsonProperty("At") String at) {}
+
+  /** Such as "local volume data". */
+  public String text() {
+    return (names.size() == 1 ? "local volume " : "local volumes ") + String.join(", ", names);
+  }
+
+  public String text(String service, Move move) {
+    return "%s.%d has moved to %s, and what it wrote to its %s before %s is still on %s"
+        .formatted(
+            service, move.slot, move.to, text(), move.at.replaceFirst("\\.\\d+", ""), move.from);
+  }
+}

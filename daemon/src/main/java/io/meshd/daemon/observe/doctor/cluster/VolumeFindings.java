@@ -1,0 +1,78 @@
+package io.meshd.daemon.observe.doctor.cluster;
+
+import io.meshd.api.Checkups.Finding;
+import io.meshd.api.FindingCode;
+import io.meshd.api.ServiceVolumes;
+import io.meshd.api.Services;
+import io.meshd.daemon.observe.doctor.check.Notes;
+import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.LocalVolumes;
+import io.meshd.daemon.state.ServiceRecord;
+import io.meshd.daemon.state.ServiceSpecs;
+import java.time.Instant;
+import java.util.List;
+
+/** Notes the services that can leave {@link LocalVolumes} behind, and those that have done so. */
+public final class VolumeFindings {
+  private VolumeFindings() {}
+
+  /** {@code leader}: its hostname. */
+  public static List<Finding> of(String leader, ClusterState state, Instant now) {
+    Notes all = new Notes(leader, "services");
+    for (ServiceRecord service : state.services().values()) {
+      ServiceVolumes volumes = LocalVolumes.describe(state, service, now);
+      if (volumes == null) {
+        continue;
+      }
+      if (volumes.movable()) {
+        noteRisk(state, service, volumes, all.about(service));
+      }
+      for (ServiceVolumes.Move move : volumes.moves()) {
+        all.about(service)
+            .note(
+                FindingCode.VOLUME_LEFT_BEHIND,
+                "task " + volumes.text(service.name(), move),
+                "if you need that data, copy it while the service is scaled to 0"
+                    + (isSingle(service)
+                        ? ", or go back to it with the constraint `node.hostname=="
+                            + move.from()
+                            + "`"
+                        : ""));
+      }
+    }
+    return all.findings();
+  }
+
+  private static void noteRisk(
+      ClusterState state, ServiceRecord service, ServiceVolumes volumes, Notes notes) {
+    Services.UpdateConfig rollback = service.spec().rollbackConfig();
+    boolean startsFirst =
+        ServiceSpecs.startsFirst(service.spec()) || (rollback != null && rollback.startsFirst());
+    List<String> nodes =
+        service.homes().values().stream()
+            .map(home -> state.hostname(home.nodeId()))
+            .distinct()
+            .toList();
+    String constraint =
+        isSingle(service) || nodes.size() == 1
+            ? "add the constraint `node.hostname==%s`"
+                .formatted(nodes.size() == 1 ? nodes.getFirst() : "NODE")
+            : "constrain it to as many nodes as it has replicas, with `max_replicas_per_node: 1`";
+    notes.note(
+        FindingCode.VOLUME_UNPINNED,
+        "service %s can move to another node without the data in its %s, %s"
+            .formatted(
+                service.name(),
+                volumes.text(),
+                startsFirst
+                    ? "even in an update or a rollback, because of start-first"
+                    : "if its node fails or is drained"),
+        "if that data matters, "
+            + (startsFirst ? "use the order stop-first, and " : "")
+            + constraint);
+  }
+
+  private static boolean isSingle(ServiceRecord service) {
+    return ServiceSpecs.replicas(service.spec()) <= 1;
+  }
+}
