@@ -6,9 +6,11 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -44,8 +46,11 @@ record Promises(ClusterState state) {
         tasks.stream()
             .filter(task -> script(task.spec()).equals(wanted.script) && counts(task, wanted.kind))
             .toList();
+    // A silent node keeps its task of a global service, so that task is missing.
+    Set<String> nodes = new HashSet<>(availableNodes());
+    tasks.stream().filter(TaskRecord::reachable).forEach(task -> nodes.add(task.nodeId()));
     return wanted.kind == Kind.GLOBAL
-        ? good.stream().map(TaskRecord::nodeId).toList().containsAll(availableNodes())
+        ? good.stream().map(TaskRecord::nodeId).toList().containsAll(nodes)
         : good.stream().map(TaskRecord::slot).distinct().count() >= wanted.replicas;
   }
 
