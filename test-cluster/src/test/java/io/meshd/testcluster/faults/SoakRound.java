@@ -1,6 +1,7 @@
 package io.meshd.testcluster.faults;
 
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -11,6 +12,7 @@ import io.meshd.testcluster.harness.SharedCluster;
 import io.meshd.testcluster.harness.Task;
 import io.meshd.testcluster.harness.UserCertificates;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /** What repeats in the life of a cluster. Every round has new names, ports and addresses. */
 final class SoakRound {
@@ -29,7 +31,8 @@ final class SoakRound {
           image: busybox
           command: httpd -f -h /etc
           init: true
-          ports: ["10@:80", "11@:53/udp", {published: 12@, target: 80, mode: host}]
+          ports: ["10@:80", "11@:53/udp", {published: 12@, target: 80, mode: host},
+                  "14@:80", "15@:80", "16@:80", "17@:80", "18@:80"]
           networks: {net: {aliases: [alias@]}, stay: {}}
           configs: [file]
           secrets: [file]
@@ -37,7 +40,16 @@ final class SoakRound {
           healthcheck: {test: "true", interval: 1s}
           deploy:
             replicas: 2
-            labels: {label@: value@}
+            labels:
+              label@: value@
+              io.meshd.port.10@.allow: 10.99.0.0/24, 2001:db8:@::/48
+              io.meshd.port.11@.client-address: preserve
+              io.meshd.port.12@.allow: 2001:db8:@::/48
+              io.meshd.port.14@.client-address: preserve
+              io.meshd.port.15@.client-address: preserve-strict
+              io.meshd.port.16@.client-address: proxy-v2
+              io.meshd.port.17@.floating-ip: FLOATING
+              io.meshd.port.18@.ip: 127.0.0.1
             placement: {constraints: [node.labels.containers == yes]}
         crash:
           image: busybox
@@ -69,6 +81,7 @@ final class SoakRound {
         for port in 2376 2377 7946 7980 7981 8080 9323; do
           bash -c ": >/dev/tcp/10.99.0.$node/$port; echo half >/dev/tcp/10.99.0.$node/$port"
         done
+        for port in 12@ 14@ 15@ 16@; do get -m 0.2 "http://10.99.0.$node:$port/" || true; done
         for port in 4789 7946 11@; do bash -c "echo x >/dev/udp/10.99.0.$node/$port"; done
       done
       """;
@@ -147,7 +160,7 @@ final class SoakRound {
     sh(
         "n2",
         "docker -H unix:///run/meshd/meshd.sock stack deploy --resolve-image never -c - stack@ <<'END'\n"
-            + STACK
+            + STACK.replace("FLOATING", "10.99.0." + (180 + number % 70))
             + "END");
     meshctl(
         "n3",
@@ -166,11 +179,23 @@ final class SoakRound {
       await().until(() -> !cluster.run(node, "pgrep", "-f", "^/run/meshd/[c]onnections/").ok());
     }
     await().until(() -> api.get("/tasks").size() == NODES.size());
+    await().untilAsserted(() -> assertEquals(List.of(), seriesOfRound()));
     await()
         .until(
             () ->
                 NODES.stream()
                     .allMatch(node -> cluster.engine(node, "ps", "-aq").orFail().isBlank()));
+  }
+
+  /** The metrics that name a port, floating address, service or network of this round. */
+  private List<String> seriesOfRound() {
+    return cluster
+        .sh("client", "curl -fsS -m 60 'http://10.99.0.[1-4]:9323/metrics'")
+        .lines()
+        .filter(
+            Pattern.compile(numbered("@/(tcp|udp)|stack@|job@|^meshd_floating.*address="))
+                .asPredicate())
+        .toList();
   }
 
   private void useEverything() {

@@ -257,9 +257,10 @@ public final class Ingress implements AutoCloseable {
     settled = ports.values().stream().allMatch(PublishedPort::isSettled);
   }
 
-  private static void unpublish(PublishedPort port, Predicate<String> stillRouted) {
+  private void unpublish(PublishedPort port, Predicate<String> stillRouted) {
     boolean resets = port.preservation.isEnabled() && !stillRouted.test(port.desired.serviceName());
     port.unpublish();
+    loops.counters().remove(port.desired);
     if (resets && port instanceof TcpPort tcp) {
       tcp.resetPreserved();
     }

@@ -36,15 +36,16 @@ final class IngressCounters {
     return adder;
   }
 
-  /** The counters of a published port; they outlive it until another port is published. */
+  /** New counters for a published port, which are reported until {@link #remove}. */
   Preservation preservation(IngressPort port) {
-    String label = BindError.portLabel(port);
-    preservations
-        .entrySet()
-        .removeIf(old -> old.getValue().hasEnded() && !old.getKey().equals(label));
-    Preservation counters = preservations.computeIfAbsent(label, _ -> new Preservation());
+    Preservation counters = new Preservation();
     counters.apply(port);
+    preservations.put(BindError.portLabel(port), counters);
     return counters;
+  }
+
+  void remove(IngressPort port) {
+    preservations.remove(BindError.portLabel(port));
   }
 
   /**

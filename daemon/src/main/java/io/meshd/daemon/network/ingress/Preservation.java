@@ -32,17 +32,12 @@ final class Preservation {
   void apply(IngressPort port) {
     config = port.preserving();
     enabled = port.clientAddress() == ClientAddress.PRESERVE;
-    ended = false;
     everEnabled |= enabled;
   }
 
   /** The port was unpublished. */
   void end() {
     ended = true;
-  }
-
-  boolean hasEnded() {
-    return ended;
   }
 
   /** Whether the port preserves clients' addresses, or did earlier. */

@@ -187,6 +187,15 @@ class IngressClientTest {
   }
 
   @Test
+  void countersGoWithTheirPort() throws Exception {
+    Set<String> before = ingress.counters().keySet();
+    publish(ClientAddress.PRESERVE, listener());
+    assertTrue(ingress.counters().containsKey("ingress.preserve.8080/tcp.kept"));
+    ingress.apply(List.of());
+    assertEquals(before, ingress.counters().keySet());
+  }
+
+  @Test
   void resetsConnectionsBeyondLimit() throws Exception {
     Ingress small = namespaces.open(2);
     opened.add(small);
