@@ -97,9 +97,11 @@ public final class ForwardingLoop implements AutoCloseable {
   private record Input(ClusterState state, Map<String, TaskFacts> tasks, long nanos) {
     /** Not for long: devices are checked, and preserved ports expire, without any change. */
     boolean covers(Input next) {
-      return next.nanos - nanos < TimeUnit.SECONDS.toNanos(2)
-          && state.hasSameRecords(next.state)
-          && tasks.equals(next.tasks);
+      return next.nanos - nanos < TimeUnit.SECONDS.toNanos(2) && isSame(next);
+    }
+
+    boolean isSame(Input next) {
+      return state.hasSameRecords(next.state) && tasks.equals(next.tasks);
     }
   }
 
@@ -196,12 +198,14 @@ public final class ForwardingLoop implements AutoCloseable {
       served.onState(state);
       return;
     }
+    boolean changed = matched == null || !matched.isSame(input);
     matched = null;
-    pass(state, input.tasks);
+    pass(state, input.tasks, changed);
     matched = input;
   }
 
-  private void pass(ClusterState state, Map<String, TaskFacts> facts) throws IOException {
+  private void pass(ClusterState state, Map<String, TaskFacts> facts, boolean changed)
+      throws IOException {
     ErrorList problems = new ErrorList();
     long began = System.nanoTime();
     long lost = dataplane.lostPorts();
@@ -228,6 +232,9 @@ public final class ForwardingLoop implements AutoCloseable {
     observer.onTables(state, spec, facts);
     problems.attempt(() -> allowLists.enforce(state, notEnded(facts), compiled));
     publish(allowLists.newest(state, compiled), state);
+    if (changed && !unpublished) {
+      ingress.endConnectionsTo(IngressCompiler.gone(forwarded, facts));
+    }
     served.onState(state);
     problems.attempt(() -> nodeTaps.removeOthers(spec));
 

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Compiles the published ports of a node from the cluster's state. Pure. */
@@ -102,6 +103,34 @@ final class IngressCompiler {
     return at.isEmpty()
         || !keepsConnections(state, node, at.getFirst())
         || (service != null && service.ports().stream().anyMatch(ServiceSpecs::preserves));
+  }
+
+  /**
+   * Tests by its ID whether a task or endpoint can no longer respond to the proxy, because it has
+   * ended, is withdrawn or is {@link #lost}.
+   *
+   * @param facts of this node's tasks, by ID
+   */
+  static Predicate<String> gone(ClusterState state, Map<String, TaskFacts> facts) {
+    IngressCompiler compiler = new IngressCompiler(state, "", List.of());
+    return id -> {
+      TaskRecord task = state.tasks().get(id);
+      if (task != null) {
+        TaskFacts own = facts.get(id);
+        return (own == null ? task.status().state().terminal() : own.ended())
+            || !compiler.reaches(task.nodeId(), task.serviceId(), task.attachments());
+      }
+      EndpointRecord endpoint = state.endpoints().get(id);
+      return endpoint == null
+          || !compiler.reaches(
+              endpoint.nodeId(), endpoint.serviceId(), List.of(endpoint.attachment()));
+    };
+  }
+
+  private boolean reaches(String otherNode, @Nullable String serviceId, List<Attachment> at) {
+    return !at.isEmpty()
+        && state.nodes().containsKey(otherNode)
+        && !isLost(otherNode, serviceId, at);
   }
 
   private List<IngressPort> ports() {

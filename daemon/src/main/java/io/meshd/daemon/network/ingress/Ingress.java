@@ -211,6 +211,16 @@ public final class Ingress implements AutoCloseable {
         });
   }
 
+  /**
+   * Ends the TCP connections to tasks that stay gone for some seconds. Clients first get all that
+   * has arrived from the task.
+   *
+   * @param gone tests the ID of a task or endpoint, until the next call; must not block
+   */
+  public void endConnectionsTo(Predicate<String> gone) {
+    loops.postToEach(loop -> loop.endConnectionsTo(gone));
+  }
+
   private void runOnHost(Runnable task) {
     CompletableFuture.runAsync(task, host).join();
   }

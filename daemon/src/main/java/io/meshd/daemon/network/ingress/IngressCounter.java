@@ -101,7 +101,9 @@ public enum IngressCounter {
    * Both reset: the previous daemon crashed with bytes of this held connection, or a side has
    * closed since.
    */
-  FAILED_CRASH("ingress.failed.crash");
+  FAILED_CRASH("ingress.failed.crash"),
+  /** Client reset: its task has ended, and no FIN or RST came. */
+  FAILED_TASK_GONE("ingress.failed.task_gone");
 
   private final String label;
 

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,6 +56,9 @@ final class ProxiedConnection implements Poller.Ready {
 
   /** Limit for {@link State#DRAINING} without an acknowledgement. */
   private static final long DRAIN_NANOS = 30_000_000_000L;
+
+  /** Checks in a row that must find the backend gone, because the news may yet be corrected. */
+  private static final int GONE_CHECKS = 4;
 
   private static final int CLIENT_TAG = 0;
 
@@ -108,6 +112,7 @@ final class ProxiedConnection implements Poller.Ready {
   private @Nullable Fallback fallback;
   private boolean queued;
   private boolean keptAlive;
+  private int goneChecks;
   private long begunNanos;
   private HeldConnections.@Nullable Sockets held;
 
@@ -315,6 +320,7 @@ final class ProxiedConnection implements Poller.Ready {
   private void arrive(Side side) {
     slot = loop.poller().slot(this);
     loop.add(this);
+    loop.checkBackendsSoon();
     for (Side each : List.of(side, clientSide)) {
       if (state == State.OPEN) {
         watch(each, each.watchedForWrite ? READ_WRITE_EVENTS : READ_EVENTS);
@@ -646,7 +652,38 @@ final class ProxiedConnection implements Poller.Ready {
     return backendHealth != null && !port.pool().has(backendHealth);
   }
 
-  /** Resets this connection if its backend is one of these tasks; on the loop. */
+  /**
+   * Ends this connection if its backend is gone, once the client has acknowledged all that the
+   * backend sent. The switch drops frames to such a backend, so no RST would ever come.
+   *
+   * @return whether to check again
+   */
+  boolean checkBackend(Predicate<String> gone) {
+    Side side = backendSide;
+    if (state != State.OPEN
+        || side == null
+        || backendHealth == null
+        || !gone.test(backendHealth.backend().taskId())) {
+      goneChecks = 0;
+      return false;
+    }
+    boolean relayed = toClient.isOver() || (!side.readable && !toClient.hasPending());
+    if (++goneChecks < GONE_CHECKS || !relayed || SocketTuning.unacknowledged(clientSide.fd) > 0) {
+      return true;
+    }
+    if (toClient.isOver()) {
+      side.end(true);
+      finish(IngressCounter.COMPLETED, false); // the kernel resets a client that sends more
+    } else {
+      failed(IngressCounter.FAILED_TASK_GONE);
+    }
+    return false;
+  }
+
+  /**
+   * Resets this connection if its backend is one of these tasks; on the loop. A complete response
+   * is left to {@link #checkBackend}.
+   */
   void abort(Set<String> taskIds) {
     if (backendHealth == null || !taskIds.contains(backendHealth.backend().taskId())) {
       return;
@@ -654,7 +691,7 @@ final class ProxiedConnection implements Poller.Ready {
     if (state == State.CONNECTING) {
       attemptFailed(Errno.ETIMEDOUT);
       tryNext();
-    } else if (state == State.OPEN) {
+    } else if (state == State.OPEN && backendSide != null && !backendSide.endReceived) {
       resetAfterDrain(clientSide, IngressCounter.FAILED_NODE_DOWN);
     }
   }

@@ -5,13 +5,16 @@ import io.meshd.dataplane.sys.Libc;
 import io.meshd.dataplane.sys.socket.SocketAddress;
 import io.netty.channel.IoEventLoop;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +57,8 @@ final class ProxyLoop implements LoopPlacement.Load {
   private volatile long saturatedUntil = System.nanoTime();
   private volatile long bulkUntil = saturatedUntil;
   private List<ProxyLoop> all = List.of();
+  private Predicate<String> gone = _ -> false;
+  private boolean checkScheduled;
   private long nextTickNanos;
   private @Nullable Future<?> nextTick;
 
@@ -317,6 +322,33 @@ final class ProxyLoop implements LoopPlacement.Load {
     if (first != null) {
       tickIn(waiting ? WAITING_TICK_MILLIS : OPEN_TICK_MILLIS);
     }
+  }
+
+  /** See {@link Ingress#endConnectionsTo}; on the loop. */
+  void endConnectionsTo(Predicate<String> goneTasks) {
+    gone = goneTasks;
+    checkBackendsSoon();
+  }
+
+  /** Visits the connections at most once a second, however often the state changes. */
+  void checkBackendsSoon() {
+    if (!checkScheduled && first != null) {
+      checkScheduled = true;
+      var _ = executor.schedule(this::checkBackends, 1, TimeUnit.SECONDS);
+    }
+  }
+
+  private void checkBackends() {
+    checkScheduled = false;
+    Map<String, Boolean> results = new HashMap<>();
+    Function<String, Boolean> test = gone::test;
+    Predicate<String> cached = id -> results.computeIfAbsent(id, test);
+    forEach(
+        connection -> {
+          if (connection.checkBackend(cached)) {
+            checkBackendsSoon();
+          }
+        });
   }
 
   /** Resets the connections to these tasks; on the loop. */

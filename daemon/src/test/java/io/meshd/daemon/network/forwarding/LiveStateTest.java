@@ -402,6 +402,34 @@ class LiveStateTest {
   }
 
   @Test
+  void taskIsGoneForTheProxyWhenItEndsButNotWhileItDrains() {
+    cluster.desire(task, TaskState.SHUTDOWN);
+    assertFalse(isGone(PeerFacts.NONE));
+    assertTrue(isGone(facts(Map.of())), "withdrawn, which needs no manager");
+    cluster.status(task, TaskState.FAILED);
+    assertTrue(isGone(PeerFacts.NONE));
+    cluster.removeTask(task);
+    assertTrue(isGone(PeerFacts.NONE));
+  }
+
+  @Test
+  void taskIsNotGoneWhileItsNodePausesOrRestarts() {
+    Map<String, Life> dead = Map.of("n2", Life.GONE);
+    Map<String, Map<String, Presence>> hidden = facts(Map.of()).announced();
+    assertFalse(isGone(new PeerFacts(dead, hidden, Set.of(), Set.of("n2"))), "stalled");
+    assertFalse(isGone(new PeerFacts(dead, hidden, Set.of("n2"), Set.of())), "unattended");
+    assertFalse(isGone(PeerFacts.NONE.with(Set.of(), Set.of("n2"))), "unreachable");
+    assertTrue(isGone(new PeerFacts(dead, hidden)), "given up");
+    cluster.nodeStatus("n2", NodeState.DISCONNECTED);
+    assertFalse(isGone(facts(Map.of())), "restarting");
+  }
+
+  private boolean isGone(PeerFacts facts) {
+    return IngressCompiler.gone(WholeLiveState.of(cluster.state(), facts, "n1"), Map.of())
+        .test(task);
+  }
+
+  @Test
   void stalledNodeKeepsConnectionsUntilItIsGivenUp() {
     Map<String, Life> dead = Map.of("n2", Life.GONE);
     Map<String, Map<String, Presence>> hidden = facts(Map.of()).announced();
