@@ -72,6 +72,7 @@ public enum FindingCode implements ApiEnum {
   PORT_REACHES_NO_TASK("A published port of the node reaches none of the service's tasks"),
   PORT_EXHAUSTED("A published port fails most connections, because the node lacks a resource"),
   HOST_PORT_INTERNAL("A host-mode port is closed, because its task is only on internal networks"),
+  HOST_PORT_PENDING("A port has changed to host mode, and a task from before runs without it"),
   PORT_UNREACHABLE("A test connection to a published port failed"),
   PORT_RESTRICTED("DOCKER-USER closes a published port to the node that tests it"),
   PORT_MAYBE_RESTRICTED("DOCKER-USER may close a published port to the node that tests it"),
