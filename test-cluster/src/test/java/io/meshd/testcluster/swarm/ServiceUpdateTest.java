@@ -7,9 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
+import io.meshd.testcluster.harness.CommandWait;
+import io.meshd.testcluster.harness.PortClient;
 import io.meshd.testcluster.harness.ServiceCommands;
 import io.meshd.testcluster.harness.SharesCluster;
 import io.meshd.testcluster.harness.Task;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -153,6 +157,70 @@ class ServiceUpdateTest {
       System.out.println(mode + " was seen " + late + " ms after the command");
     }
     awaitName("front", service, wanted == null ? vips(service) : wanted);
+  }
+
+  @Test
+  void portChangesItsModeAndDoctorNamesTasksWithoutIt() {
+    services.createPageServer(
+        "modes",
+        monitoredBriefly(
+            "-p", "8095:80", "--constraint=node.hostname==n2", "--update-order=start-first"));
+    PortClient client = new PortClient(cluster, 8095);
+    client.awaitAnswers(TASK_NODES);
+    String toHost = "update -d --publish-rm 80 --publish-add mode=host,published=8095,target=80";
+
+    changeModes(toHost + " --entrypoint /missing");
+    CommandWait.await("doctor names the task")
+        .untilAsserted(
+            () -> {
+              String report =
+                  cluster.meshctl("n2", "doctor", "--local").out().replaceAll("\\s+", " ");
+              assertTrue(report.contains("to host mode, so modes.1 gets no clients"), report);
+            });
+    changeModes("rollback -q");
+    client.awaitAnswers(TASK_NODES);
+
+    services.update("modes", "--publish-rm=80", "--publish-add=mode=host,published=8095,target=80");
+    client.awaitAnswers(List.of("n2"));
+    services.update("modes", "--publish-rm=mode=host,target=80", "--publish-add=8095:80");
+    client.awaitAnswers(TASK_NODES);
+    services.remove("modes");
+  }
+
+  private void changeModes(String command) {
+    cluster.meshctl(List.of(("service " + command + " modes").split(" ", -1)));
+  }
+
+  @Test
+  void publishedConnectionEndsWithATaskWhoseFinIsLost() throws IOException {
+    services.create(
+        "mute",
+        List.of("--network=front", "--publish=8096:80", "--stop-grace-period=1s"),
+        "busybox",
+        "nc",
+        "-ll",
+        "-p",
+        "80",
+        "-e",
+        "cat");
+    Task task = services.awaitTask("mute");
+    Process client =
+        cluster.interactive(
+            "client",
+            "bash",
+            "-c",
+            "until exec 3<>/dev/tcp/10.99.0.3/8096 && echo a >&3 && read <&3; do sleep 0.2; done 2>/dev/null; echo open; read <&3");
+    try {
+      assertEquals("open", client.inputReader(StandardCharsets.UTF_8).readLine());
+      long before = cluster.counter("n3", "ingress.failed.task_gone");
+      String inTask = "nsenter --net=/run/meshd/netns/" + task.id();
+      cluster.sh(task.node(), inTask + " tc qdisc replace dev eth0 root pfifo limit 0");
+      services.remove("mute");
+      await().until(() -> !client.isAlive());
+      assertEquals(before + 1, cluster.counter("n3", "ingress.failed.task_gone"));
+    } finally {
+      client.destroy();
+    }
   }
 
   @Test
