@@ -138,6 +138,9 @@ public interface Dataplane extends AutoCloseable {
   /** Visits the flows to virtual IPs, also those that ended lately, while they may change. */
   void flows(Consumer<VirtualFlow> visitor);
 
+  /** The last few hundred clients and ports of virtual IPs whose flows no backend took. */
+  List<RefusedFlows> refusals();
+
   /**
    * The frames dropped last: up to 16 for each reason and loop, at most 16 a second. {@link
    * SeenFrame#count} says how many there were.

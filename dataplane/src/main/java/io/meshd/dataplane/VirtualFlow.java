@@ -8,6 +8,7 @@ package io.meshd.dataplane;
  * @param sender the endpoint whose share of the table it uses: the client, or its router
  * @param state name of a {@code FlowState} in lower case, for example established or syn_sent
  * @param open false for a flow that has ended and is kept for late frames
+ * @param answered whether the backend has accepted the connection, or replied to a datagram
  * @param ageMillis time since it got its backend; wraps after 49 days
  * @param idleSeconds time since its last frame
  */
@@ -23,5 +24,6 @@ public record VirtualFlow(
     Ipv4Address backend,
     String state,
     boolean open,
+    boolean answered,
     long ageMillis,
     int idleSeconds) {}

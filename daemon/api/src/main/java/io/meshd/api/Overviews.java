@@ -2,8 +2,12 @@ package io.meshd.api;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,14 +54,49 @@ public final class Overviews {
    * Recent traffic to a virtual IP, or recent denials.
    *
    * @param from a service, a container or a published port such as 8080/tcp
-   * @param verdict allowed, denied or audited
+   * @param verdict allowed, failing (refused or unanswered), denied or audited
+   * @param ports the lowest few, such as 80/tcp; null up to version 0.6
+   * @param open connections and UDP flows; null if unknown
+   * @param perSecond new ones, in about the last ten seconds; null if unknown
    */
+  @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Link(
       @JsonProperty("From") String from,
       @JsonProperty("To") String to,
-      @JsonProperty("Verdict") String verdict) {
+      @JsonProperty("Verdict") String verdict,
+      @JsonProperty("Ports") @Nullable List<String> ports,
+      @JsonProperty("Open") @Nullable Long open,
+      @JsonProperty("PerSecond") @Nullable Double perSecond) {
     /** The most that a node reports. */
     public static final int LIMIT = 1000;
+
+    private static final int MAX_PORTS = 8;
+
+    /** Adds up the links that have the same ends and verdict, and keeps their order. */
+    public static List<Link> merge(List<Link> links) {
+      Map<List<String>, Link> merged = new LinkedHashMap<>();
+      links.forEach(
+          link -> merged.merge(Arrays.asList(link.from, link.to, link.verdict), link, Link::plus));
+      return List.copyOf(merged.values());
+    }
+
+    private Link plus(Link other) {
+      return new Link(
+          from,
+          to,
+          verdict,
+          ports == null || other.ports == null
+              ? null
+              : Stream.concat(ports.stream(), other.ports.stream())
+                  .distinct()
+                  .sorted(
+                      Comparator.comparingInt(String::length)
+                          .thenComparing(Comparator.naturalOrder()))
+                  .limit(MAX_PORTS)
+                  .toList(),
+          open == null || other.open == null ? null : open + other.open,
+          perSecond == null || other.perSecond == null ? null : perSecond + other.perSecond);
+    }
   }
 
   /**

@@ -38,6 +38,10 @@ public final class FlowTable implements AutoCloseable {
   private static final int MARK_BITS = 0xff00;
 
   private static final int MARK_SHIFT = 8;
+
+  /** The mark of a flow that was reset before a backend accepted it. */
+  private static final int REFUSED = 1 << MARK_SHIFT;
+
   private static final int GENERATION = 1 << 16;
   private static final int LONGEST_WALK = 4096;
   private static final int SPINS = 64;
@@ -369,7 +373,8 @@ public final class FlowTable implements AutoCloseable {
     FlowState before = flow.state();
     FlowState after = after(before, fromClient, tcpFlags);
     while (after != before) {
-      int word = (flow.word & -GENERATION) | after.code();
+      int mark = before == FlowState.SYN_SENT && after == FlowState.RESET ? REFUSED : 0;
+      int word = (flow.word & -GENERATION) | mark | after.code();
       if (INTS.compareAndSet(m, at + FlowMemory.WORD, flow.word, word)) {
         flow.word = word;
         return before;
@@ -383,6 +388,14 @@ public final class FlowTable implements AutoCloseable {
       after = after(before, fromClient, tcpFlags);
     }
     return before;
+  }
+
+  /** Whether the backend has accepted the connection, or replied to a datagram. */
+  static boolean wasAnswered(BalancedFlow flow) {
+    FlowState state = flow.state();
+    return state == FlowState.RESET
+        ? (flow.word & MARK_BITS) != REFUSED
+        : state != FlowState.SYN_SENT && state != FlowState.UNREPLIED;
   }
 
   private static FlowState after(FlowState state, boolean fromClient, int tcpFlags) {

@@ -4,6 +4,7 @@ import io.meshd.dataplane.BackendFlows;
 import io.meshd.dataplane.ForwardingSpec;
 import io.meshd.dataplane.ForwardingSpec.Choice;
 import io.meshd.dataplane.Ipv4Address;
+import io.meshd.dataplane.RefusedFlows;
 import io.meshd.dataplane.VirtualFlow;
 import io.meshd.dataplane.wire.FrameView;
 import java.io.IOException;
@@ -63,6 +64,7 @@ public final class LoadBalancer implements AutoCloseable {
   private final boolean trial;
   private final BackendRegistry backends = new BackendRegistry();
   private final SynStore syns = new SynStore();
+  private final RefusedFlowTable refusals = new RefusedFlowTable();
   private final LongAdder opened = new LongAdder();
   private final LongAdder closed = new LongAdder();
   private final LongAdder evicted = new LongAdder();
@@ -181,6 +183,7 @@ public final class LoadBalancer implements AutoCloseable {
                     new Ipv4Address(flow.backend()),
                     flow.state().name().toLowerCase(Locale.ROOT),
                     flow.state().isOpen(),
+                    FlowTable.wasAnswered(flow),
                     Integer.toUnsignedLong(millis - flow.sinceMillis()),
                     idleSeconds(flow))));
   }
@@ -415,6 +418,16 @@ public final class LoadBalancer implements AutoCloseable {
     if (service.ejectsOutliers() && load.ejections().failed(flow.port(), monotonicMillis())) {
       ejections.increment();
     }
+  }
+
+  /** Records that a client's attempt has failed, and no other backend is tried. */
+  public void refused(BalancedFlow flow) {
+    refusals.add(flow, nowSeconds);
+  }
+
+  /** The latest results of {@link #refused}; on any thread but a loop's. */
+  public List<RefusedFlows> refusals() {
+    return refusals.read(nowSeconds);
   }
 
   /** Whether the client should ask again, although no backend takes its flow now. */

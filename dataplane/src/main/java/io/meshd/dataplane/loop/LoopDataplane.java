@@ -12,6 +12,7 @@ import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.PathMtu;
 import io.meshd.dataplane.Probe;
 import io.meshd.dataplane.ProbeStep;
+import io.meshd.dataplane.RefusedFlows;
 import io.meshd.dataplane.ReplayMarks;
 import io.meshd.dataplane.SeenFrame;
 import io.meshd.dataplane.TapAttachment;
@@ -446,6 +447,11 @@ public final class LoopDataplane implements Dataplane {
   @Override
   public void flows(Consumer<VirtualFlow> visitor) {
     balancer.each(visitor);
+  }
+
+  @Override
+  public List<RefusedFlows> refusals() {
+    return balancer.refusals();
   }
 
   @Override

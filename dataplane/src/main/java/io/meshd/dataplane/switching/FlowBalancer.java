@@ -221,14 +221,18 @@ final class FlowBalancer {
     switch (balancer.open(flow, service, random)) {
       case OPENED -> {}
       case NO_BACKEND -> {
-        return balancer.expectsBackend(flow, service)
-            ? drop(DropReason.AWAITS_BACKEND)
-            : refuse(frame);
+        if (balancer.expectsBackend(flow, service)) {
+          return drop(DropReason.AWAITS_BACKEND);
+        }
+        balancer.refused(flow);
+        return refuse(frame);
       }
       case FULL -> {
+        balancer.refused(flow);
         return drop(DropReason.FLOW_TABLE_FULL);
       }
       case SHARE_USED -> {
+        balancer.refused(flow);
         return drop(DropReason.CLIENT_SHARE);
       }
       case CONFLICT -> {
@@ -487,6 +491,9 @@ final class FlowBalancer {
     if (quotedSource != destination || !isCredible) {
       return drop(DropReason.LYING_ICMP);
     }
+    if (flow.state() == FlowState.UNREPLIED && FrameAddresses.isRefusal(frame)) {
+      balancer.refused(flow);
+    }
     if (flow.state() == FlowState.SYN_SENT && FrameAddresses.isRefusal(frame)) {
       Outcome retried = retry(network);
       if (retried != Outcome.PASS) {
@@ -542,6 +549,7 @@ final class FlowBalancer {
     balancer.failed(flow, service);
     if (!balancer.reassign(flow, service, random)) {
       if (!balancer.expectsBackend(flow, service)) {
+        balancer.refused(flow);
         return Outcome.PASS;
       }
       balancer.remove(flow); // the client's next SYN may have any backend again

@@ -186,7 +186,7 @@ final class ClusterSummary {
   }
 
   private Overviews.ServiceMap map() {
-    Set<Overviews.Link> links = new HashSet<>();
+    List<Overviews.Link> links = new ArrayList<>();
     Map<String, String> missing = new TreeMap<>();
     lastReadings.forEach(
         (id, last) -> {
@@ -202,7 +202,7 @@ final class ClusterSummary {
                 last.silent() == null ? "its meshd is too old" : "it does not respond");
           }
         });
-    return new Overviews.ServiceMap(List.copyOf(links), missing);
+    return new Overviews.ServiceMap(Overviews.Link.merge(links), missing);
   }
 
   private static <T> Stream<T> sorted(Collection<T> all, Function<T, String> name) {

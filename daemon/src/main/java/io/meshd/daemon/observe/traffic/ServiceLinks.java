@@ -4,57 +4,112 @@ import io.meshd.api.Overviews.Link;
 import io.meshd.api.Traffic;
 import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.Ipv4Address;
+import io.meshd.dataplane.RefusedFlows;
 import io.meshd.dataplane.VirtualFlow;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
-/** Reduces this node's flow table and denials to the arrows of the dashboard's service map. */
+/** Reduces this node's flows, refusals and denials to the arrows of the dashboard's service map. */
 record ServiceLinks(EndpointNames names, Dataplane dataplane) {
   private static final Duration RECENT = Duration.ofMinutes(1);
 
-  private record Pair(int vni, Ipv4Address sender, Ipv4Address vip) {}
+  /** The flow table keeps every flow for this long. */
+  private static final Duration RATE_WINDOW = Duration.ofSeconds(10);
 
-  List<Link> with(List<Traffic.Drop> denials) {
-    Set<Link> links = new LinkedHashSet<>();
-    for (Traffic.Drop drop : denials) {
-      Traffic.Headers packet = drop.packet();
-      if (packet != null
-          && System.currentTimeMillis() - drop.unixMicros() / 1000 < RECENT.toMillis()) {
-        String from =
-            drop.reason().equals(Traffic.NOT_ALLOWED)
-                ? packet.destination().port() + "/" + packet.protocol()
-                : owner(packet.source());
-        links.add(
-            new Link(
-                from,
-                owner(packet.destination()),
-                drop.reason().equals("policy_audit") ? "audited" : "denied"));
-      }
+  /** A connection that is not accepted in this time counts as failing. */
+  private static final Duration UNANSWERED = Duration.ofSeconds(3);
+
+  private record Target(int vni, Ipv4Address sender, Ipv4Address vip, int protocol, int port) {}
+
+  private static final class Tally {
+    long open;
+    long begun;
+
+    void add(VirtualFlow flow) {
+      open += flow.open() ? 1 : 0;
+      begun += flow.ageMillis() < RATE_WINDOW.toMillis() ? 1 : 0;
     }
-    Set<Pair> pairs = new HashSet<>();
-    dataplane.flows(
-        flow -> {
-          if (isTraffic(flow)) {
-            pairs.add(new Pair(flow.vni(), flow.sender(), flow.vip()));
-          }
-        });
-    for (Pair pair : pairs) {
-      Traffic.End client = names.end(pair.vni, pair.sender.toString(), 0);
-      Traffic.End service = names.end(pair.vni, pair.vip.toString(), 0);
-      if (client.name() != null && service.name() != null) {
-        links.add(new Link(owner(client), owner(service), "allowed"));
-      }
+
+    double perSecond() {
+      return (double) begun / RATE_WINDOW.toSeconds();
     }
-    return links.stream().limit(Link.LIMIT).toList();
   }
 
-  /** An attempt without a response may have been denied on the server's node. */
-  private static boolean isTraffic(VirtualFlow flow) {
-    return !flow.state().equals("syn_sent")
-        && (flow.open() || flow.idleSeconds() < RECENT.toSeconds());
+  /** Denials and failures come first, so that the limit hides them last. */
+  List<Link> with(List<Traffic.Drop> denials) {
+    List<Link> links = new ArrayList<>();
+    denials.forEach(drop -> addDenial(links, drop));
+    Set<Target> refused = new HashSet<>();
+    for (RefusedFlows each : dataplane.refusals()) {
+      if (each.idleSeconds() < RECENT.toSeconds()) {
+        Target target =
+            new Target(each.vni(), each.sender(), each.vip(), each.protocol(), each.port());
+        refused.add(target);
+        add(links, target, "failing", null, each.perSecond());
+      }
+    }
+    addFlows(links, refused);
+    return Link.merge(links).stream().limit(Link.LIMIT).toList();
+  }
+
+  private static void addDenial(List<Link> links, Traffic.Drop drop) {
+    Traffic.Headers packet = drop.packet();
+    if (packet != null
+        && System.currentTimeMillis() - drop.unixMicros() / 1000 < RECENT.toMillis()) {
+      int number = packet.destination().port();
+      String port = number > 0 ? number + "/" + packet.protocol() : packet.protocol();
+      String from = drop.reason().equals(Traffic.NOT_ALLOWED) ? port : owner(packet.source());
+      String verdict = drop.reason().equals("policy_audit") ? "audited" : "denied";
+      links.add(new Link(from, owner(packet.destination()), verdict, List.of(port), null, null));
+    }
+  }
+
+  /** Datagrams need no reply, so they are traffic unless their target has refused some. */
+  private void addFlows(List<Link> links, Set<Target> refused) {
+    Set<Target> silent = new HashSet<>();
+    Map<Target, Tally> working = new HashMap<>();
+    dataplane.flows(
+        flow -> {
+          Target target =
+              new Target(flow.vni(), flow.sender(), flow.vip(), flow.protocol(), flow.port());
+          boolean recent = flow.idleSeconds() < RECENT.toSeconds();
+          if (flow.answered()
+              ? recent || flow.open()
+              : recent && !isTcp(target) && !refused.contains(target)) {
+            working.computeIfAbsent(target, _ -> new Tally()).add(flow);
+          } else if (recent && flow.open() && flow.ageMillis() >= UNANSWERED.toMillis()) {
+            silent.add(target);
+          }
+        });
+    silent.removeAll(refused);
+    silent.forEach(target -> add(links, target, "failing", null, null));
+    working.forEach(
+        (target, tally) -> add(links, target, "allowed", tally.open, tally.perSecond()));
+  }
+
+  private void add(
+      List<Link> links,
+      Target target,
+      String verdict,
+      @Nullable Long open,
+      @Nullable Double perSecond) {
+    Traffic.End client = names.end(target.vni, target.sender.toString(), 0);
+    Traffic.End service = names.end(target.vni, target.vip.toString(), 0);
+    if (client.name() != null && service.name() != null) {
+      String port = target.port + (isTcp(target) ? "/tcp" : "/udp");
+      links.add(new Link(owner(client), owner(service), verdict, List.of(port), open, perSecond));
+    }
+  }
+
+  /** Over either IP version; see {@link VirtualFlow#protocol}. */
+  private static boolean isTcp(Target target) {
+    return target.protocol % 128 == 6;
   }
 
   /** The service of a task, or else the name itself. */

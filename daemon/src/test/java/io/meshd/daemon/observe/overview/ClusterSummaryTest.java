@@ -10,6 +10,7 @@ import io.meshd.api.Overviews.BackendReading;
 import io.meshd.api.Overviews.BackendSummary;
 import io.meshd.api.Overviews.Edge;
 import io.meshd.api.Overviews.Event;
+import io.meshd.api.Overviews.Link;
 import io.meshd.api.Overviews.Load;
 import io.meshd.api.Overviews.Member;
 import io.meshd.api.Overviews.Overview;
@@ -88,6 +89,24 @@ class ClusterSummaryTest {
     assertEquals(
         List.of(new Edge("n1", "n2", "alive", 400L, 0.0, 1500)),
         overview(Map.of("n1", fresh(one))).edges());
+  }
+
+  @Test
+  void mapAddsUpNodesAndHasNoFiguresIfOneIsTooOld() {
+    LastReading<Reading> one = with(new Link("a", "b", "allowed", List.of("443/tcp"), 1L, 0.5));
+    LastReading<Reading> two = with(new Link("a", "b", "allowed", List.of("80/tcp"), 2L, 1.0));
+    Link old = new Link("a", "b", "allowed", null, null, null);
+    assertEquals(
+        List.of(new Link("a", "b", "allowed", List.of("80/tcp", "443/tcp"), 3L, 1.5)),
+        requireNonNull(overview(Map.of("n1", one, "n2", two)).map()).links());
+    assertEquals(
+        List.of(old), requireNonNull(overview(Map.of("n1", one, "n2", with(old))).map()).links());
+  }
+
+  private static LastReading<Reading> with(Link link) {
+    return fresh(
+        new Reading(
+            List.of(), List.of(), List.of(), List.of(), Map.of(), null, null, List.of(link)));
   }
 
   @Test

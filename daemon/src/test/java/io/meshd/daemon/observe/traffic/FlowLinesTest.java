@@ -32,6 +32,7 @@ class FlowLinesTest {
             address,
             state,
             open,
+            true,
             9000,
             idleSeconds);
     assertEquals(listed, FlowLines.isShown(flow, false));
