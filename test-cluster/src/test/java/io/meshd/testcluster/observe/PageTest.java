@@ -202,6 +202,37 @@ public class PageTest {
   }
 
   @Test
+  @Order(Integer.MAX_VALUE - 2)
+  void mapShowsFailingClientsAndTheFiguresOfASelectedService() throws IOException {
+    services.createPageServer("mail", "--network", "shown");
+    services.startIdle("empty", "--network", "shown", "--replicas", "0");
+    services.start(
+        "app",
+        List.of("--network", "shown"),
+        "bash",
+        "-c",
+        "while sleep 1; do curl -sm9 web mail:25 empty; echo >/dev/udp/mail/514; done");
+    String arrows = "[...document.querySelectorAll('#map g%s')].map(g => g.textContent)";
+    awaitValue(arrows.formatted("") + ".includes('app to web: traffic')", "true");
+
+    browser.value(
+        "document.querySelector('#map [data-name=app]').dispatchEvent(new MouseEvent('click', {bubbles: true, cancelable: true}))");
+
+    awaitValue(
+        arrows.formatted(".chosen") + ".filter(text => text != 'app to web: failing').join()",
+        "app to empty: failing,app to mail: failing,app to web: traffic");
+    for (String line :
+        List.of("mail .failing. 25.tcp 514.udp", "web .traffic. 80.tcp, [0-9]+ open")) {
+      awaitValue("/" + line + ", [0-9][.][0-9].s/.test(" + text("#map .caption") + ")", "true");
+    }
+    awaitValue("document.querySelector('#map svg').clientWidth > 1100", "true");
+    awaitValue(text("#service-" + id("app") + " .load"), "no traffic measured");
+    savePicture("page-failing");
+    assertEquals(List.of(), browser.complaints());
+    services.remove("app", "mail", "empty");
+  }
+
+  @Test
   @Order(Integer.MAX_VALUE - 1)
   void pageAndFlowsShowProtectionAndDeniedClients() throws IOException {
     cluster.meshctl(
@@ -216,7 +247,9 @@ public class PageTest {
         "while sleep 1; do curl -sm1 web; done");
     awaitValue(text("#service-" + id("web") + " .badges"), "policyallow-list");
     awaitValue(text("#service-" + id("guest") + " .badges"), "");
-    awaitValue(text("#map g.denied"), "guest to web: denied");
+    awaitValue(
+        "[...document.querySelectorAll('#map g')].map(g => g.textContent).filter(text => /^guest to web: (?!traffic)/.test(text)).join()",
+        "guest to web: denied");
     // A request also fails by its time limit, so it is repeated until n2 has recorded a refusal.
     String refusal = "10.99.0.254 web 8080/tcp allow-list of web n2";
     String table = "document.querySelector('#denied tbody').innerText.replace(/\\s/g, ' ')";

@@ -2,7 +2,7 @@
 
 import { element, keyed } from './dom.js';
 import { sum } from './rates.js';
-import { bytesPerSecond, count, hasHolderProblem, heldBy, isShort, loss, ofBackend, ofEdge, ofNode, ofService, perSecond, roundTrip } from './words.js';
+import { bytesPerSecond, count, hasHolderProblem, heldBy, isMeasured, isShort, loss, ofBackend, ofEdge, ofNode, ofService, perSecond, roundTrip } from './words.js';
 
 /** Problems listed per kind; the rest are only counted. */
 const MOST_OF_A_KIND = 5;
@@ -18,13 +18,14 @@ export function glance(list, overview, rates) {
   const wanted = services.reduce((all, service) => all + service.Wanted, 0);
   const running = services.reduce((all, service) => all + service.Running, 0);
   const ofAll = (name) => sum(backends.map((backend) => rates.of(backend.ID, name)));
+  const measured = services.some(isMeasured);
   const traffic = sum(nodes.map((node) => rates.of(node.ID, 'tap.rx_bytes')));
   const figures = [
     ['Nodes', `${well} of ${nodes.length}`, well < nodes.length],
     ['Services', short ? `${services.length - short} of ${services.length}` : count(services.length), short > 0],
     ['Tasks', running < wanted ? `${running} of ${wanted}` : count(running), running < wanted],
-    ['Open connections', count(backends.reduce((all, backend) => all + backend.Load.Open, 0)), false],
-    ['New connections', services.length ? `${perSecond(ofAll('Begun'))}/s` : '–', false],
+    ['Open connections', measured ? count(backends.reduce((all, backend) => all + backend.Load.Open, 0)) : '–', false],
+    ['New connections', measured ? `${perSecond(ofAll('Begun'))}/s` : '–', false],
     ['Overlay traffic', bytesPerSecond(traffic), false],
   ];
   keyed(list, figures, ([name]) => name, ([name]) => {

@@ -1,13 +1,15 @@
 // Lays a small directed graph out in columns, from clients on the left to servers on the right.
 
 export const BOX_HEIGHT = 26;
-const ROW_GAP = 8;
+const ROW_GAP = 14;
+const LEAST_GAP = 24;
 
 /**
  * Gives each box (with a width) x and the y of its middle, and each arrow (between two boxes) its
  * points. An arrow gets a lane in every column that it crosses, so that it passes behind no box.
+ * The columns spread over the available width.
  */
-export function layOut(boxes, arrows, gap) {
+export function layOut(boxes, arrows, available) {
   const columns = [];
   for (const box of ranked(boxes, arrows)) (columns[box.column] ??= []).push(Object.assign(box, { height: BOX_HEIGHT, left: [] }));
   for (const arrow of arrows) {
@@ -20,7 +22,7 @@ export function layOut(boxes, arrows, gap) {
     last.left.push(arrow.stops.at(-1));
     arrow.stops.push(last);
   }
-  const size = place(columns, gap);
+  const size = place(columns, available);
   for (const arrow of arrows) {
     arrow.points = arrow.stops.flatMap(({ x, y, width }) => [[x, y], [x + width, y]]).slice(1, -1);
     if (arrow.stops[0] !== arrow.from) arrow.points.reverse();
@@ -50,19 +52,23 @@ function ranked(boxes, arrows) {
 }
 
 /** Sorts each column by its neighbours on the left, which avoids most crossings. */
-function place(columns, gap) {
+function place(columns, available) {
   const heightOf = (column) => column.reduce((all, stop) => all + stop.height + ROW_GAP, 0);
   const pull = (stop) => stop.left.reduce((all, other) => all + other.y / stop.left.length, 0);
   const height = Math.max(0, ...columns.map(heightOf));
+  const widthOf = (column) => Math.max(...column.map((stop) => stop.width));
+  const free = columns.reduce((rest, column) => rest - widthOf(column), available - 2);
+  const gap = Math.max(LEAST_GAP, Math.floor(free / (columns.length - 1)));
   let x = 1;
   for (const column of columns) {
-    const width = Math.max(...column.map((stop) => stop.width));
-    let top = (height - heightOf(column) + ROW_GAP) / 2;
+    const width = widthOf(column);
+    const rowGap = ROW_GAP + (height - heightOf(column)) / column.length;
+    let top = rowGap / 2;
     for (const stop of column.sort((a, b) => pull(a) - pull(b))) {
       Object.assign(stop, { x, y: top + stop.height / 2, width });
-      top += stop.height + ROW_GAP;
+      top += stop.height + rowGap;
     }
     x += width + gap;
   }
-  return { width: x - gap + 1, height };
+  return { width: x - gap + 1, height, gap };
 }

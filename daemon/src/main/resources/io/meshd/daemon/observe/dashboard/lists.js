@@ -35,7 +35,7 @@ export function nodes(section, overview, rates) {
       number(count(node.Tasks)),
       number(bytesPerSecond(rates.of(node.ID, 'tap.rx_bytes'))),
       number(bytesPerSecond(rates.of(node.ID, 'tap.tx_bytes'))),
-      number(`${perSecond(sum(drops.map((name) => rates.of(node.ID, name))) ?? 0)}/s`),
+      number(node.Silent ? '–' : `${perSecond(sum(drops.map((name) => rates.of(node.ID, name))) ?? 0)}/s`),
     ];
   });
 }

@@ -3,7 +3,8 @@
 /** Counts by what they are of. */
 function counted(overview) {
   const counts = new Map();
-  for (const node of overview.Nodes) {
+  // A silent node's counters are its last ones, so its rates are unknown.
+  for (const node of overview.Nodes.filter((one) => !one.Silent)) {
     for (const [name, value] of Object.entries(node.Counters)) {
       counts.set(`${node.ID} ${name}`, value);
     }

@@ -2,7 +2,7 @@
 
 import { element, keyed, number, rows } from './dom.js';
 import { sum } from './rates.js';
-import { ago, bytesPerSecond, count, heldBy, ofBackend, ofService, perSecond } from './words.js';
+import { ago, bytesPerSecond, count, heldBy, isMeasured, ofBackend, ofService, perSecond } from './words.js';
 
 /** With more services than this, all start collapsed. */
 const MOST_OPEN = 8;
@@ -72,7 +72,10 @@ function update(block, service, nodes, rates, now) {
     return found;
   };
   part('.scale', `${service.Running} of ${service.Wanted}`).className = `scale state ${ofService(service)}`;
-  part('.load', `${count(total('Open'))} open, ${perSecond(rate('Begun'))} new/s`);
+  const measured = isMeasured(service);
+  const figures = measured ? loadCells : unknownCells;
+  part('.load', measured ? `${count(total('Open'))} open, ${perSecond(rate('Begun'))} new/s` : 'no traffic measured').title =
+    'Only connections through ingress ports and virtual IPs are counted.';
   part('.ports', ports.map((port) => (port.HeldBy ? `${port.Port} (${heldBy(port)})` : port.Port)).join(' '));
   keyed(block.querySelector('.blocks'), backends.slice(0, 100), (one) => one.ID, () => element('i'), (i, one) => {
     i.className = ofBackend(one);
@@ -111,7 +114,9 @@ function update(block, service, nodes, rates, now) {
   ]);
 }
 
-function figures(load, rate) {
+const unknownCells = () => Array(6).fill(number('–'));
+
+function loadCells(load, rate) {
   return [
     number(count(load.Open)),
     number(perSecond(rate('Begun'))),

@@ -63,6 +63,10 @@ export function ofBackend(backend) {
   return ['draining', 'complete'].includes(backend.State) ? 'idle' : 'warn';
 }
 
+/** Only ingress ports and virtual IPs count. If a service uses neither, its clients may come another way. */
+export const isMeasured = (service) =>
+  service.Ports.some((port) => port.Mode !== 'host') || service.Backends.some(({ Load }) => Load.Begun > 0 || Load.Open > 0);
+
 export const isShort = (service) => service.Running < service.Wanted;
 
 /** Whether a port's floating address has no holder, or several. */
