@@ -3,12 +3,13 @@ package io.meshd.cli.stack;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.meshd.api.Json;
+import io.meshd.api.Nodes;
 import io.meshd.api.Services;
 import io.meshd.api.Tasks;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -32,7 +33,8 @@ class RolloutTest {
                 Json.MAPPER.readValue(service, Services.Service.class),
                 List.of(Json.MAPPER.readValue(task, Tasks.Task.class)),
                 List.of(),
-                0)
+                0,
+                Map.of())
             .judge(Instant.EPOCH);
     assertEquals(expected, verdict.state());
     assertEquals(proofSeconds, verdict.proof().toSeconds());
@@ -50,6 +52,7 @@ class RolloutTest {
         {"Spec": {"TaskTemplate": {}, "Mode": {"Global": {}}},
          "Endpoint": {"Ports": [{"TargetPort": 80}]}}
         """;
+    String node = "{\"ID\": \"%s\", \"Spec\": {\"Availability\": \"pause\"}}".formatted(paused);
     String old =
         """
         {"ID": "t", "NodeID": "n1", "DesiredState": "running", "Status": {"State": "running"}}
@@ -59,8 +62,9 @@ class RolloutTest {
                 Json.MAPPER.readValue(service, Services.Service.class),
                 List.of(),
                 List.of(Json.MAPPER.readValue(old, Tasks.Task.class)),
-                0)
-            .without(Set.of(paused))
+                0,
+                Map.of(paused, Json.MAPPER.readValue(node, Nodes.Node.class)))
+            .withoutPausedNodes()
             .judge(Instant.EPOCH);
     assertEquals(expected, verdict.state());
     assertEquals(text, verdict.text());
