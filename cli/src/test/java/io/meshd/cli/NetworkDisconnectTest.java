@@ -17,7 +17,8 @@ final class NetworkDisconnectTest {
       List.of(
           endpoint("e1", "db", "db77", "front"),
           endpoint("db2", "vm", "db77", "front"),
-          endpoint("e3", "cache", "db77", "front"),
+          endpoint("f1", "cache", "db77", "front"),
+          endpoint("f2", "e", "db77", "front"),
           endpoint("e4", "probe", "n2", "db"));
 
   @ParameterizedTest
@@ -25,8 +26,10 @@ final class NetworkDisconnectTest {
     "front, db, e1",
     "db7, db2, db2",
     "db, probe, e4",
+    "d, vm, ''",
+    "db, e, ''",
     "db, vm, ''",
-    "front, e, ''",
+    "front, f, ''",
     "db, '', ''",
     "'', probe, ''"
   })
@@ -34,6 +37,7 @@ final class NetworkDisconnectTest {
       throws IOException {
     try (RecordedDaemon daemon = new RecordedDaemon()) {
       daemon.answer("GET " + Paths.ENDPOINTS, 200, Json.text(ENDPOINTS));
+      daemon.answer("GET /networks/d", 200, "{\"Name\":\"d\"}");
       ENDPOINTS.forEach(e -> daemon.answer("DELETE " + Paths.ENDPOINTS + "/" + e.id(), 204, ""));
       Run run = Run.of(daemon.host(), "network", "disconnect", network, endpoint);
       assertEquals(

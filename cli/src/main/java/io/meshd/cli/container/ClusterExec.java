@@ -1,5 +1,6 @@
 package io.meshd.cli.container;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Mesh;
 import io.meshd.api.Paths;
 import io.meshd.api.PlainText;
@@ -56,7 +57,8 @@ record ClusterExec(Session session, boolean tty, boolean interactive) {
 
   /** A slot such as web.2 may have left its old container here, and run elsewhere. */
   private boolean isStoppedContainer(String name) {
-    return !name.contains(".") && session.api().find(Paths.CONTAINERS, name, "/json") != null;
+    JsonNode found = session.api().find(Paths.CONTAINERS, name, "/json");
+    return found != null && (!name.contains(".") || found.path("Name").asText().equals("/" + name));
   }
 
   private static synchronized void resize(ExecFrames toNode) {

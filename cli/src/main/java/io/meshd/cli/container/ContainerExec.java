@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
     description = {
       "Execute a command in a running task",
       "",
-      "On a manager, the task may run on any node. Name it by its ID, as web.2, or by its service. Containers of this node are looked up first."
+      "On a manager, the task may run on any node. Name it by its ID, as web.2, or by its service. The exact name of a container on this node comes first, and a prefix of an ID last."
     })
 public final class ContainerExec extends CliCommand {
   @Option(

@@ -1,5 +1,6 @@
 package io.meshd.cli.network;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Mesh;
 import io.meshd.api.Paths;
 import io.meshd.cli.command.CliCommand;
@@ -30,7 +31,15 @@ public final class NetworkDisconnect extends CliCommand {
     List<Mesh.Endpoint> all = List.of(api().get(Paths.ENDPOINTS, Mesh.Endpoint[].class));
     List<Mesh.Endpoint> connected =
         find(all, network, Mesh.Endpoint::networkName, Mesh.Endpoint::networkId);
-    List<Mesh.Endpoint> matches = find(connected, wanted, Mesh.Endpoint::name, Mesh.Endpoint::id);
+    if (!connected.isEmpty()
+        && !connected.getFirst().networkName().equals(network)
+        && isNetworkName(network)) {
+      connected = List.of(); // the named network has no endpoints
+    }
+    List<Mesh.Endpoint> matches =
+        find(all, wanted, Mesh.Endpoint::name, Mesh.Endpoint::id).stream()
+            .filter(connected::contains)
+            .toList();
     if (matches.size() != 1) {
       throw new Failure(
           matches.isEmpty()
@@ -39,6 +48,11 @@ public final class NetworkDisconnect extends CliCommand {
     }
     api().call("DELETE", Paths.ENDPOINTS + "/" + ApiClient.encode(matches.getFirst().id()), null);
     return 0;
+  }
+
+  private boolean isNetworkName(String name) {
+    JsonNode network = api().find(Paths.NETWORKS, name, "");
+    return network != null && network.path("Name").asText().equals(name);
   }
 
   /** As in the daemon, a name comes before the prefix of an ID, and an empty prefix finds none. */

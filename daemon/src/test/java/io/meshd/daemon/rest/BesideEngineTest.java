@@ -443,4 +443,39 @@ final class BesideEngineTest extends ApiOnSocket {
     assertEquals("fd00::1", get("/networks/six").at("/IPAM/Config/0/Gateway").asText());
     assertFalse(get("/networks").toString().contains("fd00::1/"));
   }
+
+  @Test
+  void exactNameOfContainerComesBeforeSlotAndPrefixOfProcess() throws IOException {
+    tasks.run("db12", 1);
+    engine.container("c1", "db");
+    engine.container("c2", "web.1");
+    assertEquals("c1", get("/containers/db/json").path("Id").asText());
+    assertEquals("c2", get("/containers/web.1/json").path("Id").asText());
+    assertEquals("db12", get("/containers/db1/json").path("Id").asText());
+
+    engine.container("db13", "other");
+    assertRefused(
+        400, "container d is ambiguous (2 matches found)", "GET", "/containers/d/json", "");
+  }
+
+  @Test
+  void nameOfServiceIsNoPrefixOfProcess() throws IOException {
+    createService();
+    tasks.run("web123", 1);
+    assertEquals(404, call("GET", "/containers/web/json", "").status());
+    assertEquals(404, call("POST", "/containers/web/exec", "{\"Cmd\":[\"ls\"]}").status());
+  }
+
+  @Test
+  void prefixOfOverlayAndLocalNetworkRemovesNeither() throws IOException {
+    String id = createNetwork();
+    String prefix = id.substring(0, id.length() - 1);
+    engine.network(prefix + "-", new TestEngine.Network("own", "bridge", Map.of(), 0, ""));
+    assertRefused(
+        400,
+        "network " + prefix + " is ambiguous (2 matches found)",
+        "DELETE",
+        "/networks/" + prefix,
+        "");
+  }
 }

@@ -177,4 +177,26 @@ class OwnContainersTest {
     String refusal = attempt("create --network six --ip6 fd00:9::9" + SLEEP).err();
     assertTrue(refusal.contains("use --ip instead of --ip6"), refusal);
   }
+
+  @Test
+  void execPrefersContainerNameThenServiceThenIdPrefix() {
+    String id = docker("run -d --hostname unrelated" + SLEEP);
+    String name = id.substring(0, 8);
+    assertEquals("unrelated", hostnameOf(name));
+
+    docker("service create -d --no-resolve-image --hostname task --name " + name + SLEEP);
+    CommandWait.await("the task").untilAsserted(() -> hostnameOf(name + ".1"));
+    assertEquals("task", hostnameOf(name));
+
+    for (String taken : List.of(name, name + ".1")) {
+      docker("rename " + id + " " + taken);
+      assertEquals("unrelated", hostnameOf(taken));
+    }
+    docker("rm -f " + id);
+    docker("service rm " + name);
+  }
+
+  private String hostnameOf(String name) {
+    return cluster.meshctl("n1", "exec", name, "hostname").orFail();
+  }
 }

@@ -43,7 +43,15 @@ final class ExecRoutes {
   }
 
   private void create(Exchange exchange) throws IOException, InterruptedException {
-    LocalTask task = containers.findProcess(exchange.param("id"));
+    String reference = exchange.param("id");
+    if (containers.meansService(reference)) {
+      // The Engine would take "db" for the prefix of an ID. After a 404, meshctl asks the cluster.
+      throw new ApiException(
+          404,
+          "No such container: %s, which is a service: use meshctl exec on a manager"
+              .formatted(reference));
+    }
+    LocalTask task = containers.findProcess(reference);
     if (task == null) {
       engine.pass(exchange, containers.enginesPath(exchange.path()), exchange.body());
       return;

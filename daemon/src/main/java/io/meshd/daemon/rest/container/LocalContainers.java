@@ -1,5 +1,6 @@
 package io.meshd.daemon.rest.container;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Paths;
 import io.meshd.daemon.cluster.control.SwarmControl;
 import io.meshd.daemon.cluster.control.WhileActive;
@@ -21,7 +22,10 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Finds a task of this node by ID, name, prefix of the ID, or {@code service.slot}. */
+/**
+ * Finds a task of this node by ID, name, {@code service.slot}, or prefix of the ID. A container's
+ * exact name comes before a slot and a prefix, and a service's name before a prefix.
+ */
 public final class LocalContainers {
 
   /** The length of IDs in tables. */
@@ -43,8 +47,9 @@ public final class LocalContainers {
     if (containerOf(reference) != null) {
       return null;
     }
+    LocalTask task;
     try {
-      return find(reference);
+      task = find(reference);
     } catch (ApiException e) {
       if (e.status() == 404 && engine.answers()) {
         return null; // the Engine reports an unknown container in its own words
@@ -61,6 +66,48 @@ public final class LocalContainers {
       }
       throw e;
     }
+    boolean exact = task.name().equals(reference) || hasId(task.id(), reference);
+    JsonNode container = exact ? null : inEngine(reference);
+    if (container == null) {
+      return task;
+    }
+    if (isNamed(container, reference)) {
+      return null;
+    }
+    throw new ApiException(400, "container %s is ambiguous (2 matches found)".formatted(reference));
+  }
+
+  /** Whether the reference is a service's name, and not also that of a container on this node. */
+  boolean meansService(String reference) throws IOException {
+    return isService(reference) && !isNamed(inEngine(reference), reference);
+  }
+
+  private boolean isService(String name) {
+    return state().services().values().stream().anyMatch(service -> service.name().equals(name));
+  }
+
+  /** The Engine's only container with that name or ID prefix, or null. */
+  private @Nullable JsonNode inEngine(String reference) throws IOException {
+    try {
+      return engine.find(Paths.CONTAINERS + "/" + Engine.encoded(reference) + "/json");
+    } catch (NoEngineException _) {
+      return null;
+    } catch (ApiException e) {
+      // The status for an ambiguous prefix depends on the Engine's version.
+      if (e.text().contains("IDs found with provided prefix")) {
+        return null;
+      }
+      throw e;
+    }
+  }
+
+  private static boolean isNamed(@Nullable JsonNode container, String name) {
+    return container != null
+        && container.path("Name").asText().equals(name.startsWith("/") ? name : "/" + name);
+  }
+
+  private static boolean hasId(String id, String reference) {
+    return id.equals(reference) || (reference.length() >= SHORT_ID && id.startsWith(reference));
   }
 
   /**
@@ -99,7 +146,7 @@ public final class LocalContainers {
    * The request's path with the container ID that the Engine knows, where it names a task of this
    * node by ID, at least twelve characters of it, or {@code service.slot}.
    */
-  String enginesPath(String path) {
+  String enginesPath(String path) throws IOException {
     String[] parts = path.split("/", 4);
     if (parts.length < 3 || !parts[1].equals("containers")) {
       return path;
@@ -112,20 +159,22 @@ public final class LocalContainers {
   }
 
   /** The container of a task on this node, a running one first, or null. */
-  private @Nullable String containerOf(String reference) {
+  private @Nullable String containerOf(String reference) throws IOException {
     String here = control.localStatus().nodeId();
-    return control.state().tasks().values().stream()
-        .filter(task -> task.nodeId().equals(here) && task.status().containerId() != null)
-        .filter(
-            task ->
-                task.id().equals(reference)
-                    || (reference.length() >= SHORT_ID && task.id().startsWith(reference))
-                    || (task.serviceName() + "." + task.slot()).equals(reference))
-        .max(
-            Comparator.comparing((TaskRecord task) -> task.reachable())
-                .thenComparing(TaskRecord::createdAt))
-        .map(task -> task.status().containerId())
-        .orElse(null);
+    String container =
+        control.state().tasks().values().stream()
+            .filter(task -> task.nodeId().equals(here) && task.status().containerId() != null)
+            .filter(
+                task ->
+                    hasId(task.id(), reference)
+                        || (task.serviceName() + "." + task.slot()).equals(reference))
+            .max(
+                Comparator.comparing((TaskRecord task) -> task.reachable())
+                    .thenComparing(TaskRecord::createdAt))
+            .map(task -> task.status().containerId())
+            .orElse(null);
+    boolean bySlot = container != null && reference.contains(".");
+    return bySlot && isNamed(inEngine(reference), reference) ? null : container;
   }
 
   /** The newest state on this node. */
@@ -147,6 +196,9 @@ public final class LocalContainers {
   /** Finds a task, or throws 409 with the name of its node when it runs elsewhere, else 404. */
   LocalTask find(String reference) {
     String name = reference.startsWith("/") ? reference.substring(1) : reference;
+    if (isService(name)) {
+      throw new ApiException(404, "No such container: " + name);
+    }
     List<LocalTask> all = list();
     List<Predicate<LocalTask>> criteria =
         List.of(

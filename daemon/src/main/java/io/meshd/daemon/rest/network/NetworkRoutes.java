@@ -258,11 +258,18 @@ final class NetworkRoutes {
   /** Whether the reference names one of the Engine's own networks and not the cluster's. */
   private boolean isEngines(Exchange exchange, ClusterState state) throws IOException {
     String reference = exchange.param("id");
-    if (isExact(clusterNetwork(state, reference), reference)) {
+    NetworkRecord overlay = clusterNetwork(state, reference);
+    if (isExact(overlay, reference)) {
       return false;
     }
     JsonNode found = localNetworks.ofEngine(reference);
-    return found != null && !EngineNetworkMirror.isMirror(found, state);
+    if (found == null || EngineNetworkMirror.isMirror(found, state)) {
+      return false;
+    }
+    if (overlay != null && !found.path("Name").asText().equals(reference)) {
+      throw new ApiException(400, "network %s is ambiguous (2 matches found)".formatted(reference));
+    }
+    return true;
   }
 
   private static @Nullable NetworkRecord clusterNetwork(ClusterState state, String reference) {
