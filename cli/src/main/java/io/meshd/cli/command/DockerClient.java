@@ -1,6 +1,7 @@
 package io.meshd.cli.command;
 
 import io.meshd.cli.grammar.Failure;
+import io.meshd.cli.grammar.UserEnvironment;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -24,10 +25,9 @@ public class DockerClient {
     line.addAll(List.of("stack", verb));
     line.addAll(arguments);
     ProcessBuilder builder = new ProcessBuilder(line).inheritIO();
-    builder
-        .environment()
-        .keySet()
-        .removeAll(Set.of("DOCKER_CONTEXT", "DOCKER_TLS", "DOCKER_TLS_VERIFY"));
+    UserEnvironment.restore(builder.environment());
+    // --host overrides DOCKER_HOST and DOCKER_CONTEXT, but no flag turns TLS off.
+    builder.environment().keySet().removeAll(Set.of("DOCKER_TLS", "DOCKER_TLS_VERIFY"));
     try {
       Process docker =
           (output == null ? builder : builder.redirectOutput(ProcessBuilder.Redirect.PIPE)).start();

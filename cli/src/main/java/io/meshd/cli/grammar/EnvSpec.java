@@ -19,7 +19,7 @@ public record EnvSpec(String text) {
     if (text.indexOf('=') >= 0) {
       return new EnvSpec(text);
     }
-    String value = System.getenv(text);
+    String value = UserEnvironment.get().get(text);
     return new EnvSpec(value == null ? text : text + "=" + value);
   }
 
@@ -80,6 +80,6 @@ public record EnvSpec(String text) {
     if (key.chars().anyMatch(Character::isWhitespace)) {
       throw new IllegalArgumentException("variable '%s' contains whitespaces".formatted(key));
     }
-    return equals >= 0 || System.getenv(key) != null ? parse(trimmed) : null;
+    return equals >= 0 || UserEnvironment.get().get(key) != null ? parse(trimmed) : null;
   }
 }

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.ApiEnum;
 import io.meshd.api.RestartCondition;
 import io.meshd.cli.grammar.GoDuration;
+import io.meshd.cli.grammar.UserEnvironment;
 import io.meshd.cli.registry.RegistryLogins;
 import java.util.Locale;
 import java.util.Map;
@@ -134,7 +135,7 @@ final class ServiceFlags {
   Map<String, String> registryAuth(SpecTree spec, Consumer<String> warn) {
     String image = spec.container().path("Image").asText("");
     return withRegistryAuth && !image.isEmpty()
-        ? Map.of("X-Registry-Auth", RegistryLogins.read(System.getenv(), warn).header(image))
+        ? Map.of("X-Registry-Auth", RegistryLogins.read(UserEnvironment.get(), warn).header(image))
         : Map.of();
   }
 

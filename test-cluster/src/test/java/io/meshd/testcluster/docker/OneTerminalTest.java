@@ -55,7 +55,7 @@ class OneTerminalTest {
           command: "true"
           configs: [page]
           deploy: {restart_policy: {condition: none}}
-        unused: {image: busybox, deploy: {replicas: 0}}
+        unused: {image: busybox, deploy: {replicas: 0, labels: {env: "${PREFIX}${MALLOC_ARENA_MAX}"}}}
       """;
 
   private final Cluster cluster =
@@ -101,8 +101,11 @@ class OneTerminalTest {
 
     await().untilAsserted(() -> meshctl("exec s_db touch /ready"));
 
-    sh("meshctl stack deploy --resolve-image never -c - s <stack.yml");
-    assertEquals("s 4", sh("meshctl stack ls --format '{{.Name}} {{.Services}}'"));
+    sh(
+        "env -u MALLOC_ARENA_MAX PREFIX=own meshctl stack deploy --resolve-image never -c - s <stack.yml");
+    assertEquals("own", meshctl("service inspect -f {{.Spec.Labels.env}} s_unused"));
+    assertEquals(
+        "s 4", sh("DOCKER_CONTEXT=other meshctl stack ls --format '{{.Name}} {{.Services}}'"));
     assertEquals(1, meshctl("service ps -q s_web").lines().count());
   }
 

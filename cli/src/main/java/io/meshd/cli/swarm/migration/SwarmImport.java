@@ -8,6 +8,7 @@ import io.meshd.cli.doctor.PlannedPorts;
 import io.meshd.cli.format.HumanText;
 import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.Failure;
+import io.meshd.cli.grammar.UserEnvironment;
 import io.meshd.cli.registry.RegistryLogins;
 import java.io.PrintStream;
 import java.nio.file.Path;
@@ -76,7 +77,9 @@ public final class SwarmImport extends CliCommand {
     // Only a warning: the services are down until they are imported.
     var _ = PlannedPorts.check(session(), copy.services(), copy.nodes());
     RegistryLogins logins =
-        withRegistryAuth ? RegistryLogins.read(System.getenv(), session().err()::println) : null;
+        withRegistryAuth
+            ? RegistryLogins.read(UserEnvironment.get(), session().err()::println)
+            : null;
     return new ImportRun(session(), plan, contents, logins).run();
   }
 
