@@ -59,6 +59,7 @@ public enum FindingCode implements ApiEnum {
   UPDATE_ROLLED_BACK("An update was rolled back, because its image cannot be pulled"),
   VOLUME_UNPINNED("A service with a local volume can move to another node"),
   VOLUME_LEFT_BEHIND("A task has moved away from its local volume within the last week"),
+  SUPERSEDED_VERSION("A service uses a secret or config that has been replaced"),
   SUBNET_NEARLY_FULL("An overlay has few free addresses"),
   SUBNET_FULL("An overlay has no free address"),
   NO_SLICE("A node has no source ports for clients' addresses"),

@@ -209,6 +209,13 @@ class OneTerminalTest {
   @Test
   @Order(7)
   void stackIsRemovedDespiteSupersededVersions() {
+    await()
+        .untilAsserted(
+            () ->
+                assertFails(
+                    "in use by the following services: other, s_web",
+                    shell("meshctl config rm s_page")));
+    meshctl("service update -d --config-rm s_page other");
     sh("meshctl stack rm s");
     assertEquals("", meshctl("config ls -q") + meshctl("secret ls -q"));
   }

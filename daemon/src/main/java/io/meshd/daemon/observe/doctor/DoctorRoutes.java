@@ -21,6 +21,7 @@ import io.meshd.daemon.observe.doctor.access.AccessFindings;
 import io.meshd.daemon.observe.doctor.access.RuleFindings;
 import io.meshd.daemon.observe.doctor.check.SharedClocks;
 import io.meshd.daemon.observe.doctor.check.TcpProbe;
+import io.meshd.daemon.observe.doctor.cluster.PayloadFindings;
 import io.meshd.daemon.observe.doctor.cluster.SchedulerFindings;
 import io.meshd.daemon.observe.doctor.cluster.ServiceCheck;
 import io.meshd.daemon.observe.doctor.cluster.StartOrderFindings;
@@ -180,6 +181,7 @@ public final class DoctorRoutes {
     findings.addAll(StartOrderFindings.of(hostname.get(), proposer.state()));
     findings.addAll(VolumeFindings.of(hostname.get(), proposer.state(), clock.instant()));
     findings.addAll(SubnetFindings.of(hostname.get(), proposer.state()));
+    findings.addAll(PayloadFindings.of(hostname.get(), proposer.state()));
     findings.addAll(RuleFindings.of(hostname.get(), proposer.state()));
     findings.addAll(AccessFindings.of(hostname.get(), proposer.state()));
     findings.sort(Comparator.comparing(Checkups.Finding::node));

@@ -23,6 +23,7 @@ import io.meshd.daemon.state.PayloadKind;
 import io.meshd.daemon.state.PayloadPart;
 import io.meshd.daemon.state.PayloadRecord;
 import io.meshd.daemon.state.SpecGate;
+import io.meshd.daemon.state.SupersededUse;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.state.template.TaskTemplates;
 import io.meshd.daemon.state.template.TemplateFailure;
@@ -240,7 +241,29 @@ final class PayloadRoutes {
 
   private void remove(Exchange exchange, Proposer proposer) {
     PayloadRecord payload = Lookup.payload(proposer.state(), kind, exchange.param("id"));
+    if (payload.holdsName()) {
+      refuseIfSupersededInUse(payload.name(), proposer.state());
+    }
     ClusterAccess.propose(proposer, new Command.RemovePayload(cluster.now(), kind, payload.id()));
     exchange.respond(204, null);
+  }
+
+  /** After the removal no list would show the name, but new tasks would get its old content. */
+  private void refuseIfSupersededInUse(String name, ClusterState state) {
+    List<String> users =
+        SupersededUse.in(state).stream()
+            .filter(use -> use.payload().kind() == kind && use.payload().name().equals(name))
+            .map(use -> use.service().name())
+            .distinct()
+            .toList();
+    if (!users.isEmpty()) {
+      throw refused(
+          "a superseded version of %s '%s' is in use by the following %s: %s"
+              .formatted(
+                  kind.noun(),
+                  name,
+                  users.size() == 1 ? "service" : "services",
+                  String.join(", ", users)));
+    }
   }
 }

@@ -4,12 +4,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.http.RawHttpClient;
+import io.meshd.daemon.observe.doctor.cluster.PayloadFindings;
 import io.meshd.daemon.rest.ApiOnSocket;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code /secrets} and {@code /configs} with the requests of Docker's clients. */
 final class PayloadRoutesTest extends ApiOnSocket {
@@ -146,5 +149,40 @@ final class PayloadRoutesTest extends ApiOnSocket {
         "DELETE",
         "/secrets/one",
         "");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"secret, Secret", "config, Config"})
+  void removalAndDoctorNameServiceOnSupersededVersion(String noun, String field)
+      throws IOException {
+    String path = "/" + noun + "s/";
+    String id = call("POST", path + "create", body("one", 1)).json().path("ID").asText();
+    String service =
+        """
+        {"Name":"backup","TaskTemplate":{"Runtime":"process","ContainerSpec":{"Command":["a"],
+        "%1$ss":[{"File":{"Name":"x","UID":"0","GID":"0"},"%1$sID":"%2$s","%1$sName":"one"}]}}}"""
+            .formatted(field, id);
+    assertEquals(201, call("POST", "/services/create", service).status());
+    assertEquals(List.of(), PayloadFindings.of("host1", machine.state()));
+    String update = path + "one/update?version=" + get(path + id).at("/Version/Index");
+    String replacement =
+        """
+        {"Name":"one","Data":"bmV3","Labels":{"io.meshd.replaceable":"true"}}""";
+    assertEquals(200, call("POST", update, replacement).status());
+
+    assertEquals(
+        "service backup uses a superseded version of " + noun + " one",
+        PayloadFindings.of("host1", machine.state()).getFirst().text());
+    assertRefused(
+        400,
+        "rpc error: code = InvalidArgument desc = a superseded version of "
+            + noun
+            + " 'one' is in use by the following service: backup",
+        "DELETE",
+        path + "one",
+        "");
+
+    assertEquals(200, call("DELETE", "/services/backup", "").status());
+    assertEquals(204, call("DELETE", path + "one", "").status());
   }
 }
