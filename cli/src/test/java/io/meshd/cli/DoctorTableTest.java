@@ -50,4 +50,18 @@ final class DoctorTableTest {
     assertEquals(0, run.code(), run.err());
     assertTrue(run.out().matches("(?s)CODE +MEANING\n.*\ndisk_full +The data .*"), run.out());
   }
+
+  @Test
+  void examinesThisNodeAndFailsWithoutLeader() throws IOException {
+    try (RecordedDaemon daemon = new RecordedDaemon()) {
+      daemon.answer("GET /mesh/v1/doctor", 503, "{\"message\":\"no leader\"}");
+      daemon.answer("GET /mesh/v1/local/doctor", 200, "{\"Nodes\":[\"n1\"],\"Findings\":[]}");
+
+      Run run = Run.of(daemon.host(), "doctor");
+
+      assertEquals(1, run.code());
+      assertTrue(run.err().contains("no leader"), run.err());
+      assertTrue(run.out().contains("1 node examined"), run.out());
+    }
+  }
 }

@@ -8,6 +8,7 @@ import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.command.InspectFlags;
 import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.http.ApiClient;
+import io.meshd.cli.http.ApiFailure;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -51,7 +52,25 @@ public final class DoctorShow extends CliCommand {
       out().print(CheckupText.codes());
       return 0;
     }
-    JsonNode answer = api().getTree(local ? Paths.LOCAL_DOCTOR : Paths.DOCTOR);
+    try {
+      return show(local ? Paths.LOCAL_DOCTOR : Paths.DOCTOR);
+    } catch (ApiFailure e) {
+      // Docker's API has one status for a missing leader, a locked manager and a worker.
+      if (local
+          || e.status() != 503
+          || String.valueOf(e.getMessage()).contains("not a swarm manager")) {
+        throw e;
+      }
+      session().err().println(e.getMessage());
+      session().err().println("Checking only this node, as with --local.");
+      var _ = show(Paths.LOCAL_DOCTOR);
+      return 1;
+    }
+  }
+
+  /** Prints the findings, and returns the exit code. */
+  private int show(String path) {
+    JsonNode answer = api().getTree(path);
     Checkup checkup = ApiClient.convert(answer, Checkup.class);
     if (flags.hasFormat()) {
       flags.print(out(), answer);

@@ -35,6 +35,7 @@ public enum FindingCode implements ApiEnum {
 
   // Managers
   NO_LEADER("The node knows no leader, and no manager that does"),
+  TWO_MANAGERS("The cluster has two managers, and needs both for a quorum"),
   LEADER_UNSTABLE("The managers keep electing new leaders"),
   HISTORY_CONFLICT("The cluster is split, or a node refuses the state that the managers offer"),
   MANAGER_LOCKED("A manager waits for its unlock key"),

@@ -144,7 +144,9 @@ class TranslatedAddressTest {
         .untilAsserted(
             () -> {
               CommandResult checked = cluster.meshctl("n2", "doctor");
-              assertEquals("ok: 2 nodes examined", checked.out(), checked.err());
+              assertTrue(
+                  checked.out().matches("(?s).*has two managers.*ok: 2 nodes examined, 1 note"),
+                  checked.toString());
             });
     // A task that was replaced meanwhile may have no interface yet.
     await().until(() -> cluster.sh("n2", FLOW_CACHE).contains("meshd_underlay"));

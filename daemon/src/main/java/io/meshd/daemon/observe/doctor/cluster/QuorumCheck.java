@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
-/** Reports a lost quorum. It is skipped if the leader asked for the examination. */
+/** Notes a cluster with two managers, and reports a lost quorum unless the leader is asking. */
 public record QuorumCheck(ExaminedNode here, Clocks clocks, BooleanSupplier leaderless)
     implements Check {
   /** An ordinary election ends in this time. */
@@ -23,6 +23,12 @@ public record QuorumCheck(ExaminedNode here, Clocks clocks, BooleanSupplier lead
 
   @Override
   public void run(Notes notes) throws InterruptedException {
+    if (!isWorker() && managers().size() == 2) {
+      notes.note(
+          FindingCode.TWO_MANAGERS,
+          "the swarm has two managers, and loses its quorum if either fails",
+          "promote a third node (`meshctl node promote`), or demote one of the two");
+    }
     if (!here.alone() || !isLeaderless()) {
       return;
     }
@@ -50,9 +56,7 @@ public record QuorumCheck(ExaminedNode here, Clocks clocks, BooleanSupplier lead
     if (!isWorker()) {
       return !leaderless.getAsBoolean();
     }
-    List<NodeRecord> managers =
-        here.state().nodes().values().stream().filter(NodeRecord::manager).toList();
-    return NodeRequests.ask(managers, limit, node -> clocks.ask(node, padding)).stream()
+    return NodeRequests.ask(managers(), limit, node -> clocks.ask(node, padding)).stream()
         .flatMap(answer -> Stream.ofNullable(answer.answer()))
         .anyMatch(time -> !time.leaderless());
   }
@@ -60,5 +64,9 @@ public record QuorumCheck(ExaminedNode here, Clocks clocks, BooleanSupplier lead
   private boolean isWorker() {
     NodeRecord self = here.self();
     return self != null && !self.manager();
+  }
+
+  private List<NodeRecord> managers() {
+    return here.state().nodes().values().stream().filter(NodeRecord::manager).toList();
   }
 }
