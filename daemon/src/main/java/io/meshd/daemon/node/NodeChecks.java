@@ -29,6 +29,7 @@ import io.meshd.daemon.observe.doctor.firewall.TaskHost;
 import io.meshd.daemon.observe.doctor.firewall.TaskPathCheck;
 import io.meshd.daemon.observe.doctor.host.DescriptorCheck;
 import io.meshd.daemon.observe.doctor.host.DiskCheck;
+import io.meshd.daemon.observe.doctor.host.EngineDiskCheck;
 import io.meshd.daemon.observe.doctor.host.FailureCheck;
 import io.meshd.daemon.observe.doctor.host.KernelCheck;
 import io.meshd.daemon.observe.doctor.host.KernelLimitsCheck;
@@ -133,6 +134,7 @@ record NodeChecks(NodeInspection node, @Nullable TcpApiStatus tcpApi) implements
     doctor.add("names", new OldTaskDnsCheck(here, engine));
     doctor.add("flows", new FlowCheck(state, dataplane, node::counters));
     doctor.add("disk", new DiskCheck(here, dataDir));
+    doctor.add("disk", new EngineDiskCheck(node.tasks().plugin().engineInfo()));
     doctor.add("log", new LogCheck());
     doctor.add("state", new StateSizeCheck(here));
     doctor.add("limits", new DescriptorCheck());

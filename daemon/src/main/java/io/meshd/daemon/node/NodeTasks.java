@@ -184,6 +184,10 @@ final class NodeTasks implements AutoCloseable {
     return plugin.managed();
   }
 
+  NetworkPlugin plugin() {
+    return plugin;
+  }
+
   NamespaceEndpoints endpoints() {
     return reconciler.endpoints();
   }

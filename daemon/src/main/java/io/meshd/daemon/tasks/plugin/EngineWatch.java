@@ -50,6 +50,7 @@ final class EngineWatch implements AutoCloseable {
           .neverStuck();
 
   private volatile boolean present;
+  private volatile JsonNode info = MissingNode.getInstance();
 
   /** Whether the Engine has told its data directory since it was last away. */
   private volatile boolean rootKnown;
@@ -82,6 +83,10 @@ final class EngineWatch implements AutoCloseable {
   void start() {
     events.start();
     comparing.start();
+  }
+
+  JsonNode info() {
+    return info;
   }
 
   /** Notes an error that the plugin returned: dockerd may have failed to start a container then. */
@@ -131,6 +136,7 @@ final class EngineWatch implements AutoCloseable {
     }
     overlays.awaitState();
     try {
+      readInfo(); // before the steps that fail on a full disk
       bridgeDevices.accept(BridgeDevices.in(engine.document(BridgeDevices.LIST)));
       String device = new EgressNetwork(engine).review(overlays.state());
       try {
@@ -155,11 +161,16 @@ final class EngineWatch implements AutoCloseable {
     }
   }
 
-  private void compare() throws IOException {
+  private void readInfo() throws IOException {
     if (!rootKnown) {
-      hostsFiles.setRoot(Path.of(engine.document("/info").path("DockerRootDir").asText()));
+      info = engine.document("/info");
+      hostsFiles.setRoot(Path.of(info.path("DockerRootDir").asText()));
       rootKnown = true;
     }
+  }
+
+  private void compare() throws IOException {
+    readInfo();
     lost.restore();
     List<BoundEndpoint> known = bindings.endpoints();
     Set<String> all = new HashSet<>();

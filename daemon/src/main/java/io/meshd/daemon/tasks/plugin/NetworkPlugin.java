@@ -1,5 +1,6 @@
 package io.meshd.daemon.tasks.plugin;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.LinuxException;
 import io.meshd.daemon.network.dns.NodeNames;
@@ -166,6 +167,11 @@ public final class NetworkPlugin implements AutoCloseable {
     watch.start();
     managed.start();
     swarm.start();
+  }
+
+  /** The Engine's {@code /info} when it last connected; a missing node if it never has. */
+  public JsonNode engineInfo() {
+    return watch.info();
   }
 
   /** The plugin for networks of a Docker Swarm. */

@@ -5,15 +5,19 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Checkups.Finding;
 import io.meshd.api.Checkups.Result;
+import io.meshd.api.Json;
 import io.meshd.daemon.observe.doctor.check.Notes;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Mounts a small file system for each test, which needs root. */
 @Timeout(300)
@@ -52,6 +56,41 @@ class DiskCheckTest {
     Finding finding = examine();
     assertEquals(Result.WARNING, finding.result());
     assertEquals("only 8 MiB are free in " + folder, finding.text());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "0, 0, ok",
+    "39, 0, engine_disk_low",
+    "40, 0, engine_disk_full",
+    "0, 2, engine_disk_full"
+  })
+  void checksDataRootOfEngine(int usedMebibytes, int inodes, String code) throws Exception {
+    mount("size=40m,nr_inodes=" + inodes);
+    Files.write(folder.resolve("ballast"), new byte[usedMebibytes << 20]);
+    Notes notes = new Notes("n1", "disk");
+
+    new EngineDiskCheck(Json.MAPPER.createObjectNode().put("DockerRootDir", folder.toString()))
+        .run(notes);
+
+    assertEquals(List.of(code), notes.findings().stream().map(Finding::code).toList());
+  }
+
+  @Test
+  void findsImageStoreOfContainerd() throws Exception {
+    mount("size=1m");
+    Path config = folder.resolve("config.toml");
+    var check =
+        new EngineDiskCheck(
+            Json.MAPPER.readTree(
+                """
+                {"DockerRootDir":"/d","DriverStatus":[["driver-type","io.containerd.snapshotter.v1"]],
+                "Containerd":{"Address":"/run/containerd/containerd.sock"}}"""));
+
+    Files.writeString(config, "#root = '/old'\n[plugins]\nroot = '/other'\n");
+    assertEquals(List.of("/d", "/var/lib/containerd"), check.directories(config));
+    Files.writeString(config, "version = 2\nroot = \"/images\" # moved\n");
+    assertEquals(List.of("/d", "/images"), check.directories(config));
   }
 
   private void assertError(String text) {
