@@ -159,10 +159,14 @@ final class ServiceRoutes {
     requireEngine(spec, proposer.state());
     survey.refuseTaken(spec, List.of(), proposer.state());
     RegistryAuth auth = RegistryAuthHeader.of(exchange);
-    String id =
-        ClusterAccess.propose(
-            proposer,
-            new Command.CreateService(cluster.now(), ids.next(), spec, forImage(spec, auth)));
+    String id = ids.next();
+    Function<Services.ServiceSpec, Command> command =
+        one -> new Command.CreateService(cluster.now(), id, one, forImage(spec, auth));
+    try {
+      ClusterAccess.propose(proposer, command.apply(spec));
+    } catch (ApiException e) {
+      throw new RefusedLabels(proposer.state(), spec, command).explain(e);
+    }
     List<String> warnings = new ArrayList<>(fields.warnings());
     warnings.addAll(RequestFields.printable(PlacementWarnings.of(spec, proposer.state())));
     exchange.respond(201, new Services.CreateResponse(id, warnings.isEmpty() ? null : warnings));
@@ -236,14 +240,24 @@ final class ServiceRoutes {
     survey.refuseTaken(spec, service.ports(), proposer.state());
     String rolledBack = why;
     RegistryAuth credentials = auth;
-    versions.propose(
-        proposer,
-        service.id(),
-        version,
-        state -> Lookup.service(state, service.id()).version(),
-        newest ->
-            new Command.UpdateService(
-                cluster.now(), service.id(), newest, spec, rolledBack, credentials));
+    try {
+      versions.propose(
+          proposer,
+          service.id(),
+          version,
+          state -> Lookup.service(state, service.id()).version(),
+          newest ->
+              new Command.UpdateService(
+                  cluster.now(), service.id(), newest, spec, rolledBack, credentials));
+    } catch (ApiException e) {
+      ClusterState state = proposer.state();
+      long newest = state.services().getOrDefault(service.id(), service).version();
+      Function<Services.ServiceSpec, Command> command =
+          one ->
+              new Command.UpdateService(
+                  cluster.now(), service.id(), newest, one, rolledBack, credentials);
+      throw new RefusedLabels(state, spec, command).explain(e);
+    }
     List<String> warnings = new ArrayList<>(fields.warnings());
     warnings.addAll(RequestFields.printable(PlacementWarnings.of(spec, proposer.state())));
     warnings.addAll(warnings(service, proposer.state()));

@@ -20,6 +20,8 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The {@code io.meshd.*} labels of services and networks, as the API's clients send them. */
 final class LabelSettingsTest extends ApiOnSocket {
@@ -251,5 +253,38 @@ final class LabelSettingsTest extends ApiOnSocket {
     assertRefused(named, network("'Labels':{'io.meshd.default-policy':'deny'}"));
     String update = "/services/web/update?version=" + older.service("web").version();
     assertEquals(200, call("POST", update, spec().toString()).status());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "vip, nonsense",
+    "vip, 192.0.2.1",
+    "slot-addresses, x",
+    "routes, x",
+    "allow-from, a:0",
+    "publish-network, x",
+    "endpoint-weight, x=1",
+    "privileged, true",
+    "devices, x",
+    "port.8080.ip, x",
+    "port.8080.allow, x",
+    "port.8080.floating-ip, x"
+  })
+  void refusalNamesOnlyTheInvalidLabel(String word, String value) throws IOException {
+    createNetwork();
+    ObjectNode spec = service("io.meshd." + word, value, "io.meshd.endpoint-eject", "true");
+    String refusal = create(spec).message();
+    assertTrue(refusal.endsWith(" (label io.meshd." + word + ")"), refusal);
+
+    assertEquals(201, create(service()).status());
+    assertEquals(refusal, post(DOCKER, "", spec).message());
+  }
+
+  @Test
+  void refusalNamesOneOfTwoInvalidLabels() throws IOException {
+    createNetwork();
+    assertRefused(
+        "(label io.meshd.vip)",
+        create(service("io.meshd.vip", "x", "io.meshd.slot-addresses", "y")));
   }
 }
