@@ -144,7 +144,7 @@ final class CurrentRole implements AutoCloseable {
   /** Reads from another node's :2377. */
   InputStream readFrom(NodeRecord node, String pathAndQuery, Duration limit) throws IOException {
     try {
-      return reader.open(node.id(), node.controlAddress(), pathAndQuery, limit);
+      return reader.open(node.id(), node.hostname(), node.controlAddress(), pathAndQuery, limit);
     } catch (ApiException e) {
       throw new IOException(e.text(), e);
     } catch (InterruptedException e) {

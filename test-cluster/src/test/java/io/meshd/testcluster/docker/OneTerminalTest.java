@@ -191,7 +191,10 @@ class OneTerminalTest {
   @Order(5)
   void demotionEndsTheCommand() throws Exception {
     assertEndsCommand(
-        "n3", "s_db", "is not a manager of this swarm any more", () -> meshctl("node demote n3"));
+        "n3",
+        "s_db",
+        "node n3 is not a manager of this swarm any more",
+        () -> meshctl("node demote n3"));
     await().untilAsserted(() -> assertFalse(meshctl("exec s_db ps").contains("sleep 777")));
   }
 

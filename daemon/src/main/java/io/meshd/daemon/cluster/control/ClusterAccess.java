@@ -90,7 +90,10 @@ public record ClusterAccess(SwarmControl control, Handler toLeader, NodeReader n
       case Caller.Remote remote -> {
         if (!isManager(remote.nodeId())) {
           throw new ApiException(
-              403, "node " + remote.nodeId() + " is not a manager of this swarm");
+              403,
+              "node "
+                  + control.state().hostname(String.valueOf(remote.nodeId()))
+                  + " is not a manager of this swarm");
         }
       }
     }

@@ -25,6 +25,7 @@ public final class NodeClient {
    * followed log block; another thread may close the stream.
    *
    * @param nodeId the node that must answer there
+   * @param name its hostname, for errors
    * @param address host:port of its :2377
    * @param target path and query
    * @param limit time until the answer's head has arrived
@@ -33,13 +34,13 @@ public final class NodeClient {
    * @throws IOException with a complete sentence when the node cannot be reached; a {@link
    *     ConnectException} or a {@link BusyNodeException} if that is the reason
    */
-  public InputStream open(String nodeId, String address, String target, Duration limit)
+  public InputStream open(String nodeId, String name, String address, String target, Duration limit)
       throws IOException, InterruptedException {
     HttpResponse<InputStream> answer;
     try {
       answer = client.send(address, "GET", target, Map.of(), new byte[0], limit);
     } catch (IOException e) {
-      String message = "node " + nodeId + " does not respond: " + ErrorText.of(e);
+      String message = "node " + name + " does not respond: " + ErrorText.of(e);
       if (BusyNodeException.isLikely(e)) {
         throw new BusyNodeException(message);
       }
@@ -49,7 +50,7 @@ public final class NodeClient {
     if (!nodeId.equals(id)) {
       answer.body().close();
       throw new SSLPeerUnverifiedException(
-          "expected node " + nodeId + " at " + address + ", but found node " + id);
+          "expected node %s (%s) at %s, but found node %s".formatted(name, nodeId, address, id));
     }
     if (answer.statusCode() != 200) {
       throw new ApiException(answer.statusCode(), ErrorText.of(answer));
@@ -60,7 +61,7 @@ public final class NodeClient {
   /** Whether that very node responds at the address, even if with a refusal. */
   public boolean responds(String nodeId, String address, Duration limit)
       throws InterruptedException {
-    try (InputStream _ = open(nodeId, address, Paths.MESH + "/local/time", limit)) {
+    try (InputStream _ = open(nodeId, nodeId, address, Paths.MESH + "/local/time", limit)) {
       return true;
     } catch (ApiException _) {
       return true;

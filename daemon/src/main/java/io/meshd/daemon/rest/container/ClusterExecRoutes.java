@@ -164,7 +164,10 @@ public record ClusterExecRoutes(ClusterAccess cluster, WhileActive<Parts> parts,
 
     Optional<String> withdrawal() {
       if (!cluster.isManager(caller)) {
-        return Optional.of("node " + caller + " is not a manager of this swarm any more");
+        return Optional.of(
+            "node "
+                + cluster.control().state().hostname(caller)
+                + " is not a manager of this swarm any more");
       }
       if (parts.find().filter(Parts::followsLeader).isPresent()) {
         leaderSeenNanos = System.nanoTime();

@@ -385,13 +385,14 @@ final class ControlTest extends ManagerAndNodes {
     NodeIdentity node = manager.join("w1");
     NodeClient client = new NodeClient(closing(PatientClients.ofNodes(new NodeCredentials(node))));
     String address = manager.identity.controlAddress();
-    try (InputStream body = client.open(manager.identity.nodeId(), address, "/logs", LIMIT)) {
+    try (InputStream body = client.open(manager.identity.nodeId(), "m1", address, "/logs", LIMIT)) {
       assertEquals("line\n", new String(body.readAllBytes(), StandardCharsets.UTF_8));
     }
     IOException wrong =
-        assertThrows(IOException.class, () -> client.open(node.nodeId(), address, "/logs", LIMIT));
+        assertThrows(
+            IOException.class, () -> client.open(node.nodeId(), "w1", address, "/logs", LIMIT));
     assertEquals(
-        "expected node %s at %s, but found node %s"
+        "expected node w1 (%s) at %s, but found node %s"
             .formatted(node.nodeId(), address, manager.identity.nodeId()),
         wrong.getMessage());
   }

@@ -27,7 +27,8 @@ public enum ControlFailure {
     if (failed.error() instanceof SSLPeerUnverifiedException) {
       return OTHER_NODE;
     }
-    if (CERTIFICATE_ERROR.matcher(String.valueOf(failed.failure())).find()) {
+    String withoutHostname = String.valueOf(failed.failure()).replaceFirst("^node [^ ]+", "");
+    if (CERTIFICATE_ERROR.matcher(withoutHostname).find()) {
       return CERTIFICATE;
     }
     if (hung) {
