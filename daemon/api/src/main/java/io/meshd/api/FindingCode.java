@@ -121,6 +121,7 @@ public enum FindingCode implements ApiEnum {
   ENGINE_STOPPED("The Docker Engine is not running"),
   ENGINE_DISK_LOW("The Docker Engine's disk has little free space or few inodes"),
   ENGINE_DISK_FULL("The Docker Engine's disk has no free space or inodes"),
+  CONTAINER_CUT_OFF("A running container has lost its address on an overlay"),
   ENGINE_NAT_MISSING("The Docker Engine's NAT rules are missing"),
   ENGINE_DEFAULT_IGNORED("An overlay lacks an option of the Docker Engine's default-network-opts"),
   ENGINE_DNS_SETTING("The Docker Engine's configuration names meshd as DNS server"),

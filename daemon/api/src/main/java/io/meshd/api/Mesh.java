@@ -38,10 +38,14 @@ public final class Mesh {
 
   /**
    * {@code POST /mesh/v1/container-endpoints}: asks for an address for a container of this node.
+   *
+   * @param id to get back an endpoint that the cluster has released; null for a new one
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record ContainerAttachRequest(
-      @JsonProperty("Network") String network, @JsonProperty("Address") @Nullable String address) {}
+      @JsonProperty("Network") String network,
+      @JsonProperty("Address") @Nullable String address,
+      @JsonProperty("ID") @Nullable String id) {}
 
   /** {@code POST /mesh/v1/container-endpoints/names}. */
   public record ContainerNames(@JsonProperty("Containers") List<ContainerName> containers) {}

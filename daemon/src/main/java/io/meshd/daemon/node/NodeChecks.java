@@ -17,6 +17,7 @@ import io.meshd.daemon.observe.doctor.cluster.HistoryCheck;
 import io.meshd.daemon.observe.doctor.cluster.QuorumCheck;
 import io.meshd.daemon.observe.doctor.cluster.ServiceCheck;
 import io.meshd.daemon.observe.doctor.cluster.StateSizeCheck;
+import io.meshd.daemon.observe.doctor.engine.CutOffContainerCheck;
 import io.meshd.daemon.observe.doctor.engine.EngineCheck;
 import io.meshd.daemon.observe.doctor.engine.OldTaskDnsCheck;
 import io.meshd.daemon.observe.doctor.engine.OverlayDefaultsCheck;
@@ -120,6 +121,7 @@ record NodeChecks(NodeInspection node, @Nullable TcpApiStatus tcpApi) implements
     doctor.add("servers", new ServerCheck(state, here.nodeId(), node::sockets));
     doctor.add("engine", new EngineCheck(here, engine));
     doctor.add("engine", new OverlayDefaultsCheck(state));
+    doctor.add("engine", new CutOffContainerCheck(node.tasks().plugin().cutOffContainers()));
     doctor.add("connections", new ConnectionCheck(node::counters));
     doctor.add("firewall", new FirewallCheck(here, ports));
     doctor.add(

@@ -9,9 +9,11 @@ import io.meshd.daemon.cluster.control.NodeInput;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
+import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.format.Command;
 import java.util.Objects;
+import java.util.stream.Stream;
 
 /**
  * Endpoints of containers that a user runs on a node's Docker Engine. The node's network plugin
@@ -34,17 +36,42 @@ final class ContainerEndpointRoutes {
 
   private void attach(Exchange exchange, Proposer proposer) {
     Mesh.ContainerAttachRequest request = exchange.json(Mesh.ContainerAttachRequest.class);
+    String former = request.id();
+    if (former != null) {
+      ClusterState state = proposer.state();
+      EndpointRecord kept = state.endpoints().get(former);
+      if (kept != null && kept.nodeId().equals(cluster.requestingNode(exchange))) {
+        exchange.respond(200, EndpointRoutes.view(kept, state)); // the node's state lags
+        return;
+      }
+      requireUnused(former, state);
+    }
     String id =
         EndpointRoutes.propose(
             proposer,
             new Command.AttachContainer(
                 cluster.now(),
-                ids.next(),
+                former == null ? ids.next() : former,
                 cluster.requestingNode(exchange),
                 request.network(),
                 request.address()));
     EndpointRecord created = Objects.requireNonNull(proposer.state().endpoints().get(id));
     exchange.respond(201, EndpointRoutes.view(created, proposer.state()));
+  }
+
+  /** Gossip and DNS know tasks and endpoints by ID alone, and in lookups an ID hides a name. */
+  private static void requireUnused(String id, ClusterState state) {
+    if (!id.matches("[0-9a-z]{25}")
+        || Stream.of(
+                state.endpoints().keySet(),
+                state.tasks().keySet(),
+                state.services().keySet(),
+                state.networks().keySet(),
+                state.nodes().keySet())
+            .anyMatch(used -> used.contains(id))
+        || state.endpoints().values().stream().anyMatch(other -> other.name().equals(id))) {
+      throw new ApiException(400, "the endpoint's ID is invalid or in use");
+    }
   }
 
   private void name(Exchange exchange, Proposer proposer) {

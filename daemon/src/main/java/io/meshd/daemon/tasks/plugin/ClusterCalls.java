@@ -37,9 +37,25 @@ final class ClusterCalls {
    * @throws IOException in the cluster's words when it is refused
    */
   Mesh.Endpoint attach(String network, @Nullable String address) throws IOException {
-    byte[] answer =
-        call("POST", Paths.CONTAINER_ENDPOINTS, new Mesh.ContainerAttachRequest(network, address));
+    return attach(new Mesh.ContainerAttachRequest(network, address, null));
+  }
+
+  private Mesh.Endpoint attach(Mesh.ContainerAttachRequest request) throws IOException {
+    byte[] answer = call("POST", Paths.CONTAINER_ENDPOINTS, request);
     return Json.MAPPER.readValue(answer, Mesh.Endpoint.class);
+  }
+
+  /** Gets a released endpoint back, with its ID and address; without effect if it exists. */
+  void restore(BoundEndpoint endpoint) throws IOException {
+    String id =
+        attach(
+                new Mesh.ContainerAttachRequest(
+                    endpoint.overlayId(), endpoint.address(), endpoint.endpointId()))
+            .id();
+    if (!id.equals(endpoint.endpointId())) { // 0.6 ignores the ID
+      detach(id);
+      throw new IOException("meshd on the leader is too old to restore its address");
+    }
   }
 
   /** Returns an address; without effect when that was done before. */

@@ -85,6 +85,10 @@ final class EngineWatch implements AutoCloseable {
     comparing.start();
   }
 
+  void wake() {
+    comparing.wake();
+  }
+
   JsonNode info() {
     return info;
   }

@@ -5,6 +5,7 @@ import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.LinuxException;
 import io.meshd.daemon.network.dns.NodeNames;
 import io.meshd.daemon.state.view.StateHolder;
+import io.meshd.daemon.tasks.engine.CutOffContainer;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.plugin.PluginMessages.AddressRequest;
 import io.meshd.daemon.tasks.plugin.PluginMessages.EndpointRequest;
@@ -34,6 +35,7 @@ public final class NetworkPlugin implements AutoCloseable {
   private final IpamDriver addresses;
   private final NetworkDriver driver;
   private final EngineWatch watch;
+  private final ReleasedEndpoints released;
   private final ContainerTaps taps;
   private final ManagedPlugin managed;
   private final AdoptedServiceWatch swarm;
@@ -106,6 +108,7 @@ public final class NetworkPlugin implements AutoCloseable {
             waiting,
             egressDevice,
             bridgeDevices);
+    released = new ReleasedEndpoints(engine, bindings, states, cluster, watch::wake);
     server = new PluginServer(watch::refused);
     AdoptedNetworkDriver swarmDriver =
         new AdoptedNetworkDriver(driver, bindings, overlays, cluster, removals, engine);
@@ -142,7 +145,13 @@ public final class NetworkPlugin implements AutoCloseable {
     server.add("NetworkDriver.EndpointOperInfo", Reference.class, driver::info);
     server.add("NetworkDriver.Join", JoinRequest.class, driver::join);
     server.run("NetworkDriver.Leave", Reference.class, driver::leave);
-    server.run("NetworkDriver.DeleteEndpoint", Reference.class, driver::delete);
+    server.run(
+        "NetworkDriver.DeleteEndpoint",
+        Reference.class,
+        request -> {
+          driver.delete(request);
+          released.review();
+        });
     server.ignore(
         "NetworkDriver.AllocateNetwork",
         "NetworkDriver.FreeNetwork",
@@ -165,6 +174,7 @@ public final class NetworkPlugin implements AutoCloseable {
       LOG.warn("cannot serve the Docker network plugin: {}", e.getMessage());
     }
     watch.start();
+    released.start();
     managed.start();
     swarm.start();
   }
@@ -172,6 +182,10 @@ public final class NetworkPlugin implements AutoCloseable {
   /** The Engine's {@code /info} when it last connected; a missing node if it never has. */
   public JsonNode engineInfo() {
     return watch.info();
+  }
+
+  public List<CutOffContainer> cutOffContainers() {
+    return released.cutOff();
   }
 
   /** The plugin for networks of a Docker Swarm. */
@@ -210,6 +224,7 @@ public final class NetworkPlugin implements AutoCloseable {
   @Override
   public void close() {
     watch.close();
+    released.close();
     swarm.close();
     managed.close();
     server.close();

@@ -151,4 +151,17 @@ final class WorkerRequestsTest extends ApiOnSocket {
 
     assertEquals(200, adopt("short", "a.b", "10.50.0.0/24"));
   }
+
+  @Test
+  void workerRestoresEndpointOnlyUnderUnusedId() throws IOException {
+    String other = "o".repeat(25);
+    String own = "w".repeat(25);
+    machine.done(new Command.AttachContainer(TestCluster.AT, other, "n3", "net", null));
+
+    assertEquals(400, post(Paths.CONTAINER_ENDPOINTS, Map.of("Network", "net", "ID", other)));
+    assertEquals(400, post(Paths.CONTAINER_ENDPOINTS, Map.of("Network", "net", "ID", "db")));
+    assertEquals(201, post(Paths.CONTAINER_ENDPOINTS, Map.of("Network", "net", "ID", own)));
+    assertEquals(200, post(Paths.CONTAINER_ENDPOINTS, Map.of("Network", "net", "ID", own)));
+    assertEquals(List.of(own), values(get(Paths.ENDPOINTS), "ID"));
+  }
 }
