@@ -24,6 +24,8 @@ public final class NetworkInstances {
   /** Label with the Engine's ID of the config-only network, empty for none. */
   private static final String CONFIG_LABEL = "io.meshd.network.config";
 
+  private static final String PROBE = "meshd-config-probe";
+
   private static final List<String> SETTINGS =
       List.of("EnableIPv4", "EnableIPv6", "IPAM", "Options");
 
@@ -74,13 +76,45 @@ public final class NetworkInstances {
       if (existing != null) {
         remove(existing);
       }
-      try (EngineAnswer answer =
-          engine.call("POST", null, Paths.NETWORKS + "/create", Json.bytes(request))) {
-        var _ = answer.json();
+      if (config != null && config.at("/IPAM/Config").isNull()) {
+        request.set("IPAM", probeIpam(network));
       }
+      var _ = create(request);
     } finally {
       Engine.MAKING_NETWORK.unlock();
     }
+  }
+
+  private JsonNode create(ObjectNode request) throws IOException {
+    try (EngineAnswer answer =
+        engine.call("POST", null, Paths.NETWORKS + "/create", Json.bytes(request))) {
+      return answer.json();
+    }
+  }
+
+  /**
+   * Reads a config-only network's subnets from a temporary network that uses it. Engine 29 shows
+   * only allocated subnets, and a config-only network allocates none.
+   */
+  private JsonNode probeIpam(Networks.CreateRequest network) throws IOException {
+    JsonNode leftOver = named(PROBE);
+    if (leftOver != null) {
+      remove(leftOver);
+    }
+    ObjectNode request = namedRequest(PROBE, network);
+    request.putObject("ConfigFrom").put("Network", network.configNetwork());
+    JsonNode probe = create(request);
+    try {
+      return engine.document(Paths.NETWORKS + "/" + probe.path("Id").asText()).path("IPAM");
+    } finally {
+      remove(probe);
+    }
+  }
+
+  private static ObjectNode namedRequest(String name, Networks.CreateRequest network) {
+    ObjectNode request = Json.MAPPER.createObjectNode();
+    request.put("Name", name).put("Driver", network.driverOrBridge());
+    return request.put("CheckDuplicate", true).put("Internal", network.internal());
   }
 
   private static boolean isOutdated(JsonNode instance, @Nullable JsonNode config) {
@@ -100,9 +134,7 @@ public final class NetworkInstances {
               .formatted(network.configNetwork()));
     }
     JsonNode settings = config == null ? Json.MAPPER.valueToTree(network) : config;
-    ObjectNode request = Json.MAPPER.createObjectNode();
-    request.put("Name", network.name()).put("Driver", network.driverOrBridge());
-    request.put("CheckDuplicate", true).put("Internal", network.internal());
+    ObjectNode request = namedRequest(network.name(), network);
     SETTINGS.forEach(name -> request.set(name, settings.get(name)));
     request.putObject("Labels").put(LABEL, id).put(CONFIG_LABEL, settings.path("Id").asText());
     return request;
