@@ -33,7 +33,7 @@ public final class ServiceStats extends CliCommand {
   private static final String CLEAR_SCREEN = "\u001b[H\u001b[2J";
 
   /** How many samples a busy node may miss before the first table is printed without it. */
-  private static final int LATE_SAMPLES = 5;
+  private static final int LATE_SAMPLES = 10;
 
   @Mixin TableFlags table = new TableFlags();
 
@@ -64,10 +64,11 @@ public final class ServiceStats extends CliCommand {
 
   @Override
   public int run() {
+    boolean printed = false;
     for (int round = 0; ; round++) {
       Stats stats = sample();
-      if (round > LATE_SAMPLES
-          || (round > 0 && samples.values().stream().noneMatch(one -> one.cpu.equals(UNKNOWN)))) {
+      if (round > LATE_SAMPLES || printed || stats.tasks().stream().allMatch(this::hasFigures)) {
+        printed = true;
         print(stats);
         if (noStream || out().checkError()) {
           return 0;
@@ -75,6 +76,11 @@ public final class ServiceStats extends CliCommand {
       }
       session().clock().pause(Duration.ofSeconds(1));
     }
+  }
+
+  private boolean hasFigures(Stats.Entry task) {
+    Sample sample = samples.get(task.id());
+    return sample != null && !sample.cpu.equals(UNKNOWN);
   }
 
   private Stats sample() {

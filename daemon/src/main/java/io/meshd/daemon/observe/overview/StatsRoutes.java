@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.Semaphore;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -39,7 +40,13 @@ import org.jspecify.annotations.Nullable;
 public final class StatsRoutes {
   private static final NodeCall<NodeCall.Nothing> CALL =
       NodeCall.of(Access.MANAGERS, "stats", CommandFormat.EXEC_AND_STATS);
-  private static final int CONCURRENT_TASKS = 4;
+
+  /** Engines before 24.0.7 respond once a second, to all requests that are waiting by then. */
+  private static final int CONCURRENT_TASKS = 256;
+
+  /** Reading /proc occupies a carrier thread, which the daemon's other work needs too. */
+  private static final Semaphore PROC_READERS = new Semaphore(4);
+
   private static final Duration LIMIT = Duration.ofSeconds(4);
 
   private final ClusterAccess cluster;
@@ -83,14 +90,23 @@ public final class StatsRoutes {
   }
 
   private static Optional<Stats.Usage> usage(String id, @Nullable TaskStatus status, Engine engine)
-      throws IOException {
+      throws IOException, InterruptedException {
     if (status == null || status.phase().terminal()) {
       return Optional.empty();
     }
     if (status.containerId() != null) {
       return Optional.of(ContainerUsage.of(engine, status.containerId()));
     }
-    return status.pid() == null ? Optional.empty() : Optional.of(ProcessUsage.of(id, status.pid()));
+    Integer pid = status.pid();
+    if (pid == null) {
+      return Optional.empty();
+    }
+    PROC_READERS.acquire();
+    try {
+      return Optional.of(ProcessUsage.of(id, pid));
+    } finally {
+      PROC_READERS.release();
+    }
   }
 
   private void respond(Exchange exchange) throws InterruptedException {
