@@ -31,11 +31,11 @@ record Deviation(String fact, String swarm, String meshd) {
         .toList();
   }
 
-  /** The deliberate ones, from the table in the manual. */
-  static List<Deviation> documented() {
-    List<String> facts = DocPages.quotes(PAGE, "Host/service/fact");
-    List<String> swarm = DocPages.quotes(PAGE, "On Docker Swarm");
-    List<String> meshd = DocPages.quotes(PAGE, "On meshd");
+  /** The deliberate ones, from the table whose columns have these headings. */
+  static List<Deviation> documented(String factColumn, String swarmColumn, String meshdColumn) {
+    List<String> facts = DocPages.quotes(PAGE, factColumn);
+    List<String> swarm = DocPages.quotes(PAGE, swarmColumn);
+    List<String> meshd = DocPages.quotes(PAGE, meshdColumn);
     if (swarm.size() != facts.size() || meshd.size() != facts.size()) {
       throw new AssertionError("each row in " + PAGE + " needs one fact and two values");
     }

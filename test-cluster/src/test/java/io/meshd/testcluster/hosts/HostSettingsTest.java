@@ -13,8 +13,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
@@ -32,19 +30,10 @@ class HostSettingsTest {
   /** A busy machine can make a probe time out, but a real difference shows every time. */
   private static final int ATTEMPTS = 3;
 
-  private final List<Deviation> documented = Deviation.documented();
+  private final List<Deviation> documented =
+      Deviation.documented("Host/service/fact", "On Docker Swarm", "On meshd");
   private final List<Deviation> found = new ArrayList<>();
   private int compared;
-
-  private record Both<T>(T swarm, T meshd) {
-    /** Applies the function to both sides concurrently. */
-    <R> Both<R> map(Function<T, R> function) {
-      CompletableFuture<R> other =
-          CompletableFuture.supplyAsync(() -> function.apply(swarm), Thread::startVirtualThread);
-      R own = function.apply(meshd);
-      return new Both<>(other.join(), own);
-    }
-  }
 
   @TestFactory
   Stream<DynamicTest> tasksSeeWhatTheySeeOnDockerSwarm() {
