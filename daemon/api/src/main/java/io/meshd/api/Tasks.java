@@ -36,6 +36,7 @@ public final class Tasks {
       @JsonProperty("Status") TaskStatus status,
       @JsonProperty("DesiredState") String desiredState,
       @JsonProperty("NetworksAttachments") @Nullable List<NetworkAttachment> networksAttachments,
+      @JsonProperty("GenericResources") @Nullable List<Nodes.GenericResource> genericResources,
       @JsonProperty("JobIteration") Services.@Nullable Version jobIteration) {
     public boolean is(TaskState state) {
       return state.matches(status.state);
@@ -99,5 +100,23 @@ public final class Tasks {
 
   public record IpamOptions(
       @JsonProperty("Driver") Map<String, String> driver,
-      @JsonProperty("Configs") List<Networks.IpamConfig> configs) {}
+      @JsonProperty("Configs") List<AttachedSubnet> configs) {}
+
+  /** {@code ipRange}: the range again, under the name that it had up to meshd 0.6. */
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  public record AttachedSubnet(
+      @JsonProperty("Subnet") @Nullable String subnet,
+      @JsonProperty("Range") @Nullable String range,
+      @JsonProperty("IPRange") @Nullable String ipRange,
+      @JsonProperty("Gateway") @Nullable String gateway,
+      @JsonProperty("AuxiliaryAddresses") @Nullable Map<String, String> auxiliaryAddresses) {
+    public static AttachedSubnet of(Networks.IpamConfig config) {
+      return new AttachedSubnet(
+          config.subnet(),
+          config.ipRange(),
+          config.ipRange(),
+          config.gateway(),
+          config.auxiliaryAddresses());
+    }
+  }
 }

@@ -66,20 +66,34 @@ public final class GenericResources {
 
   /** A node's resources as the API shows them; null for none. */
   public static @Nullable List<Nodes.GenericResource> shown(Nodes.NodeDescription node) {
+    return shown(names(node));
+  }
+
+  /** What a task got of them; null for nothing. */
+  public static @Nullable List<Nodes.GenericResource> shown(TaskRecord task) {
+    SortedMap<String, List<String>> names = new TreeMap<>();
+    if (task.genericResources() != null) {
+      task.genericResources()
+          .forEach((kind, held) -> names.put(kind, List.of(held.split(",", -1))));
+    }
+    return shown(names);
+  }
+
+  private static @Nullable List<Nodes.GenericResource> shown(
+      SortedMap<String, List<String>> byKind) {
     List<Nodes.GenericResource> shown = new ArrayList<>();
-    names(node)
-        .forEach(
-            (kind, names) -> {
-              if (isNumber(names)) {
-                long count = Long.parseLong(names.getFirst());
-                shown.add(new Nodes.GenericResource(null, new Nodes.DiscreteResource(kind, count)));
-              } else {
-                names.forEach(
-                    name ->
-                        shown.add(
-                            new Nodes.GenericResource(new Nodes.NamedResource(kind, name), null)));
-              }
-            });
+    byKind.forEach(
+        (kind, names) -> {
+          if (isNumber(names)) {
+            long count = Long.parseLong(names.getFirst());
+            shown.add(new Nodes.GenericResource(null, new Nodes.DiscreteResource(kind, count)));
+          } else {
+            names.forEach(
+                name ->
+                    shown.add(
+                        new Nodes.GenericResource(new Nodes.NamedResource(kind, name), null)));
+          }
+        });
     return shown.isEmpty() ? null : shown;
   }
 

@@ -33,7 +33,7 @@ public final class NetworkView {
   private NetworkView() {}
 
   /** A network in a list, without endpoints and peers. */
-  static Networks.Network listed(NetworkRecord network) {
+  public static Networks.Network listed(NetworkRecord network) {
     return view(network, Map.of(), null, null, null);
   }
 
@@ -82,7 +82,7 @@ public final class NetworkView {
   }
 
   /** A node-local network as the cluster defines it. */
-  static Networks.Network listed(NodeLocalNetwork network) {
+  public static Networks.Network listed(NodeLocalNetwork network) {
     Networks.CreateRequest request = network.request();
     return new Networks.Network(
         network.name(),
@@ -258,7 +258,7 @@ public final class NetworkView {
    * The network {@code host} or {@code bridge} as services name it: one for all nodes, as in Swarm,
    * where each node's own has another ID.
    */
-  static Networks.Network ofServices(String name) {
+  public static Networks.Network ofServices(String name) {
     return predefined(name, name, "swarm", name, null, null);
   }
 

@@ -3,16 +3,10 @@ package io.meshd.daemon.rest.service;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
-import io.meshd.daemon.rest.network.NetworkView;
-import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.AwaitedNode;
 import io.meshd.daemon.state.ClusterState;
-import io.meshd.daemon.state.NetworkRecord;
-import io.meshd.daemon.state.NodeLocalNetwork;
-import io.meshd.daemon.state.ServiceSpecs;
+import io.meshd.daemon.state.GenericResources;
 import io.meshd.daemon.state.TaskRecord;
-import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -41,7 +35,8 @@ public final class TaskView {
         nodeId.isEmpty() ? null : nodeId,
         status(task),
         desiredState(task, forMeshctl).word(),
-        attachments(task, state),
+        TaskNetworksView.of(task, state),
+        GenericResources.shown(task),
         task.jobIteration() == null ? null : new Services.Version(task.jobIteration()));
   }
 
@@ -64,88 +59,41 @@ public final class TaskView {
 
   private static Tasks.TaskStatus status(TaskRecord task) {
     TaskRecord.Status status = task.status();
-    boolean started =
-        status.pid() != null || status.exitCode() != null || status.containerId() != null;
     return new Tasks.TaskStatus(
         status.timestamp(),
         status.shown().word(),
         status.message(),
         status.err(),
-        started
-            ? new Tasks.ContainerStatus(
-                Objects.requireNonNullElse(status.containerId(), task.id()),
-                status.state().terminal() ? 0 : Objects.requireNonNullElse(status.pid(), 0),
-                Objects.requireNonNullElse(status.exitCode(), 0),
-                status.imageId())
-            : null,
+        container(task),
         new Tasks.PortStatus(task.running() ? status.hostPorts() : null));
   }
 
-  private static @Nullable List<Tasks.NetworkAttachment> attachments(
-      TaskRecord task, ClusterState state) {
-    List<Tasks.NetworkAttachment> views =
-        Stream.concat(
-                task.attachments().stream()
-                    .map(attachment -> attachment(attachment, state.networks())),
-                ServiceSpecs.nodeLocalNetworks(task.spec()).stream()
-                    .map(one -> attachment(state.nodeLocalNetworks().get(one.target()))))
-            .filter(Objects::nonNull)
-            .toList();
-    return views.isEmpty() ? null : views;
+  /** As in Swarm, a task that has ended without a container has an empty status. */
+  private static Tasks.@Nullable ContainerStatus container(TaskRecord task) {
+    TaskRecord.Status status = task.status();
+    boolean ended = status.state().terminal();
+    if (status.pid() == null && status.exitCode() == null && status.containerId() == null) {
+      return ended ? new Tasks.ContainerStatus("", 0, 0, null) : null;
+    }
+    return new Tasks.ContainerStatus(
+        Objects.requireNonNullElse(status.containerId(), task.id()),
+        ended ? 0 : Objects.requireNonNullElse(status.pid(), 0),
+        exitCode(status),
+        status.imageId());
   }
 
-  private static Tasks.@Nullable NetworkAttachment attachment(
-      Attachment attachment, Map<String, NetworkRecord> networks) {
-    NetworkRecord network = networks.get(attachment.networkId());
-    if (network == null) {
-      return null;
+  /** A container that could not start has the code that the Engine derives from the same error. */
+  private static int exitCode(TaskRecord.Status status) {
+    if (status.exitCode() != null || status.pid() != null || status.state() != TaskState.FAILED) {
+      return Objects.requireNonNullElse(status.exitCode(), 0);
     }
-    Map<String, Object> spec = new LinkedHashMap<>();
-    spec.put("Name", network.name());
-    spec.put("Labels", network.labels());
-    spec.put("DriverConfiguration", Map.of("Name", "overlay"));
-    if (network.attachable()) {
-      spec.put("Attachable", true);
+    String error = Objects.requireNonNullElse(status.err(), "");
+    if (Stream.of("permission denied", "is a directory").anyMatch(error::contains)) {
+      return 126;
     }
-    if (network.ingress()) {
-      spec.put("Ingress", true);
-    }
-    spec.put("IPAMOptions", Map.of("Driver", Map.of("Name", "default")));
-    spec.put("Scope", "swarm");
-    return new Tasks.NetworkAttachment(
-        new Tasks.AttachedNetwork(
-            network.id(),
-            new Services.Version(network.version()),
-            network.createdAt(),
-            network.createdAt(),
-            spec,
-            new Tasks.NetworkDriver("overlay", NetworkView.options(network)),
-            new Tasks.IpamOptions(Map.of("Name", "default"), NetworkView.subnets(network))),
-        List.of(network.withPrefix(attachment.address())),
-        network.ipv6WithPrefix(attachment.address()));
-  }
-
-  /** Without addresses, as in Swarm: only the node's Engine knows them. */
-  private static Tasks.@Nullable NetworkAttachment attachment(@Nullable NodeLocalNetwork network) {
-    if (network == null) {
-      return null;
-    }
-    String driver = network.request().driverOrBridge();
-    Map<String, Object> spec = new LinkedHashMap<>();
-    spec.put("Name", network.name());
-    spec.put("Labels", network.labels());
-    spec.put("DriverConfiguration", Map.of("Name", driver));
-    spec.put("Scope", "swarm");
-    return new Tasks.NetworkAttachment(
-        new Tasks.AttachedNetwork(
-            network.id(),
-            new Services.Version(network.version()),
-            network.createdAt(),
-            network.createdAt(),
-            spec,
-            new Tasks.NetworkDriver(driver, Map.of()),
-            new Tasks.IpamOptions(Map.of(), List.of())),
-        List.of(),
-        null);
+    return Stream.of("executable file not found", "no such file", "not a directory")
+            .anyMatch(error::contains)
+        ? 127
+        : 128;
   }
 }
