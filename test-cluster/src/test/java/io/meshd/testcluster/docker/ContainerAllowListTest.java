@@ -74,7 +74,9 @@ class ContainerAllowListTest {
         String allow = String.join(",", "10.99.0.254", NODE, "127.0.0.1");
         cluster.meshctl(words("service update -d " + labels("--label-add", allow) + " listed"));
         // Since version 28, the Engine itself drops packets that are routed to a container.
-        boolean routed = !cluster.sh("n2", "iptables -t raw -S").contains(" -d " + egress + "/32 ");
+        boolean routed =
+            !cluster.sh("n2", "iptables -t raw -S").contains(" -d " + egress + "/32 ")
+                && !cluster.sh("n2", "nft list tables").contains("docker-bridges");
         String[] open = routed ? outside : new String[] {outside[0], outside[2]};
         await("the client is let in").until(() -> answers(cluster, "client", open) == open.length);
         await("the node is let in").until(() -> answers(cluster, "n2", local) == 2);

@@ -53,6 +53,10 @@ class HostFirewallTest {
     cluster.close();
   }
 
+  private boolean hasNftablesBackend() {
+    return cluster.sh("n1", "nft list tables").contains("docker-bridges");
+  }
+
   /** How many of TCP and UDP answer. */
   private long answers(String node) {
     String dig = "dig +short +time=1 +tries=1 -p 5353 @" + Cluster.address(node) + " one.test";
@@ -112,6 +116,11 @@ class HostFirewallTest {
     new ServiceCommands(cluster).awaitConverged("direct");
     String rule = "--dport 54 -j REJECT";
     cluster.sh("n2", "iptables -I DOCKER-USER -i eth0 -o docker0 ! -s 10.99.0.254 -p tcp " + rule);
+    if (hasNftablesBackend()) {
+      String fix = "iptables -I FORWARD -j DOCKER-USER";
+      await().until(() -> cluster.meshctl("n1", "doctor").out(), out -> out.contains(fix));
+      cluster.sh("n2", fix);
+    }
 
     await()
         .untilAsserted(
@@ -164,13 +173,20 @@ class HostFirewallTest {
   void doctorReportsThatTheEngineLostItsNatRules() {
     String finding = "Engine's NAT rules are missing";
     assertFalse(cluster.meshctl("n1", "doctor", "--local").out().contains(finding));
-    cluster.sh("n1", "iptables-save -t nat >/run/nat.rules && iptables -t nat -F");
+    boolean nftables = hasNftablesBackend();
+    cluster.sh(
+        "n1",
+        nftables
+            ? "nft list table ip docker-bridges >/run/nat.rules && nft delete table ip docker-bridges"
+            : "iptables-save -t nat >/run/nat.rules && iptables -t nat -F");
     try {
       await()
           .until(
               () -> cluster.meshctl("n1", "doctor", "--local").out(), out -> out.contains(finding));
     } finally {
-      cluster.sh("n1", "iptables-restore /run/nat.rules && rm /run/nat.rules");
+      cluster.sh(
+          "n1",
+          (nftables ? "nft -f" : "iptables-restore") + " /run/nat.rules && rm /run/nat.rules");
     }
   }
 

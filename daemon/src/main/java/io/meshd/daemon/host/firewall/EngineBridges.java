@@ -9,6 +9,7 @@ import io.meshd.dataplane.sys.netlink.NftTable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -87,7 +88,7 @@ record EngineBridges(Set<String> nftables, Set<String> otherIptables) {
     for (FilterTable table : all) {
       if (!nftables.isEmpty()
           && !table.rules(FORWARD).contains(ForwardFilter.USER_JUMP)
-          && new DockerUserChain(table).denies()) {
+          && denies(table, DockerUserChain.NAME, new HashSet<>())) {
         String program = table.iptables().program();
         findings.add(
             new FirewallFinding(
@@ -102,5 +103,18 @@ record EngineBridges(Set<String> nftables, Set<String> otherIptables) {
       }
     }
     return findings;
+  }
+
+  /** Unlike {@link DockerUserChain#denies}, this also counts rules that match no ingress port. */
+  private static boolean denies(FilterTable table, String chain, Set<String> seen)
+      throws IOException {
+    for (String text : table.rules(chain)) {
+      IptablesRule rule = IptablesRule.parse(text);
+      String target = rule.target();
+      if (rule.denies() || (seen.add(target) && table.has(target) && denies(table, target, seen))) {
+        return true;
+      }
+    }
+    return false;
   }
 }

@@ -253,14 +253,15 @@ class ForwardPolicyTest {
     }
   }
 
-  @Test
-  void warnsOfDockerUserThatNftablesEngineIgnores() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"-i up0 -j DROP", "-o shop0 -j DROP", "-o shop0 -j CLOSED"})
+  void warnsOfDockerUserThatNftablesEngineIgnores(String rule) throws Exception {
     try (FirewallHost node = withLan(NFT)) {
       node.sh("sysctl -qw net.ipv4.ip_forward=1");
       node.serve(node.behind("shop0", "10.88.0"), 80);
       addNftablesEngine(node);
       HostFirewall firewall = node.start(false).firewall();
-      node.sh("iptables -A DOCKER-USER -i up0 -j DROP");
+      node.sh("iptables -N CLOSED; iptables -A CLOSED -j DROP; iptables -A DOCKER-USER " + rule);
       assertOpen(node.neighbour, "10.88.0.2:80");
 
       node.sh(firewall.review().getFirst().fix().split("`", -1)[1]);
