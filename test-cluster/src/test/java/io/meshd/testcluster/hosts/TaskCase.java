@@ -23,14 +23,12 @@ record TaskCase(String name, String create, String before, String action, String
 
   static final List<TaskCase> ON_MANAGER =
       List.of(
-          // First, because Swarm rejects a pending global task at any update of its node.
           running(
               "evicted",
               ONCE + "--constraint node.labels.c!=d" + IDLE,
               "docker node update --label-add c=d $(hostname)",
               "(rejected|shutdown)/shutdown"),
           of("unplaced", "--constraint node.labels.a==b" + IDLE, "pending/running"),
-          of("unplaced-global", "--mode global --reserve-cpu 999" + IDLE, "pending/running"),
           of("pulling", "127.0.0.1:5000/slow", "preparing/running"),
           of("starting", NOT_HEALTHY + IDLE, "starting/running"),
           of("running", "-l a=b --container-label c=d -e E=f" + IDLE, "running/running"),
@@ -90,7 +88,9 @@ record TaskCase(String name, String create, String before, String action, String
               "127.0.0.1:5000/slow:2",
               "preparing",
               UPDATE,
-              "shutdown/shutdown"));
+              "shutdown/shutdown"),
+          // Last, because Swarm rejects this task when its node gets a label or a network.
+          of("unplaced-global", "--mode global --reserve-cpu 999" + IDLE, "pending/running"));
 
   static final TaskCase DRAINED =
       running(
