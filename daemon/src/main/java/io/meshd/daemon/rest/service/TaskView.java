@@ -68,12 +68,16 @@ public final class TaskView {
         new Tasks.PortStatus(task.running() ? status.hostPorts() : null));
   }
 
-  /** As in Swarm, a task that has ended without a container has an empty status. */
+  /**
+   * As in Swarm, a task that has ended without a container has an empty status, unless orphaned.
+   */
   private static Tasks.@Nullable ContainerStatus container(TaskRecord task) {
     TaskRecord.Status status = task.status();
     boolean ended = status.state().terminal();
     if (status.pid() == null && status.exitCode() == null && status.containerId() == null) {
-      return ended ? new Tasks.ContainerStatus("", 0, 0, null) : null;
+      return ended && status.state() != TaskState.ORPHANED
+          ? new Tasks.ContainerStatus("", 0, 0, null)
+          : null;
     }
     return new Tasks.ContainerStatus(
         Objects.requireNonNullElse(status.containerId(), task.id()),
