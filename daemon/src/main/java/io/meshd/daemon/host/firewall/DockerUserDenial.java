@@ -80,11 +80,18 @@ public record DockerUserDenial(boolean certain, boolean everybody, String text) 
     return new IptablesWalk.Task(bridge, address, target.getPort());
   }
 
-  /** An Engine without rules in this table relays its containers' ports by a proxy, or nftables. */
+  /**
+   * An Engine without rules in this table relays its containers' ports by a proxy, or forwards them
+   * by nftables. Those packets pass the chain if FORWARD jumps to it.
+   */
   private static boolean passesChain(IptablesWalk.Task task, FilterTable table) throws IOException {
     return task.bridge().equals(NodeBridges.LOCAL)
         || task.bridge().equals(NodeBridges.GATEWAY)
-        || table.has("DOCKER");
+        || table.has("DOCKER")
+        || (table.rules("FORWARD").contains(ForwardFilter.USER_JUMP)
+            && EngineBridges.read(table.iptables().netns(), List.of())
+                .nftables()
+                .contains(task.bridge()));
   }
 
   private static @Nullable DockerUserDenial of(

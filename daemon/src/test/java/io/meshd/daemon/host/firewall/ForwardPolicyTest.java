@@ -10,6 +10,8 @@ import io.meshd.daemon.host.link.NodeBridges;
 import io.meshd.daemon.host.linux.ScratchNamespaces;
 import io.meshd.daemon.host.linux.Sysctls;
 import io.meshd.daemon.host.socket.ListeningPort;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -263,8 +265,13 @@ class ForwardPolicyTest {
       HostFirewall firewall = node.start(false).firewall();
       node.sh("iptables -N CLOSED; iptables -A CLOSED -j DROP; iptables -A DOCKER-USER " + rule);
       assertOpen(node.neighbour, "10.88.0.2:80");
+      InetAddress client = InetAddress.ofLiteral("198.51.100.2");
+      var ports =
+          Map.of(new ListeningPort("tcp", null, 80), new InetSocketAddress("10.88.0.2", 80));
+      assertEquals(Map.of(), firewall.hostModeDenials(client, ports));
 
       node.sh(firewall.review().getFirst().fix().split("`", -1)[1]);
+      assertEquals(ports.keySet(), firewall.hostModeDenials(client, ports).keySet());
       assertClosed(node.neighbour, "10.88.0.2:80");
       assertEquals(List.of(), firewall.review());
     }
