@@ -67,6 +67,14 @@ public record ServiceRecord(
     return imagePulls == null ? Map.of() : imagePulls;
   }
 
+  /** This record without its {@link #homes} and {@link #pulls}. */
+  public ServiceRecord withoutPlacement() {
+    Edit edit = new Edit();
+    edit.volumeHomes = null;
+    edit.imagePulls = null;
+    return edit.build();
+  }
+
   /** Identifies the running update or rollback by its start; null if there is none. */
   public @Nullable String runningUpdate() {
     return updateStatus != null && mayBeUpdating() ? updateStatus.startedAt() : null;

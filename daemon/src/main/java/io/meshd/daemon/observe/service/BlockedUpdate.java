@@ -7,7 +7,6 @@ import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.Times;
-import io.meshd.daemon.state.view.StartOrder;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -46,7 +45,9 @@ public record BlockedUpdate(String reason, String fix) {
           String.valueOf(update.message()), "check that node's connection to the registry");
     }
     for (TaskRecord task : tasks) {
-      if (!task.wanted() || !service.isUpToDate(task) || StartOrder.waits(task)) {
+      if (!task.wanted()
+          || !service.isUpToDate(task)
+          || FixedText.TASK_AWAITS_SERVICE.matches(task.status().err())) {
         continue;
       }
       if (task.nodeId().isEmpty() && isOlder(task.createdAt(), NO_NODE, now)) {

@@ -170,13 +170,7 @@ public final class ClusterEvents implements StateListener {
   @SuppressWarnings("ReferenceEquality") // a state shares what did not change with the one before
   /** Where a service's volumes and images are is the scheduler's business, and no update. */
   private static Object withoutPlacement(Object record) {
-    if (!(record instanceof ServiceRecord service)) {
-      return record;
-    }
-    ServiceRecord.Edit edit = service.new Edit();
-    edit.volumeHomes = null;
-    edit.imagePulls = null;
-    return edit.build();
+    return record instanceof ServiceRecord service ? service.withoutPlacement() : record;
   }
 
   private <T> void diff(

@@ -1,13 +1,10 @@
-package io.meshd.cli.task;
+package io.meshd.cli.command;
 
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
 import io.meshd.api.Tasks;
 import io.meshd.api.settings.DrainTimeout;
-import io.meshd.cli.command.ClusterPoll;
-import io.meshd.cli.command.Stopwatches;
-import io.meshd.cli.command.WaitClock;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
