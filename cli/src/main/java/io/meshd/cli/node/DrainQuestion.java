@@ -23,7 +23,11 @@ record DrainQuestion(Session session) {
     boolean any = false;
     for (Services.Service service : services) {
       ServiceVolumes volumes = service.localVolumes();
-      if (volumes != null && volumes.movable() && hasTaskOn(node, service)) {
+      if (volumes != null
+          && volumes.movable()
+          && (hasTaskOn(node, service)
+              || (isScaledToZero(service)
+                  && volumes.nodes().contains(node.description().hostname())))) {
         session
             .err()
             .printf(
@@ -33,6 +37,10 @@ record DrainQuestion(Session session) {
       }
     }
     return any;
+  }
+
+  private static boolean isScaledToZero(Services.Service service) {
+    return service.serviceStatus() != null && service.serviceStatus().desiredTasks() == 0;
   }
 
   /** A task that waits for this node with its volume moves too. */
@@ -52,7 +60,7 @@ record DrainQuestion(Session session) {
     session
         .out()
         .printf(
-            "Drain %s anyway? Without a response, the drain begins in %d s. [y/N] ",
+            "Drain %s anyway? Without a response, the drain begins in %d s. [y/n] ",
             hostname, PATIENCE.toSeconds());
     session.out().flush();
     if (!session.clock().until(PATIENCE, this::hasInput)) {

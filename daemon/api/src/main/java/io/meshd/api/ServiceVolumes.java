@@ -6,15 +6,17 @@ import java.util.List;
 /**
  * The volumes of a service whose data stays behind when a task moves to another node.
  *
+ * @param nodes the hostnames of the nodes on which its slots last ran
  * @param movable whether its placement allows such a move
  * @param moves those of the last week
  */
 public record ServiceVolumes(
     @JsonProperty("Names") List<String> names,
+    @JsonProperty("Nodes") List<String> nodes,
     @JsonProperty("Movable") boolean movable,
     @JsonProperty("Moves") List<Move> moves) {
 
-  /** {@code from} and {@code to} are hostnames; {@code at} is RFC 3339. */
+  /** The slot left the host {@code from} at {@code at} (RFC 3339), and is on {@code to} now. */
   public record Move(
       @JsonProperty("Slot") long slot,
       @JsonProperty("From") String from,

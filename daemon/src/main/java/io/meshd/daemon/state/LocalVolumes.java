@@ -61,7 +61,14 @@ public final class LocalVolumes {
                                     state.hostname(from),
                                     state.hostname(home.nodeId()),
                                     at))));
-    return new ServiceVolumes(of(service.spec().taskTemplate()), isMovable(state, service), moves);
+    List<String> nodes =
+        service.homes().values().stream()
+            .map(home -> state.hostname(home.nodeId()))
+            .distinct()
+            .sorted()
+            .toList();
+    return new ServiceVolumes(
+        of(service.spec().taskTemplate()), nodes, isMovable(state, service), moves);
   }
 
   /** Whether the placement leaves a task another node, whatever the nodes' present status. */

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.meshd.api.TaskState;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.format.Command;
 import java.util.List;
@@ -163,5 +164,31 @@ class LocalVolumesTest extends MeshctlOnSimulation {
     change("--replicas 3");
     change("--force");
     assertEquals(before, meshctl(places));
+  }
+
+  @Test
+  void scalingDownKeepsTheFirstSlotEvenWhileItRestarts() {
+    givenDatabase(VOLUME);
+    String first = running("db").getFirst();
+    change("--replicas 2");
+    machine.report(simulation.at(), TaskState.FAILED, first);
+    change("--replicas 1");
+    assertEquals(HOME, spread("db"));
+  }
+
+  @Test
+  void drainNamesAServiceThatIsScaledToZero() {
+    givenDatabase(VOLUME);
+    change("--replicas 0");
+    assertTrue(run("node drain host2").err().contains("WARNING: db will start on another node"));
+  }
+
+  @Test
+  void rebalanceMovesTheSlotThatHasItsDataThere() {
+    givenService("db", "--replicas 3 " + VOLUME, "");
+    meshctl("node drain host1");
+    pass(5);
+    meshctl("node update --availability active host1");
+    run("service rebalance --force db").assertPrints("db.1: moved from host2 to host1");
   }
 }

@@ -117,10 +117,23 @@ public final class Rebalancing {
     for (NodeRecord from : picker.mostCrowded(service)) {
       NodeRecord to = unmoved.containsKey(from.id()) ? picker.pickBetter(service, from) : null;
       if (to != null) {
-        return new Move(unmoved.get(from.id()).removeLast(), from, to);
+        String target = to.id();
+        List<TaskRecord> there = unmoved.get(from.id());
+        TaskRecord task =
+            there.stream()
+                .filter(one -> hasLeftVolume(one, target))
+                .findFirst()
+                .orElse(there.getLast());
+        there.remove(task);
+        return new Move(task, from, to);
       }
     }
     return null;
+  }
+
+  private boolean hasLeftVolume(TaskRecord task, String nodeId) {
+    VolumeHome home = service.homes().get(task.slot());
+    return home != null && home.left().containsKey(nodeId);
   }
 
   /** The first moves, as many as the service updates at a time. */

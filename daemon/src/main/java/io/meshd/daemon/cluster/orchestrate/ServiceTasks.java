@@ -173,8 +173,9 @@ final class ServiceTasks {
   }
 
   /**
-   * Adds missing slots with the lowest free numbers. Removes surplus slots with their history,
-   * after their tasks have drained. With slot addresses, these are the slots above the replicas.
+   * Adds missing slots: those that have a volume, then the lowest free numbers. Removes surplus
+   * slots with their history, after their tasks have drained. With slot addresses, these are the
+   * slots above the replicas.
    */
   private void scale(Map<Long, Slot> bySlot, long wanted, int newSlots) {
     if (SlotAddresses.isUsedBy(service.spec())) {
@@ -184,6 +185,14 @@ final class ServiceTasks {
           .forEach(slot -> remove(slot, bySlot));
     }
     long now = Math.min(wanted, bySlot.size() + newSlots);
+    if (homes.hold() && !SlotAddresses.isUsedBy(service.spec())) {
+      service.homes().keySet().stream()
+          .sorted()
+          .filter(number -> !bySlot.containsKey(number))
+          .limit(Math.max(0, now - bySlot.size()))
+          .toList()
+          .forEach(number -> bySlot.put(number, new Slot(number, "", List.of())));
+    }
     for (long number = 1; bySlot.size() < now; number++) {
       bySlot.putIfAbsent(number, new Slot(number, "", List.of()));
     }
@@ -191,10 +200,9 @@ final class ServiceTasks {
     if (surplus <= 0) {
       return;
     }
-    removalOrder(bySlot.values()).stream()
-        .limit(surplus)
-        .toList()
-        .forEach(slot -> remove(slot, bySlot));
+    List<Slot> order =
+        homes.hold() ? homes.removalOrder(bySlot.values()) : removalOrder(bySlot.values());
+    order.stream().limit(surplus).toList().forEach(slot -> remove(slot, bySlot));
   }
 
   private void remove(Slot slot, Map<Long, Slot> bySlot) {

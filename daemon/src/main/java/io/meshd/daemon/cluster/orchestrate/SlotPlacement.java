@@ -53,8 +53,13 @@ final class SlotPlacement {
       if (!hasWaitedLongEnough(slot, home)) {
         return new NodePicker.Choice(
             "",
-            "waiting for node %s, which has its volume: %s"
-                .formatted(home.hostname(), there.why()));
+            "waiting for node %s, which has its volume: %s%s"
+                .formatted(
+                    home.hostname(),
+                    home.active() ? there.why() : "it is paused",
+                    fitsPlatform(home)
+                        ? "; after two minutes the task may move without its data"
+                        : ""));
       }
     }
     Set<String> avoided = new HashSet<>(rejectedBy(slot));
@@ -67,9 +72,13 @@ final class SlotPlacement {
   /** Never for an image of the wrong platform, since an error of the image must not lose data. */
   private boolean hasWaitedLongEnough(Slot slot, NodeRecord home) {
     return !slot.live.isEmpty()
-        && ImagePlatforms.include(
-            service.spec().taskTemplate().placement(), home.description().platform())
+        && fitsPlatform(home)
         && plan.hasPassed(plan.time(slot.live.getFirst().createdAt()).plus(VOLUME_WAIT));
+  }
+
+  private boolean fitsPlatform(NodeRecord node) {
+    return ImagePlatforms.include(
+        service.spec().taskTemplate().placement(), node.description().platform());
   }
 
   /** The nodes that the replacement of a running task may get, the most likely first. */

@@ -16,6 +16,7 @@ import io.meshd.daemon.state.VolumeHome;
 import io.meshd.daemon.state.format.Command;
 import java.time.Instant;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -47,6 +48,24 @@ final class VolumeHomes {
         LocalVolumes.concern(service) && CommandFormat.agreed(state) >= CommandFormat.VOLUME_HOMES;
   }
 
+  /** Whether the service's slots return to their nodes. */
+  boolean hold() {
+    return applies && !ServiceSpecs.startsFirst(service.spec());
+  }
+
+  /**
+   * The order of removal if slots are {@link #hold held}: those that have neither a task nor a
+   * volume to return to, then the highest. A restart at that moment must not decide whose data
+   * stays.
+   */
+  List<Slot> removalOrder(Collection<Slot> slots) {
+    return slots.stream()
+        .sorted(
+            Comparator.<Slot, Boolean>comparing(slot -> slot.running() || required(slot) != null)
+                .thenComparingLong(slot -> -slot.number))
+        .toList();
+  }
+
   void record(Collection<Slot> slots) {
     Map<Long, VolumeHome> changed = new TreeMap<>();
     for (Slot slot : slots) {
@@ -65,7 +84,7 @@ final class VolumeHomes {
    * down, drained or excluded, and with start-first, where two tasks would write to one volume.
    */
   @Nullable NodeRecord required(Slot slot) {
-    VolumeHome home = applies && !ServiceSpecs.startsFirst(service.spec()) ? present(slot) : null;
+    VolumeHome home = hold() ? present(slot) : null;
     TaskRecord last = slot.lastPlaced();
     if (home == null
         || (last != null

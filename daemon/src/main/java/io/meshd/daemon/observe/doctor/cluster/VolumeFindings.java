@@ -25,7 +25,7 @@ public final class VolumeFindings {
         continue;
       }
       if (volumes.movable()) {
-        noteRisk(state, service, volumes, all.about(service));
+        noteRisk(service, volumes, all.about(service));
       }
       for (ServiceVolumes.Move move : volumes.moves()) {
         all.about(service)
@@ -43,20 +43,19 @@ public final class VolumeFindings {
     return all.findings();
   }
 
-  private static void noteRisk(
-      ClusterState state, ServiceRecord service, ServiceVolumes volumes, Notes notes) {
+  private static void noteRisk(ServiceRecord service, ServiceVolumes volumes, Notes notes) {
     Services.UpdateConfig rollback = service.spec().rollbackConfig();
     boolean startsFirst =
         ServiceSpecs.startsFirst(service.spec()) || (rollback != null && rollback.startsFirst());
-    List<String> nodes =
-        service.homes().values().stream()
-            .map(home -> state.hostname(home.nodeId()))
-            .distinct()
-            .toList();
+    List<String> nodes = volumes.nodes();
+    // After a move, only the operator knows which data counts.
+    boolean known = nodes.size() == 1 && volumes.moves().isEmpty();
     String constraint =
         isSingle(service) || nodes.size() == 1
-            ? "add the constraint `node.hostname==%s`"
-                .formatted(nodes.size() == 1 ? nodes.getFirst() : "NODE")
+            ? "add the constraint `node.hostname=="
+                + (known
+                    ? nodes.getFirst() + "`"
+                    : "NODE`, for the node with the data that you want")
             : "constrain it to as many nodes as it has replicas, with `max_replicas_per_node: 1`";
     notes.note(
         FindingCode.VOLUME_UNPINNED,
@@ -65,7 +64,7 @@ public final class VolumeFindings {
                 service.name(),
                 volumes.text(),
                 startsFirst
-                    ? "even in an update or a rollback, because of start-first"
+                    ? "even while its node is healthy, because of start-first"
                     : "if its node fails or is drained"),
         "if that data matters, "
             + (startsFirst ? "use the order stop-first, and " : "")
