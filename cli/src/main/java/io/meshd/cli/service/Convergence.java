@@ -92,7 +92,7 @@ final class Convergence {
             rollback = true;
           }
           case ROLLBACK_COMPLETED -> {
-            rolledBack = converged ? rolledBack : message;
+            rolledBack = converged && rollback ? rolledBack : message;
             rollback = true;
           }
           case null -> {}

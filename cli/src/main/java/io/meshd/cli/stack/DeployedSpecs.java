@@ -5,9 +5,12 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
 import io.meshd.api.Paths;
 import io.meshd.api.Services;
+import io.meshd.api.SpecOutline;
 import io.meshd.cli.grammar.Failure;
+import io.meshd.cli.grammar.FilterSpec;
 import io.meshd.cli.http.ApiClient;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -15,6 +18,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Remembers the specs that a deploy has sent, to notice when somebody else replaces one. */
@@ -25,10 +29,27 @@ final class DeployedSpecs {
   private final ApiClient api;
   private final Set<String> names = new TreeSet<>();
   private final Map<String, Services.ServiceSpec> specs = new HashMap<>();
+  private final Set<String> contested = new HashSet<>();
   private @Nullable String sending;
+
+  /** The stack's specs before the deploy, by name; null if they could not be read. */
+  private @Nullable Map<String, Services.ServiceSpec> before;
 
   DeployedSpecs(ApiClient api) {
     this.api = api;
+  }
+
+  /** Call it before the client runs. */
+  void readStack(String stack) {
+    List<FilterSpec> label =
+        List.of(new FilterSpec("label", SpecOutline.STACK_LABEL + "=" + stack));
+    try {
+      before =
+          api.list(Paths.SERVICES, label, Services.Service[].class).stream()
+              .collect(Collectors.toMap(one -> one.spec().name(), Services.Service::spec));
+    } catch (Failure _) {
+      // The client reports it.
+    }
   }
 
   /** Takes each line of the docker client, which names a service after it has sent the last one. */
@@ -46,13 +67,28 @@ final class DeployedSpecs {
     String name = sending;
     try {
       if (name != null) {
-        specs.put(
-            name,
-            api.get(Paths.SERVICES + "/" + ApiClient.encode(name), Services.Service.class).spec());
+        remember(
+            name, api.get(Paths.SERVICES + "/" + ApiClient.encode(name), Services.Service.class));
       }
     } catch (Failure _) {
       // The wait reads it again, and reports an error that lasts.
     }
+  }
+
+  private void remember(String name, Services.Service service) {
+    specs.put(name, service.spec());
+    Services.ServiceSpec previous = service.previousSpec();
+    if (before != null && previous != null && !essence(previous).equals(essence(service.spec()))) {
+      Services.ServiceSpec first = before.get(name);
+      if (first == null || !essence(first).equals(essence(previous))) {
+        contested.add(name);
+      }
+    }
+  }
+
+  /** Whether two versions arrived while the client ran. Either may be this deploy's. */
+  boolean isContested(String name) {
+    return contested.contains(name);
   }
 
   /** Empty if the client has named none. */

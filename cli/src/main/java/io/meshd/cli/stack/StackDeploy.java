@@ -67,11 +67,15 @@ public final class StackDeploy extends CliCommand {
     }
     DockerClient docker = session().docker();
     DeployedSpecs deployed = new DeployedSpecs(api());
+    List<String> flags = flags(docker);
+    if (!detach) {
+      deployed.readStack(argument(0));
+    }
     int code =
         docker.run(
             api().host(),
             "deploy",
-            flags(docker),
+            flags,
             line -> {
               out().println(line);
               out().flush();

@@ -175,10 +175,15 @@ final class StackWatch {
     }
     Services.UpdateStatus update = one.rollout.service().updateStatus();
     // A rollback fails the deploy with its own cause.
-    if ((update == null || !update.rollback())
-        && deployed.isOvertaken(one.rollout.service().spec())) {
+    boolean rollback = update != null && update.rollback();
+    if (!rollback && deployed.isOvertaken(one.rollout.service().spec())) {
       throw new Failure(
           "the deploy of stack %s was overtaken: somebody else has changed service %s meanwhile"
+              .formatted(stack, name));
+    }
+    if (!rollback && deployed.isContested(name)) {
+      throw new Failure(
+          "the deploy of stack %s may have been overtaken: somebody else changed service %s at the same time"
               .formatted(stack, name));
     }
     return one;

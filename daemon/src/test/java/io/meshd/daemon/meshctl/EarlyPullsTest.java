@@ -149,4 +149,12 @@ class EarlyPullsTest extends MeshctlOnSimulation {
     pass(12);
     assertEquals("3/0/0", spread("web"));
   }
+
+  @Test
+  void repeatedDeployAdvisesNoRollbackToTheSameImage() {
+    givenStack(web("old", "pause"));
+    imageIsOnlyOn();
+    givenStack(web("new", "pause"));
+    deploy(web("new", "pause")).assertFails("deploy their image again");
+  }
 }

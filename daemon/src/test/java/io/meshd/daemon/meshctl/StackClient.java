@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The file is not a Compose file. It maps names to the API's service specs in YAML, with two
  * shorthands: {@code Script} is the tasks' {@link io.meshd.daemon.cluster.orchestrate.TaskScript},
- * and {@code Delay} and {@code Monitor} take seconds.
+ * and {@code Delay} and {@code Monitor} take seconds. With {@code RivalScript}, another client
+ * deploys that script immediately afterwards.
  *
  * <pre>web: {Script: run=2s exit=3, UpdateConfig: {FailureAction: rollback, Monitor: 10s}}</pre>
  */
@@ -50,7 +51,12 @@ final class StackClient extends DockerClient {
       String name = stack + "_" + service.getKey();
       ObjectNode spec = complete((ObjectNode) service.getValue(), stack).put("Name", name);
       try {
+        JsonNode rival = spec.remove("RivalScript");
         send(api, name, spec, Objects.requireNonNull(output));
+        if (rival != null) {
+          spec.set("Script", rival);
+          send(api, name, complete(spec, stack), _ -> {});
+        }
       } catch (Failure e) {
         Objects.requireNonNull(output).accept("failed to deploy service " + name + ": " + e.text());
         return 1;

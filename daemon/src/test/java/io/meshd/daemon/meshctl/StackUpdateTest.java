@@ -132,4 +132,10 @@ class StackUpdateTest extends MeshctlOnSimulation {
     MeshctlResult result = deploy(web("start=5s", ""));
     assertEquals(exitCode, result.exitCode(), result::toString);
   }
+
+  @Test
+  void deployFailsIfAnotherArrivesBeforeItsClientHasExited() {
+    givenStack(web("v1", ""));
+    deploy(web("v2, RivalScript: v3", "")).assertFails("may have been overtaken");
+  }
 }

@@ -90,8 +90,17 @@ final class EarlyPulls {
 
   /** Follows a {@link #failure}. Until a rollback, a task that crashes gets the missing image. */
   String advice() {
-    return "; the old tasks keep running but cannot be replaced, so run `meshctl service rollback %s`"
-        .formatted(service.name());
+    Services.ServiceSpec previous = service.previousSpec();
+    // After a repeated deploy, a rollback leads to the same image.
+    boolean repeated =
+        previous != null
+            && Objects.equals(
+                previous.taskTemplate().containerSpec().image(),
+                service.spec().taskTemplate().containerSpec().image());
+    return "; the old tasks keep running but cannot be replaced, so "
+        + (repeated
+            ? "deploy their image again"
+            : "run `meshctl service rollback " + service.name() + "`");
   }
 
   private boolean needsNoPull(NodeRecord node) {

@@ -141,7 +141,9 @@ public record ServiceCheck(ExaminedNode here, ClusterState live, QuorumCheck quo
           "%scorrect the service with `meshctl service update`%s"
               .formatted(
                   noImage == null ? "see " + tasks + "; then " : "",
-                  rollback ? "" : ", or run `meshctl service rollback " + name + "`"));
+                  rollback || noImage != null
+                      ? ""
+                      : ", or run `meshctl service rollback " + name + "`"));
     }
   }
 
