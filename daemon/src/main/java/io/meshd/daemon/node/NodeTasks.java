@@ -21,6 +21,7 @@ import io.meshd.daemon.tasks.process.TaskSupervisor;
 import io.meshd.daemon.tasks.reconcile.ContainerTaps;
 import io.meshd.daemon.tasks.reconcile.NamespaceEndpoints;
 import io.meshd.daemon.tasks.reconcile.Reconciler;
+import io.meshd.daemon.tasks.reconcile.RequestedPulls;
 import io.meshd.daemon.tasks.reconcile.TaskPayloads;
 import io.meshd.daemon.tasks.reconcile.TaskReports;
 import io.meshd.daemon.tasks.runtime.CombinedRuntime;
@@ -164,9 +165,13 @@ final class NodeTasks implements AutoCloseable {
 
   /** The result needs whole states, since this node may have no task of the updated service. */
   StateListener startPulls(CurrentRole role) {
-    return opened.add(
-        containers.startPulls(
-            role.get().identity().nodeId(), result -> role.get().reportPull(result)));
+    RequestedPulls pulls =
+        new RequestedPulls(
+            role.get().identity().nodeId(),
+            containers.images(),
+            result -> role.get().reportPull(result));
+    opened.add(pulls).start();
+    return pulls;
   }
 
   /** Takes the node's part of each state. */

@@ -8,6 +8,7 @@ import io.meshd.daemon.tasks.engine.EngineEvents;
 import io.meshd.daemon.tasks.runtime.AbstractTaskRuntime;
 import io.meshd.daemon.tasks.runtime.DesiredContainer;
 import io.meshd.daemon.tasks.runtime.DesiredTask;
+import io.meshd.daemon.tasks.runtime.ImageStore;
 import io.meshd.daemon.tasks.runtime.PayloadFolders;
 import io.meshd.daemon.tasks.runtime.StoredTask;
 import io.meshd.daemon.tasks.runtime.TaskStatus;
@@ -269,11 +270,8 @@ public final class ContainerSupervisor extends AbstractTaskRuntime<ContainerTask
     last.read(selection, sink);
   }
 
-  /** Starts pulling for updates. The caller passes on the states, and closes the result. */
-  public RequestedPulls startPulls(String nodeId, RequestedPulls.Sink sink) {
-    RequestedPulls pulls = new RequestedPulls(nodeId, containers.images, sink);
-    pulls.start();
-    return pulls;
+  public ImageStore images() {
+    return containers.images;
   }
 
   /** Removes the containers of all tasks, for a node that leaves its cluster. */

@@ -8,6 +8,7 @@ import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.EngineAnswer;
 import io.meshd.daemon.tasks.runtime.DesiredContainer;
+import io.meshd.daemon.tasks.runtime.ImageStore;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
@@ -29,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * only if it is missing. The same tag may mean another image today, so it is pulled for each task,
  * and the Engine's copy is used where the registry has none or does not answer.
  */
-final class EngineImages {
+final class EngineImages implements ImageStore {
   private static final Logger LOG = LoggerFactory.getLogger(EngineImages.class);
 
   /**
@@ -73,8 +74,8 @@ final class EngineImages {
     this.patience = patience;
   }
 
-  /** {@code pulled}: tests a service's ID and an image for whether its update has pulled it. */
-  void skipRefreshIf(BiPredicate<String, String> pulled) {
+  @Override
+  public void skipRefreshIf(BiPredicate<String, String> pulled) {
     justPulled = pulled;
   }
 
@@ -131,6 +132,11 @@ final class EngineImages {
     }
     LOG.info("cannot pull image {}: {}", image, pulled.message());
     throw new RefusedException(404, pulled.message());
+  }
+
+  @Override
+  public void ensure(String image, @Nullable String registryAuth) throws IOException {
+    ensure(image, registryAuth, _ -> {});
   }
 
   private boolean isSilent(String registry) {

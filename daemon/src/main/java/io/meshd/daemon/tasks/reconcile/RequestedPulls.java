@@ -1,4 +1,4 @@
-package io.meshd.daemon.tasks.container;
+package io.meshd.daemon.tasks.reconcile;
 
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.ImagePull;
@@ -6,6 +6,7 @@ import io.meshd.daemon.state.RecordMap;
 import io.meshd.daemon.state.RegistryAuth;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.StateListener;
+import io.meshd.daemon.tasks.runtime.ImageStore;
 import io.meshd.dataplane.sys.thread.Backoff;
 import io.meshd.dataplane.sys.thread.ControlLoop;
 import java.io.IOException;
@@ -32,7 +33,7 @@ public final class RequestedPulls implements StateListener, AutoCloseable {
   private record Source(String serviceId, String image, @Nullable RegistryAuth login) {}
 
   private final String nodeId;
-  private final EngineImages images;
+  private final ImageStore images;
   private final Sink sink;
   private final ControlLoop loop =
       new ControlLoop("image-pulls", "pull the images of updates", this::pass)
@@ -60,13 +61,13 @@ public final class RequestedPulls implements StateListener, AutoCloseable {
     }
   }
 
-  RequestedPulls(String nodeId, EngineImages images, Sink sink) {
+  public RequestedPulls(String nodeId, ImageStore images, Sink sink) {
     this.nodeId = nodeId;
     this.images = images;
     this.sink = sink;
   }
 
-  void start() {
+  public void start() {
     images.skipRefreshIf(this::hasPulled);
     loop.start();
   }
@@ -132,7 +133,7 @@ public final class RequestedPulls implements StateListener, AutoCloseable {
   }
 
   private boolean pull(Source source) throws IOException {
-    images.ensure(source.image, source.login == null ? null : source.login.header(), _ -> {});
+    images.ensure(source.image, source.login == null ? null : source.login.header());
     return true;
   }
 
