@@ -19,10 +19,6 @@ final class LateStatsTest {
   private static final String SILENT =
       """
       {"Tasks":[{"ID":"t","Name":"web.1","Node":"n2"}],"Silent":{"n2":"not responding"}}""";
-  private static final String MEASURED =
-      """
-      {"Tasks":[{"ID":"t","Name":"web.1","Node":"n2",
-        "Usage":{"ClockNanos":%d,"CpuNanos":%d}}],"Silent":{}}""";
 
   @Test
   void waitsForTheNode() throws IOException {
@@ -32,6 +28,13 @@ final class LateStatsTest {
   @Test
   void namesANodeThatStaysSilent() throws IOException {
     assertEquals("--\nWARNING: node n2: not responding\n", statsOfNodeSilentFor(60));
+  }
+
+  private static String measured(long cpuNanos) {
+    return """
+    {"Tasks":[{"ID":"t","Name":"web.1","Node":"n2",
+      "Usage":{"ClockNanos":%d,"CpuNanos":%d}}],"Silent":{}}"""
+        .formatted(2 * cpuNanos, cpuNanos);
   }
 
   private static String statsOfNodeSilentFor(int seconds) throws IOException {
@@ -45,7 +48,7 @@ final class LateStatsTest {
             public void pause(Duration time) {
               now += time.toSeconds();
               if (now >= seconds) {
-                daemon.answer(ROUTE, 200, MEASURED.formatted(2 * now, now));
+                daemon.answer(ROUTE, 200, measured(now));
               }
             }
           };

@@ -167,12 +167,12 @@ public final class ClusterEvents implements StateListener {
     return attributes;
   }
 
-  @SuppressWarnings("ReferenceEquality") // a state shares what did not change with the one before
   /** Where a service's volumes and images are is the scheduler's business, and no update. */
   private static Object withoutPlacement(Object record) {
     return record instanceof ServiceRecord service ? service.withoutPlacement() : record;
   }
 
+  @SuppressWarnings("ReferenceEquality") // a state shares what did not change with the one before
   private <T> void diff(
       String type,
       Map<String, T> before,
