@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.NodeApi;
 import io.meshd.testcluster.harness.ServiceCommands;
@@ -178,6 +179,11 @@ final class UpgradeWorkload {
         addLines(lines, path + "/" + (id.isTextual() ? id.asText() : i), value.get(i));
       }
     } else if (value.isObject()) {
+      // Up to 0.6, a task that had ended still showed its PID.
+      if (value.path("State").asText().matches("complete|shutdown|failed")
+          && value.path("ContainerStatus") instanceof ObjectNode container) {
+        container.put("PID", 0);
+      }
       value
           .properties()
           .forEach(
