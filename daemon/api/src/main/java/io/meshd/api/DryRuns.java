@@ -15,6 +15,11 @@ public final class DryRuns {
    */
   public static final String DATA_SIZE = "DataSize";
 
+  /**
+   * The path of a call that updates the service which its body names. Managers of 0.6 refuse it.
+   */
+  public static final String UPDATE_SERVICE = Paths.SERVICES + "/update";
+
   private DryRuns() {}
 
   /**
@@ -33,7 +38,8 @@ public final class DryRuns {
   /**
    * A {@code POST}.
    *
-   * @param path {@code /networks/create}, or the same of configs, secrets or services
+   * @param path {@code /networks/create}, or the same of configs, secrets or services, or {@link
+   *     #UPDATE_SERVICE}
    * @param id what the new object is called in the calls that follow
    */
   public record Call(

@@ -42,14 +42,13 @@ import java.util.function.Function;
  * cluster they work on the state that {@code swarm init} would make there.
  */
 final class DryRunRoutes {
-  private static final String CREATE = "/create";
 
   private final ClusterAccess cluster;
   private final HostFacts host;
   private final Map<String, Function<Ids, ClusterAccess.OnLeader>> handlers;
 
   /**
-   * @param handlers what creates an object, by the path of its kind; they get the source of its ID
+   * @param handlers by the calls' paths; they get the source of a new object's ID
    */
   DryRunRoutes(
       ClusterAccess cluster,
@@ -93,10 +92,7 @@ final class DryRunRoutes {
   private DryRuns.Answer answer(Exchange exchange, DryRuns.Call call, Trial trial)
       throws Exception {
     String path = call.path();
-    Function<Ids, ClusterAccess.OnLeader> handler =
-        path.endsWith(CREATE)
-            ? handlers.get(path.substring(0, path.length() - CREATE.length()))
-            : null;
+    Function<Ids, ClusterAccess.OnLeader> handler = handlers.get(path);
     if (handler == null) {
       throw new ApiException(400, "POST " + path + " is not supported in a dry run");
     }
@@ -107,7 +103,12 @@ final class DryRunRoutes {
       return new DryRuns.Answer(e.text(), null);
     }
     return new DryRuns.Answer(
-        null, made.answer() instanceof Services.CreateResponse created ? created.warnings() : null);
+        null,
+        switch (made.answer()) {
+          case Services.CreateResponse created -> created.warnings();
+          case Services.UpdateResponse updated -> updated.warnings();
+          case null, default -> null;
+        });
   }
 
   /** Gives a secret or config a content of its {@link DryRuns#DATA_SIZE}. */

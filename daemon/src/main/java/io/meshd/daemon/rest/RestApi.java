@@ -1,5 +1,6 @@
 package io.meshd.daemon.rest;
 
+import io.meshd.api.DryRuns;
 import io.meshd.api.Mesh;
 import io.meshd.api.Paths;
 import io.meshd.daemon.cluster.command.Ids;
@@ -83,14 +84,16 @@ public record RestApi(
             cluster,
             host,
             Map.of(
-                Paths.NETWORKS,
+                Paths.NETWORKS + "/create",
                 networks::create,
-                Paths.CONFIGS,
+                Paths.CONFIGS + "/create",
                 own -> services.createPayload(own, PayloadKind.CONFIG),
-                Paths.SECRETS,
+                Paths.SECRETS + "/create",
                 own -> services.createPayload(own, PayloadKind.SECRET),
-                Paths.SERVICES,
-                services::createService))
+                Paths.SERVICES + "/create",
+                services::createService,
+                DryRuns.UPDATE_SERVICE,
+                services::updateService))
         .addTo(routes);
     new LogRoutes(cluster, local.logs()).addTo(routes);
 

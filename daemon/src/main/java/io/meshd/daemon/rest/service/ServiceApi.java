@@ -49,4 +49,10 @@ public final class ServiceApi {
   public ClusterAccess.OnLeader createPayload(Ids ids, PayloadKind kind) {
     return new PayloadRoutes(cluster, ids, kind)::create;
   }
+
+  /** The handler that updates a service in a dry run, whose versions no client must get. */
+  public ClusterAccess.OnLeader updateService(Ids ids) {
+    return new ServiceRoutes(cluster, survey, new SpecVersions(), ids, names, ownEngineAnswers)
+        ::updateByName;
+  }
 }

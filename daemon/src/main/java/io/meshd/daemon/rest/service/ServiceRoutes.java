@@ -1,5 +1,6 @@
 package io.meshd.daemon.rest.service;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.Paths;
 import io.meshd.api.Services;
 import io.meshd.daemon.cluster.command.Ids;
@@ -210,7 +211,11 @@ final class ServiceRoutes {
 
   private void update(Exchange exchange, Proposer proposer) throws InterruptedException {
     long version = ClusterAccess.version(exchange, "service");
-    ServiceRecord service = Lookup.service(proposer.state(), exchange.param("id"));
+    update(exchange, proposer, Lookup.service(proposer.state(), exchange.param("id")), version);
+  }
+
+  private void update(Exchange exchange, Proposer proposer, ServiceRecord service, long version)
+      throws InterruptedException {
     String rollback = exchange.query("rollback");
     Services.ServiceSpec spec;
     Services.ServiceSpec previous = service.rollbackSpec();
@@ -262,6 +267,13 @@ final class ServiceRoutes {
     warnings.addAll(RequestFields.printable(PlacementWarnings.of(spec, proposer.state())));
     warnings.addAll(warnings(service, proposer.state()));
     exchange.respond(200, new Services.UpdateResponse(warnings.isEmpty() ? null : warnings));
+  }
+
+  /** Updates the newest version of the service that the body names. */
+  void updateByName(Exchange exchange, Proposer proposer) throws InterruptedException {
+    ServiceRecord service =
+        Lookup.service(proposer.state(), exchange.json(JsonNode.class).path("Name").asText());
+    update(exchange, proposer, service, service.version());
   }
 
   /** The new registry credentials, or null to keep the present ones. */
