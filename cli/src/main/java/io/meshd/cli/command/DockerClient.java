@@ -2,18 +2,23 @@ package io.meshd.cli.command;
 
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.UserEnvironment;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Runs {@code docker stack} against meshctl's daemon, whatever the user's Docker context is. */
+/** Runs Docker's programs. A simulation overrides it. */
 public class DockerClient {
   /**
-   * Returns the exit code. {@code output}: gets the lines of standard output; null to pass them on.
+   * Runs {@code docker stack} against meshctl's daemon, whatever the user's Docker context is, and
+   * returns the exit code. {@code output}: gets the lines of standard output; null to pass them on.
    */
   public int run(
       String host, String verb, List<String> arguments, @Nullable Consumer<String> output) {
@@ -40,5 +45,40 @@ public class DockerClient {
           "meshctl stack needs the docker client in PATH, such as the package docker-ce-cli or docker-cli: "
               + e.getMessage());
     }
+  }
+
+  public record Output(int exitCode, String out, String err) {}
+
+  /** The exit code is 127 for a missing program. {@code input}: null for meshctl's own. */
+  public Output capture(List<String> line, @Nullable String input) {
+    ProcessBuilder builder =
+        new ProcessBuilder(line)
+            .redirectInput(
+                input == null ? ProcessBuilder.Redirect.INHERIT : ProcessBuilder.Redirect.PIPE);
+    UserEnvironment.restore(builder.environment());
+    try {
+      Process child = builder.start();
+      CompletableFuture<String> err =
+          CompletableFuture.supplyAsync(() -> text(child.errorReader(StandardCharsets.UTF_8)));
+      if (input != null) {
+        try (OutputStream in = child.getOutputStream()) {
+          in.write(input.getBytes(StandardCharsets.UTF_8));
+        }
+      }
+      String out = text(child.inputReader(StandardCharsets.UTF_8));
+      return new Output(child.onExit().join().exitValue(), out, err.join());
+    } catch (IOException e) {
+      return new Output(127, "", String.valueOf(e.getMessage()));
+    }
+  }
+
+  private static String text(BufferedReader reader) {
+    return reader.lines().collect(Collectors.joining("\n"));
+  }
+
+  /** A child inherits no further descriptors, such as that of the shell's {@code <(...)}. */
+  public static String fileForChild(String file) {
+    return file.replaceFirst(
+        "^/(dev|proc/self)/fd/", "/proc/" + ProcessHandle.current().pid() + "/fd/");
   }
 }

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
  * runs the same image. As with Docker's client, the daemon asks the registry, and a failure is only
  * a warning.
  */
-final class ImageDigest {
+public final class ImageDigest {
   private static final Pattern DIGEST = Pattern.compile("sha256:[0-9a-f]{64}");
 
   private final ApiClient api;
@@ -25,7 +25,7 @@ final class ImageDigest {
    * @param headers the login, see {@link ServiceFlags#registryAuth}
    * @param warn takes the warning, in Docker's words
    */
-  ImageDigest(ApiClient api, Map<String, String> headers, Consumer<String> warn) {
+  public ImageDigest(ApiClient api, Map<String, String> headers, Consumer<String> warn) {
     this.api = api;
     this.headers = headers;
     this.warn = warn;
@@ -35,6 +35,10 @@ final class ImageDigest {
    * Adds the digest to the image that the spec names, unless it has one, and sets the platforms
    * that the image is for.
    */
+  public void pin(ObjectNode spec) {
+    pin(new SpecTree(spec));
+  }
+
   void pin(SpecTree spec) {
     ObjectNode container = spec.container();
     String image = container.path("Image").asText("");
@@ -75,7 +79,7 @@ final class ImageDigest {
   }
 
   /** Adds {@code :latest} to an image without tag and digest, as Docker's client does. */
-  static String withTag(String image) {
+  public static String withTag(String image) {
     boolean plain = !image.contains("@") && image.indexOf(':', image.lastIndexOf('/') + 1) < 0;
     return plain ? image + ":latest" : image;
   }

@@ -62,6 +62,18 @@ final class DeployedSpecs {
     }
   }
 
+  /** For a service that meshctl has sent itself. */
+  void onSent(String name) {
+    sending = name;
+    names.add(name);
+    readSent();
+  }
+
+  /** Whether a manager has responded to {@link #readStack}. */
+  boolean hasReadStack() {
+    return before != null;
+  }
+
   /** Reads the service that the client has named last. */
   void readSent() {
     String name = sending;
@@ -80,7 +92,9 @@ final class DeployedSpecs {
     Services.ServiceSpec previous = service.previousSpec();
     if (before != null && previous != null && !essence(previous).equals(essence(service.spec()))) {
       Services.ServiceSpec first = before.get(name);
-      if (first == null || !essence(first).equals(essence(previous))) {
+      // A deploy does not send a job that is already running with its spec.
+      boolean unsent = service.jobStatus() != null && service.spec().equals(first);
+      if (!unsent && (first == null || !essence(first).equals(essence(previous)))) {
         contested.add(name);
       }
     }

@@ -5,8 +5,14 @@ import io.meshd.cli.command.DockerClient;
 import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.GoDuration;
+import io.meshd.cli.stack.compose.ComposeOptions;
+import io.meshd.cli.stack.compose.ComposePlan;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -14,14 +20,35 @@ import picocli.CommandLine.Option;
     description = {
       "Deploy a new stack or update an existing stack, and wait for the result",
       "",
-      "The installed docker client reads the files. The exit code is 0 only if the deployed services run and the jobs have completed."
+      "The installed docker client reads the files, or with --compose the installed Docker Compose. The exit code is 0 only if the deployed services run and the jobs have completed."
     })
 public final class StackDeploy extends CliCommand {
+  private static final String HEALTH_HINT =
+      "\nUnlike Compose, meshd replaces a task whose health check fails. Give the check a longer start_period, or disable it with `healthcheck: {disable: true}`.";
+
   @Option(
       names = {"-c", "--compose-file"},
       paramLabel = "strings",
       description = "Path to a Compose file, or \"-\" to read from stdin")
   List<String> files = new ArrayList<>();
+
+  @Option(names = "--compose", description = "Deploy the project as Docker Compose reads it")
+  boolean compose;
+
+  @Option(names = "--dry-run", description = "Print what would be deployed (with --compose)")
+  boolean dryRun;
+
+  @Option(
+      names = "--env-file",
+      paramLabel = "stringArray",
+      description = "Read variables from this file instead of .env (with --compose)")
+  List<String> envFiles = new ArrayList<>();
+
+  @Option(
+      names = "--profile",
+      paramLabel = "stringArray",
+      description = "Enable a profile (with --compose)")
+  List<String> profiles = new ArrayList<>();
 
   @Option(
       names = {"-d", "--detach"},
@@ -40,8 +67,8 @@ public final class StackDeploy extends CliCommand {
       names = "--resolve-image",
       paramLabel = "string",
       description =
-          "Query the registry to resolve image digest and supported platforms (\"always\", \"changed\", \"never\") (default \"always\")")
-  String resolveImage = "always";
+          "Query the registry to resolve image digest and supported platforms (\"always\", \"changed\", \"never\") (default \"always\"; \"changed\" with --compose)")
+  @Nullable String resolveImage;
 
   @Option(
       names = "--timeout",
@@ -65,12 +92,65 @@ public final class StackDeploy extends CliCommand {
     if (timeout.nanos() < 0) {
       throw new Failure("--timeout must not be negative");
     }
+    if (compose) {
+      deployProject();
+      return 0;
+    }
+    if (dryRun || !envFiles.isEmpty() || !profiles.isEmpty()) {
+      throw new Failure("--dry-run, --env-file and --profile need --compose");
+    }
+    return deployStackFile();
+  }
+
+  private void deployProject() {
+    if (resolveImage != null && !List.of("always", "changed", "never").contains(resolveImage)) {
+      throw new Failure("--resolve-image must be always, changed or never");
+    }
+    List<String> paths = files.stream().flatMap(list -> Stream.of(list.split(",", -1))).toList();
+    ComposePlan plan =
+        ComposePlan.of(
+            session(),
+            new ComposeOptions(
+                argument(0), paths, envFiles, profiles, resolveImage, withRegistryAuth, dryRun));
+    if (dryRun) {
+      plan.printDryRun(prune);
+      return;
+    }
+    DeployedSpecs deployed = new DeployedSpecs(api());
+    deployed.readStack(argument(0));
+    plan.prepare();
+    DeployStages stages =
+        new DeployStages(plan.dependencies(), name -> send(plan, name, deployed), detach);
+    try {
+      new StackWatch(session(), argument(0), deployed, stages, quiet).await(timeout);
+    } catch (Failure e) {
+      throw new Failure(
+          e.text()
+              + stages.describeHeld()
+              + (e.text().contains("unhealthy container") ? HEALTH_HINT : ""));
+    }
+    plan.finish(prune);
+    if (!detach) {
+      out().println("Stack " + argument(0) + " is deployed");
+    }
+  }
+
+  private void send(ComposePlan plan, String name, DeployedSpecs deployed) {
+    String line = plan.send(name);
+    deployed.onSent(name);
+    // On a terminal, a further line would displace those of the progress.
+    if (quiet || !session().terminal()) {
+      out().println(line);
+      out().flush();
+    }
+  }
+
+  private int deployStackFile() {
     DockerClient docker = session().docker();
     DeployedSpecs deployed = new DeployedSpecs(api());
     List<String> flags = flags(docker);
-    if (!detach) {
-      deployed.readStack(argument(0));
-    }
+    deployed.readStack(argument(0));
+    AtomicBoolean begun = new AtomicBoolean();
     int code =
         docker.run(
             api().host(),
@@ -80,10 +160,16 @@ public final class StackDeploy extends CliCommand {
               out().println(line);
               out().flush();
               deployed.onOutput(line);
+              begun.set(true);
             });
+    if (code != 0 && !begun.get() && deployed.hasReadStack()) {
+      session()
+          .err()
+          .println("If this project is written for `docker compose up`, deploy it with --compose.");
+    }
     if (code == 0 && !detach) {
       deployed.readSent();
-      new StackWatch(session(), argument(0), deployed, quiet).await(timeout);
+      new StackWatch(session(), argument(0), deployed, DeployStages.none(), quiet).await(timeout);
       out().println("Stack " + argument(0) + " is deployed");
     }
     return code;
@@ -94,13 +180,10 @@ public final class StackDeploy extends CliCommand {
         new ArrayList<>(
             List.of(
                 "--prune=" + prune,
-                "--resolve-image=" + resolveImage,
+                "--resolve-image=" + Objects.requireNonNullElse(resolveImage, "always"),
                 "--with-registry-auth=" + withRegistryAuth));
-    // A child inherits no further descriptors, such as that of the shell's <(...).
-    String descriptors = "/proc/" + ProcessHandle.current().pid() + "/fd/";
-    files.forEach(
-        file ->
-            flags.add("--compose-file=" + file.replaceFirst("^/(dev|proc/self)/fd/", descriptors)));
+
+    files.forEach(file -> flags.add("--compose-file=" + DockerClient.fileForChild(file)));
     // Clients that have this flag warn without it.
     StringBuilder help = new StringBuilder();
     if (docker.run(api().host(), "deploy", List.of("--help"), help::append) == 0

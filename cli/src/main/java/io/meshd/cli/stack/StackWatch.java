@@ -12,6 +12,7 @@ import io.meshd.cli.grammar.GoDuration;
 import io.meshd.cli.service.Progress;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Optional;
@@ -37,6 +38,7 @@ final class StackWatch {
   private final WaitClock clock;
   private final String stack;
   private final DeployedSpecs deployed;
+  private final DeployStages stages;
   private final Progress progress;
   private final Stopwatches missing;
 
@@ -44,7 +46,7 @@ final class StackWatch {
   private final Map<String, Watched> all = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
 
   /** The names of those that the deploy has sent. */
-  private final Set<String> own;
+  private final Set<String> own = new TreeSet<>();
 
   private final class Watched {
     final Prospects prospects = new Prospects(clock);
@@ -86,14 +88,15 @@ final class StackWatch {
     }
   }
 
-  StackWatch(Session session, String stack, DeployedSpecs deployed, boolean quiet) {
+  StackWatch(
+      Session session, String stack, DeployedSpecs deployed, DeployStages stages, boolean quiet) {
+    this.stages = stages;
     this.session = session;
     this.clock = session.clock();
     this.stack = stack;
     this.deployed = deployed;
     this.progress = Progress.of(session, quiet);
     this.missing = new Stopwatches(clock);
-    this.own = new TreeSet<>(deployed.names());
   }
 
   /**
@@ -122,9 +125,11 @@ final class StackWatch {
         new ClusterPoll(clock, error -> progress.show("retrying", HumanText.ellipsis(error, 68)))
             .until(
                 Duration.ofNanos(timeout.nanos()),
-                () ->
-                    reader.read(
-                        all.values().stream().flatMap(one -> one.awaited().stream()).toList()),
+                () -> {
+                  stages.sendDue();
+                  return reader.read(
+                      all.values().stream().flatMap(one -> one.awaited().stream()).toList());
+                },
                 rollouts -> isDone(rollouts, timeout.nanos() == 0));
     if (!done) {
       String rest =
@@ -148,24 +153,28 @@ final class StackWatch {
   }
 
   private boolean isDone(Map<String, Rollout> rollouts, boolean mayGiveUp) {
+    if (stages.mayDetach()) {
+      return true;
+    }
+    own.addAll(deployed.names());
     if (own.isEmpty()) {
       own.addAll(rollouts.keySet());
     }
     all.keySet().retainAll(rollouts.keySet());
     rollouts.forEach((name, now) -> all.computeIfAbsent(name, _ -> new Watched(now)).update(now));
     own.forEach(name -> show(requireUnchanged(name)));
-    String failures =
-        own()
-            .filter(one -> one.is(Rollout.State.FAILED))
-            .map(one -> one.describe(""))
-            .collect(Collectors.joining());
-    if (failures.isEmpty() && mayGiveUp) {
-      failures = hopeless();
+    stages.show(progress);
+    Map<String, String> failures = mayGiveUp ? hopeless() : new LinkedHashMap<>();
+    own()
+        .filter(one -> one.is(Rollout.State.FAILED))
+        .forEach(one -> failures.put(one.name(), one.describe("")));
+    if (!failures.isEmpty() && !stages.continuesWithout(failures.keySet())) {
+      throw new Failure(
+          "the deploy of stack " + stack + " has failed:" + String.join("", failures.values()));
     }
-    if (!failures.isEmpty()) {
-      throw new Failure("the deploy of stack " + stack + " has failed:" + failures);
-    }
-    return own().allMatch(one -> one.is(Rollout.State.DONE));
+    failures.keySet().forEach(stages::release);
+    own().filter(one -> one.is(Rollout.State.DONE)).map(Watched::name).forEach(stages::release);
+    return stages.allSent() && own().allMatch(one -> one.is(Rollout.State.DONE));
   }
 
   private Watched requireUnchanged(String name) {
@@ -198,14 +207,14 @@ final class StackWatch {
   }
 
   /** Describes the services that only a person can help, also those that are merely awaited. */
-  private String hopeless() {
+  private Map<String, String> hopeless() {
     Set<Watched> needed = new LinkedHashSet<>();
     own().forEach(one -> addWithAwaited(one, needed));
     boolean busy = false;
     for (Watched one : needed) {
       busy |= one.prospects.follow(one.rollout);
     }
-    StringBuilder found = new StringBuilder();
+    Map<String, String> found = new LinkedHashMap<>();
     for (Watched one : needed) {
       if (busy || one.is(Rollout.State.DONE)) {
         one.prospects.forgive();
@@ -215,12 +224,12 @@ final class StackWatch {
       boolean lacksTarget = one.awaited().filter(name -> !all.containsKey(name)).isPresent();
       String why = one.prospects.hopeless(one.rollout);
       if (missing.hasHeld(one.name(), lacksTarget, MISSING)) {
-        found.append(one.describe(""));
+        found.put(one.name(), one.describe(""));
       } else if (why != null) {
-        found.append(one.describe(" (" + why + ")"));
+        found.put(one.name(), one.describe(" (" + why + ")"));
       }
     }
-    return found.toString();
+    return found;
   }
 
   private void addWithAwaited(Watched one, Set<Watched> chain) {

@@ -1,4 +1,7 @@
-/** {@code meshctl stack}: runs the installed docker client, which reads the stack files. */
+/**
+ * {@code meshctl stack}: runs the installed docker client, which reads the stack files, and waits
+ * for deploys.
+ */
 @NullMarked
 package io.meshd.cli.stack;
 

@@ -7,6 +7,7 @@ import com.google.common.hash.Hashing;
 import io.meshd.api.Json;
 import io.meshd.api.Nodes;
 import io.meshd.cli.Meshctl;
+import io.meshd.cli.command.DockerClient;
 import io.meshd.daemon.cluster.orchestrate.Simulation;
 import io.meshd.daemon.cluster.orchestrate.TaskScript;
 import io.meshd.daemon.observe.doctor.cluster.ServiceCheck;
@@ -14,7 +15,6 @@ import io.meshd.daemon.observe.doctor.cluster.VolumeFindings;
 import io.meshd.daemon.rest.ApiOnSocket;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
-import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.format.Command;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -62,7 +62,7 @@ abstract class MeshctlOnSimulation extends ApiOnSocket {
   }
 
   MeshctlOnSimulation(long seed) {
-    super(TestCluster.of(3));
+
     machine.engines();
     random = new Random(seed);
     simulation =
@@ -95,10 +95,10 @@ abstract class MeshctlOnSimulation extends ApiOnSocket {
 
   /** Runs a command line, whose words are separated by spaces. */
   MeshctlResult run(String line) {
-    return run(line, "");
+    return run(line, new StackClient(""));
   }
 
-  private MeshctlResult run(String line, String stackFile) {
+  MeshctlResult run(String line, DockerClient docker) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     ByteArrayOutputStream err = new ByteArrayOutputStream();
     Meshctl meshctl =
@@ -108,7 +108,7 @@ abstract class MeshctlOnSimulation extends ApiOnSocket {
                 new PrintStream(err, true, StandardCharsets.UTF_8),
                 false,
                 "unix://" + socket)
-            .using(clock, new StackClient(stackFile));
+            .using(clock, docker);
     Instant began = clock.now();
     try {
       int exitCode = clock.limited(() -> meshctl.run(List.of(line.strip().split(" +", -1))));
@@ -132,7 +132,7 @@ abstract class MeshctlOnSimulation extends ApiOnSocket {
 
   /** Deploys the stack {@code s} from a file of {@link StackClient}. */
   MeshctlResult deploy(String file, String... flags) {
-    return run("stack deploy -c - " + String.join(" ", flags) + " s", file);
+    return run("stack deploy -c - " + String.join(" ", flags) + " s", new StackClient(file));
   }
 
   /** Deploys a stack and lets a minute pass, as the setup of a test. */

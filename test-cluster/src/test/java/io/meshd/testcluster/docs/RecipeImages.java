@@ -8,7 +8,7 @@ import java.util.stream.Stream;
  * Makes the images that docs/reference/RECIPES.md names, because the nodes reach no registry. They
  * have the real servers, from conda-forge and Debian, and start them as Docker Hub's images do.
  */
-record RecipeImages(Cluster cluster) {
+public record RecipeImages(Cluster cluster) {
   private static final String NGINX =
       "mkdir -p /var/log/nginx /var/lib/nginx; exec nginx -g 'daemon off;'";
 
@@ -39,6 +39,11 @@ record RecipeImages(Cluster cluster) {
     String coredns = unpack("coredns") + "/bin/coredns";
     load("--entrypoint", coredns, "coredns/coredns", coredns);
 
+    loadShop();
+  }
+
+  /** Loads PostgreSQL and its client, shop-app. */
+  public void loadShop() {
     String postgres = unpack("postgresql=17");
     String link = "ln -sf " + postgres + "/bin/* /bin; ";
     Stream<String> files =

@@ -1,0 +1,18 @@
+package io.meshd.cli.stack.compose;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The flags of a deploy.
+ *
+ * @param resolveImage always, changed or never; null to follow each service's {@code pull_policy}
+ */
+public record ComposeOptions(
+    String stack,
+    List<String> files,
+    List<String> envFiles,
+    List<String> profiles,
+    @Nullable String resolveImage,
+    boolean withRegistryAuth,
+    boolean dryRun) {}

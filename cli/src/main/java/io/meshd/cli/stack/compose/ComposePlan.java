@@ -1,0 +1,289 @@
+package io.meshd.cli.stack.compose;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.api.DryRuns;
+import io.meshd.api.Paths;
+import io.meshd.cli.command.Session;
+import io.meshd.cli.http.ApiFailure;
+import java.io.PrintStream;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The deploy of a Compose project.
+ *
+ * <ol>
+ *   <li>{@link #of} translates the project, checks it against the existing data, and lets the
+ *       manager try all requests. It changes nothing.
+ *   <li>{@link #prepare} creates what the services need.
+ *   <li>The caller passes each service to {@link #send} when its {@link #dependencies} are ready.
+ *   <li>{@link #finish} prunes.
+ * </ol>
+ *
+ * <p>Each step starts from what the cluster has, so a repeated deploy resumes an interrupted one.
+ */
+public final class ComposePlan {
+  private final PrintStream out;
+  private final PlanReport report;
+  private final ComposeProject project;
+  private final Setting root;
+  private final ExistingStack stack;
+
+  /** By their names in the file. */
+  private final Map<String, PlannedService> services = new TreeMap<>();
+
+  private final ProjectNode node;
+  private final BindSources binds;
+  private final ProjectImages images;
+  private final ProjectNetworks networks;
+  private final List<ProjectPayloads> payloads;
+
+  private ComposePlan(Session session, ComposeOptions options, PlanReport report) {
+    this.out = session.out();
+    this.report = report;
+    project = new ComposeProject(session.docker(), options, report::warn);
+    root = new Setting("", project.model(), report);
+    stack = ExistingStack.read(session.api(), options.stack());
+    root.get("services")
+        .entries()
+        .forEach((key, file) -> services.put(key, new PlannedService(key, file, stack)));
+    node = new ProjectNode(stack, report);
+    binds = new BindSources(stack, node, project.directory());
+    images = new ProjectImages(stack, options, report, node.isCalled());
+    networks =
+        new ProjectNetworks(stack, root.get("networks"), new ProjectNames(stack.name(), services));
+    payloads =
+        List.of(
+            new ProjectPayloads("Secret", root, stack, project),
+            new ProjectPayloads("Config", root, stack, project));
+  }
+
+  /**
+   * Prints the warnings.
+   *
+   * @throws Failure with all settings that cannot be honoured
+   */
+  public static ComposePlan of(Session session, ComposeOptions options) {
+    PlanReport report = new PlanReport();
+    try {
+      ComposePlan plan = new ComposePlan(session, options, report);
+      plan.translate();
+      boolean translated = !report.hasErrors();
+      plan.checkData();
+      if (translated) {
+        plan.askManager();
+      }
+      report.throwErrors();
+      return plan;
+    } finally {
+      report.printWarnings(session.err());
+    }
+  }
+
+  private void translate() {
+    if (services.isEmpty()) {
+      report.refuse("the project has no services, or they need --profile");
+    }
+    services.values().forEach(this::readDependencies);
+    for (PlannedService service : services.values()) {
+      ContainerSettings.translate(service, project.directory());
+      DeploySettings.translate(service);
+      new MountSettings(service, root.get("volumes"), project, stack).translate();
+      networks.attach(service);
+      PortSettings.translate(service, networks.isInternalOnly(service));
+      payloads.forEach(kind -> kind.attach(service));
+      images.choose(service);
+      node.place(service);
+      ServiceSender.keepFlags(service);
+    }
+    root.ignore("name");
+    root.refuseUnread();
+  }
+
+  private void readDependencies(PlannedService service) {
+    service
+        .file
+        .get("depends_on")
+        .entries()
+        .forEach(
+            (key, entry) -> {
+              Setting condition = entry.get("condition");
+              condition.allowOnly(
+                  "service_started", "service_healthy", "service_completed_successfully");
+              boolean required = entry.get("required").flag(true);
+              boolean restart = entry.get("restart").flag(false);
+              PlannedService target = services.get(key);
+              if (target != null) {
+                target.mustComplete |= condition.text().equals("service_completed_successfully");
+                service.dependencies.add(new PlannedService.Dependency(target, required, restart));
+              } else if (required) {
+                entry.refuse("that service is in no active profile");
+              }
+            });
+  }
+
+  private void checkData() {
+    ExistingData data = new ExistingData(stack, project, List.copyOf(services.values()), report);
+    data.refuseContainers();
+    networks.refuseLeftovers();
+    if (node.isCalled()) {
+      data.checkVolumes(root.get("volumes"));
+    }
+    data.refuseRenamedWriters(obsolete().values());
+    tied().forEach(binds::check);
+  }
+
+  /** Each call's ID is the name by which its errors are reported. */
+  private void askManager() {
+    List<DryRuns.Call> calls = new ArrayList<>();
+    networks
+        .missing()
+        .forEach(
+            (name, body) ->
+                calls.add(new DryRuns.Call(Paths.NETWORKS + "/create", "network " + name, body)));
+    payloads.stream().flatMap(ProjectPayloads::dryRun).forEach(calls::add);
+    for (PlannedService service : inStartOrder()) {
+      calls.add(
+          new DryRuns.Call(
+              service.deployed.isMissingNode()
+                  ? Paths.SERVICES + "/create"
+                  : DryRuns.UPDATE_SERVICE,
+              "services." + service.key,
+              service.spec));
+    }
+    DryRuns.Answer[] responses = dryRun(calls);
+    for (int i = 0; i < responses.length; i++) {
+      String subject = calls.get(i).id() + ": ";
+      String error = responses[i].error();
+      if (error != null) {
+        report.refuse(subject + error.replaceFirst("^rpc error: code = \\w+ desc = ", ""));
+      }
+      Stream.ofNullable(responses[i].warnings())
+          .flatMap(List::stream)
+          .filter(warning -> !warning.contains("CreateMountpoint")) // see BindSources
+          .forEach(warning -> report.warn(subject + warning));
+    }
+  }
+
+  /** Removes the updates from {@code calls} if the leader is too old to try them. */
+  private DryRuns.Answer[] dryRun(List<DryRuns.Call> calls) {
+    try {
+      return stack
+          .api()
+          .post(Paths.DRY_RUN, new DryRuns.Request(null, null, calls), DryRuns.Answer[].class);
+    } catch (ApiFailure e) {
+      if (!e.text().contains(DryRuns.UPDATE_SERVICE)
+          || !calls.removeIf(call -> call.path().equals(DryRuns.UPDATE_SERVICE))) {
+        throw e;
+      }
+      report.warn("the leader's meshd is too old to check updates beforehand");
+      return dryRun(calls);
+    }
+  }
+
+  private Set<PlannedService> inStartOrder() {
+    Set<PlannedService> ordered = new LinkedHashSet<>();
+    services.values().forEach(service -> addAfterDependencies(service, ordered));
+    return ordered;
+  }
+
+  /** Compose has refused cycles. */
+  private static void addAfterDependencies(PlannedService service, Set<PlannedService> ordered) {
+    if (!ordered.contains(service)) {
+      service.dependencies.forEach(one -> addAfterDependencies(one.target(), ordered));
+      ordered.add(service);
+    }
+  }
+
+  private List<PlannedService> tied() {
+    return services.values().stream().filter(PlannedService::isTied).toList();
+  }
+
+  /** The stack's services that the project lacks, by name. */
+  private Map<String, JsonNode> obsolete() {
+    Map<String, JsonNode> rest = new TreeMap<>(stack.services());
+    services.values().forEach(service -> rest.remove(service.name));
+    return rest;
+  }
+
+  public void printDryRun(boolean prune) {
+    networks.missing().keySet().forEach(name -> out.println("Would create network " + name));
+    inStartOrder().forEach(new PlanText(out)::describe);
+    if (prune) {
+      obsolete().keySet().forEach(name -> out.println("Would remove service " + name));
+    }
+    printTiesAndPorts();
+    out.println("Nothing was changed");
+  }
+
+  private void printTiesAndPorts() {
+    PlanText text = new PlanText(out);
+    tied().forEach(service -> text.ties(service, node.hostname()));
+    services.values().forEach(text::ports);
+  }
+
+  public void prepare() {
+    printTiesAndPorts();
+    tied().forEach(binds::createMissing);
+    if (!tied().isEmpty()) {
+      node.addLabel();
+    }
+    networks
+        .missing()
+        .forEach(
+            (name, request) -> {
+              out.println("Creating network " + name);
+              stack.api().call("POST", Paths.NETWORKS + "/create", request);
+            });
+    payloads.forEach(kind -> kind.store(out));
+  }
+
+  /** For each service's name, the services for which it waits, and whether it requires them. */
+  public Map<String, Map<String, Boolean>> dependencies() {
+    Map<String, Map<String, Boolean>> all = new LinkedHashMap<>();
+    for (PlannedService service : inStartOrder()) {
+      all.put(
+          service.name,
+          service.dependencies.stream()
+              .collect(
+                  Collectors.toMap(one -> one.target().name, PlannedService.Dependency::required)));
+    }
+    return all;
+  }
+
+  /** Creates or updates a service, and returns a line that says so. */
+  public String send(String name) {
+    return new ServiceSender(stack, images)
+        .send(
+            services.values().stream()
+                .filter(one -> one.name.equals(name))
+                .findFirst()
+                .orElseThrow());
+  }
+
+  public void finish(boolean prune) {
+    services.values().forEach(images::tag);
+    obsolete()
+        .forEach(
+            (name, service) -> {
+              if (prune) {
+                out.println("Removing service " + name);
+                stack
+                    .api()
+                    .call("DELETE", Paths.SERVICES + "/" + service.path("ID").asText(), null);
+              } else {
+                out.println("Service " + name + " is not in the project; --prune removes it");
+              }
+            });
+    ExistingStack.servicesOf(stack.api(), stack.name())
+        .values()
+        .forEach(new PlanText(out)::chosenPorts);
+  }
+}

@@ -1,0 +1,172 @@
+package io.meshd.cli.stack.compose;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.api.Paths;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Checks that a deploy finds the data of the project's earlier containers, and is its only writer.
+ */
+record ExistingData(
+    ExistingStack stack, ComposeProject project, List<PlannedService> services, PlanReport report) {
+  private static final String PROJECT = "com.docker.compose.project";
+
+  /**
+   * Only Compose's containers have this label. Others can inherit the project's from their image.
+   */
+  private static final String CONTAINER = "com.docker.compose.config-hash";
+
+  /** Refuses even stopped containers, because a reboot can start them. */
+  void refuseContainers() {
+    Set<String> sources = sources("volume");
+    sources.addAll(sources("bind"));
+    String defaultName = stack.services().isEmpty() ? project.defaultName() : stack.name();
+    for (JsonNode container :
+        stack.fromEngine(ExistingStack.withLabel(Paths.CONTAINERS + "/json?all=1", CONTAINER))) {
+      JsonNode labels = container.path("Labels");
+      String name = labels.path(PROJECT).asText();
+      boolean sameDirectory =
+          labels.path(PROJECT + ".working_dir").asText().equals(project.directory().toString());
+      boolean sharesData =
+          container
+              .path("Mounts")
+              .valueStream()
+              .anyMatch(
+                  mount ->
+                      mount.path("RW").asBoolean()
+                          && (sources.contains(mount.path("Name").asText())
+                              || sources.contains(mount.path("Source").asText())));
+      if (name.equals(stack.name())
+          || (sameDirectory && (sharesData || name.equals(defaultName)))) {
+        report.refuse(
+            "containers of the Compose project %s exist on this node: remove them with `docker compose down`, without --volumes (`docker compose -p %s ps -a` lists them)"
+                .formatted(name, name));
+        nameAnonymousVolumes(container);
+      }
+    }
+  }
+
+  /** Once the container is gone, nothing says whose they were. */
+  private void nameAnonymousVolumes(JsonNode container) {
+    for (JsonNode mount : container.path("Mounts")) {
+      if (mount.path("Name").asText().matches("\\p{XDigit}{64}")) {
+        report.warn(
+            "the data in %s of service %s will stay behind in the anonymous volume %s; to keep it, mount that as an external volume"
+                .formatted(
+                    mount.path("Destination").asText(),
+                    container.path("Labels").path("com.docker.compose.service").asText(),
+                    mount.path("Name").asText()));
+      }
+    }
+  }
+
+  private Set<String> sources(String type) {
+    return services.stream()
+        .flatMap(one -> PlannedService.sources(one.spec, type))
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  /** Compares the volumes of the project's node with those that the stack will use. */
+  void checkVolumes(Setting declared) {
+    Map<String, String> projects = new TreeMap<>();
+    stack
+        .fromEngine("/volumes")
+        .path("Volumes")
+        .forEach(
+            volume ->
+                projects.put(
+                    volume.path("Name").asText(), volume.path("Labels").path(PROJECT).asText()));
+    for (Setting volume : declared.entries().values()) {
+      String name = volume.get("name").text();
+      if (volume.get("external").flag(false)
+          && !projects.containsKey(name)
+          && services.stream()
+              .filter(PlannedService::isTied)
+              .flatMap(one -> PlannedService.sources(one.spec, "volume"))
+              .anyMatch(name::equals)) {
+        volume.refuse("the external volume %s does not exist on this node".formatted(name));
+      }
+    }
+    if (stack.services().isEmpty()) {
+      checkTakeover(projects);
+    }
+  }
+
+  /** {@code projects}: the Compose project of each volume on the node, or an empty text. */
+  private void checkTakeover(Map<String, String> projects) {
+    Set<String> used = sources("volume");
+    String defaultName = project.defaultName();
+    projects.forEach(
+        (volume, owner) -> {
+          if (used.contains(volume)) {
+            return;
+          }
+          String successor = volume.replaceFirst("^" + Pattern.quote(owner), stack.name());
+          if (owner.equals(stack.name())) {
+            report.warn(
+                "volume %s stays behind, because no service of this deploy mounts it"
+                    .formatted(volume));
+          } else if (owner.equals(defaultName)
+              && used.contains(successor)
+              && !projects.containsKey(successor)
+              && ExistingStack.servicesOf(stack.api(), owner).isEmpty()) {
+            report.refuse(
+                "volume %s would stay behind: name the stack %s to keep its data, or set COMPOSE_PROJECT_NAME=%s to start without it"
+                    .formatted(volume, owner, stack.name()));
+          }
+        });
+    if (projects.containsValue(stack.name())) {
+      services.forEach(service -> warnOfEmptyVolumes(service, projects.keySet()));
+    }
+  }
+
+  private static void warnOfEmptyVolumes(PlannedService service, Set<String> existing) {
+    for (JsonNode mount : PlannedService.mounts(service.spec, "volume").toList()) {
+      String name = mount.path("Source").asText();
+      if (name.endsWith(MountSettings.PER_REPLICA)
+          && !existing.contains(name.replace(MountSettings.PER_REPLICA, "1"))) {
+        service.file.warn(
+            "%s starts empty, because Compose's anonymous volume stays behind"
+                .formatted(mount.path("Target").asText()));
+      }
+    }
+  }
+
+  /** Pruning comes last, so a renamed database would run twice on its files. */
+  void refuseRenamedWriters(Collection<JsonNode> obsolete) {
+    Set<String> shared =
+        services.stream()
+            .flatMap(one -> written(one.deployed.path("Spec")))
+            .collect(Collectors.toSet());
+    for (JsonNode old : obsolete) {
+      Set<String> exclusive =
+          written(old.path("Spec"))
+              .filter(source -> !shared.contains(source))
+              .collect(Collectors.toSet());
+      for (PlannedService service : services) {
+        written(service.spec)
+            .filter(source -> exclusive.contains(source) && stack.hasLiveTask(old))
+            .forEach(
+                source ->
+                    service.file.refuse(
+                        "%1$s, which is not in the project, still writes to %2$s: first run `meshctl service rm %1$s`"
+                            .formatted(old.at("/Spec/Name").asText(), source)));
+      }
+    }
+  }
+
+  private static Stream<String> written(JsonNode spec) {
+    return Stream.of("volume", "bind")
+        .flatMap(type -> PlannedService.mounts(spec, type))
+        .filter(mount -> !mount.path("ReadOnly").asBoolean())
+        .map(mount -> mount.path("Source").asText());
+  }
+}

@@ -1,0 +1,108 @@
+package io.meshd.cli.stack.compose;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.meshd.api.Paths;
+import io.meshd.api.Services;
+import io.meshd.api.TaskState;
+import io.meshd.api.settings.ServiceLabels;
+import io.meshd.api.settings.ServiceSetting;
+import io.meshd.cli.http.ApiClient;
+import java.util.Comparator;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/** Creates or updates the services of a plan. */
+record ServiceSender(ExistingStack stack, ProjectImages images) {
+  /** meshd's settings for which Compose has keys, so that the file decides them. */
+  private static final Set<ServiceSetting> OF_THE_FILE =
+      Set.of(
+          ServiceSetting.HOST_IP,
+          ServiceSetting.CLIENT_ADDRESS,
+          ServiceSetting.SLOT_ADDRESSES,
+          ServiceSetting.DEVICES,
+          ServiceSetting.PRIVILEGED,
+          ServiceSetting.SHM_SIZE);
+
+  /**
+   * Keeps the settings that were made by flags, such as a policy, as a deploy of a stack file does.
+   */
+  static void keepFlags(PlannedService service) {
+    if (!(service.deployed.path("Spec").deepCopy() instanceof ObjectNode old)) {
+      return;
+    }
+    ServiceLabels.of(old).reset();
+    copy(old, service.spec, setting -> !setting.ofPort());
+    for (JsonNode port : service.spec.at("/EndpointSpec/Ports")) {
+      old.at("/EndpointSpec/Ports")
+          .valueStream()
+          .filter(before -> likeness(before, port) > 0)
+          .max(Comparator.comparingInt(before -> likeness(before, port)))
+          .ifPresent(before -> copy(before, (ObjectNode) port, ServiceSetting::ofPort));
+    }
+  }
+
+  private static int likeness(JsonNode one, JsonNode other) {
+    if (!one.path("Protocol").equals(other.path("Protocol"))) {
+      return 0;
+    }
+    int published = one.path("PublishedPort").asInt();
+    return (one.path("TargetPort").asInt() == other.path("TargetPort").asInt() ? 2 : 0)
+        + (published != 0 && published == other.path("PublishedPort").asInt() ? 1 : 0);
+  }
+
+  private static void copy(JsonNode from, ObjectNode to, Predicate<ServiceSetting> which) {
+    for (ServiceSetting setting : ServiceSetting.values()) {
+      JsonNode value = setting.get(from);
+      boolean ofFile =
+          OF_THE_FILE.contains(setting)
+              || (setting == ServiceSetting.ALLOW
+                  && value.size() == 1
+                  && PortSettings.FAMILIES.containsValue(value.path(0).asText()));
+      if (which.test(setting) && !ofFile && !value.isMissingNode()) {
+        setting.set(to, value);
+      }
+    }
+  }
+
+  /** Returns a line that says what was done. It can be repeated after an error. */
+  String send(PlannedService service) {
+    JsonNode now = ExistingStack.servicesOf(stack.api(), stack.name()).get(service.name);
+    if (now == null) {
+      post(Paths.SERVICES + "/create", service);
+      return "Creating service " + service.name;
+    }
+    if (service.isJob()
+        && !differs(service, now)
+        && stack.tasks(now).stream()
+            .anyMatch(task -> task.is(TaskState.RUNNING) && !task.desires(TaskState.SHUTDOWN))) {
+      // Any update would stop the migration that an interrupted deploy has started.
+      return "Waiting for the running job " + service.name;
+    }
+    // Like `docker compose up`, a deploy starts what has stopped.
+    boolean restart =
+        !stack.hasLiveTask(now)
+            || service.dependencies.stream()
+                .anyMatch(one -> one.restart() && differs(one.target(), one.target().deployed));
+    service.task.put(
+        "ForceUpdate", now.at("/Spec/TaskTemplate/ForceUpdate").asLong() + (restart ? 1 : 0));
+    post(ExistingStack.updatePath(Paths.SERVICES, now), service);
+    return "Updating service %s (id: %s)".formatted(service.name, now.path("ID").asText());
+  }
+
+  /** The dry run has shown the response's warnings. */
+  private void post(String path, PlannedService service) {
+    var _ = stack.api().post(path, images.login(service), service.spec, JsonNode.class);
+  }
+
+  private static boolean differs(PlannedService service, JsonNode deployed) {
+    return deployed.isMissingNode()
+        || !container(service.spec).equals(container(deployed.path("Spec")));
+  }
+
+  /** Without the fields that the daemon fills in from labels. */
+  private static Services.ContainerSpec container(JsonNode spec) {
+    return ApiClient.convert(spec.at("/TaskTemplate/ContainerSpec"), Services.ContainerSpec.class)
+        .withHost(null);
+  }
+}

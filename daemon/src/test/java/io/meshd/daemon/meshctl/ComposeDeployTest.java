@@ -1,0 +1,322 @@
+package io.meshd.daemon.meshctl;
+
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * The decisions of {@code stack deploy --compose}. {@code ComposeProjectsTest} has the real
+ * Compose.
+ */
+class ComposeDeployTest extends MeshctlOnSimulation {
+  private static final String VOLUME = "volumes: [{type: volume, source: data, target: /data}]";
+  private static final String NODE_LABEL = "meshd.compose.project.s";
+
+  private MeshctlResult compose(String services, String... flags) {
+    return composeWith("{}", services, flags);
+  }
+
+  private MeshctlResult composeWith(String rest, String services, String... flags) {
+    return run(
+        "stack deploy --compose " + String.join(" ", flags) + " s",
+        new ResolvedProject(services, rest));
+  }
+
+  private static String shop(String migration, String web) {
+    return """
+        db: {command: [start=20s], %s}
+        migrate: {command: [%s], restart: always, depends_on: {db: {condition: service_healthy}}}
+        web:
+          command: [%s]
+          deploy: {replicas: 3}
+          depends_on: {migrate: {condition: service_completed_successfully}}
+        """
+        .formatted(VOLUME, migration, web);
+  }
+
+  private String services() {
+    return meshctl("service ls --format {{.Name}}").replace('\n', ' ');
+  }
+
+  private JsonNode spec(String service) {
+    return assertDoesNotThrow(() -> get("/services/" + service)).path("Spec");
+  }
+
+  private void assertUnchangedAfter(Runnable command) {
+    pass(60);
+    long version = machine.state().version();
+    command.run();
+    assertEquals(version, machine.state().version());
+  }
+
+  @Test
+  void startsEachServiceAfterItsDependenciesEvenIfDetached() {
+    after(15, () -> assertEquals("s_db", services()));
+    after(50, () -> assertEquals("s_db s_migrate", services()));
+    compose(shop("run=30s", "start=never"), "--detach")
+        .assertPrints("s_web: waiting for s_migrate");
+    assertEquals("s_db s_migrate s_web", services());
+  }
+
+  @Test
+  void failedMigrationLeavesTheOldVersionAndPrunesNothing() {
+    compose(shop("run=1s", "v1") + "old: {}").orFail();
+    List<String> tasks = running("s_web");
+    compose(shop("run=40s exit=1", "v2"), "--prune")
+        .assertFails("s_migrate", "deploy again: s_web");
+    pass(120);
+    assertEquals(tasks, running("s_web"));
+    assertEquals(1, running("s_old").size());
+    compose(shop("run=2s", "v2"), "--prune").assertPrints("Removing service s_old");
+    assertEquals(List.of("v2", "v2", "v2"), runningScripts("s_web"));
+  }
+
+  @Test
+  void earlierSuccessOfAnUnchangedMigrationDoesNotCount() {
+    compose(shop("run=1s", "v1")).orFail();
+    scriptNewTasks("run=30s exit=1");
+    compose(shop("run=1s", "v2")).assertFails("s_migrate");
+    assertEquals(List.of("v1", "v1", "v1"), runningScripts("s_web"));
+  }
+
+  @Test
+  void repeatedDeployWaitsForTheMigrationThatIsRunning() {
+    compose(shop("run=1s", "v1")).orFail();
+    compose(shop("run=100s", "v2"), "--timeout 30s")
+        .assertFails("has not converged", "deploy again: s_web");
+    List<String> migration = running("s_migrate");
+    after(30, () -> assertEquals(migration, running("s_migrate")));
+    compose(shop("run=100s", "v2")).assertPrints("running job s_migrate");
+    assertEquals(List.of("v2", "v2", "v2"), runningScripts("s_web"));
+  }
+
+  @Test
+  void failedOptionalDependencyHoldsNothingBackButFailsTheDeploy() {
+    compose(
+            """
+        seed: {command: [exit=1]}
+        web: {depends_on: {seed: {condition: service_completed_successfully, required: false}, absent: {required: false}}}
+        """)
+        .assertFails("s_seed");
+    pass(10);
+    assertEquals(1, running("s_web").size());
+  }
+
+  @Test
+  void unchangedProjectKeepsTasksImagesAndTheSettingsOfFlags() {
+    String project = "web: {ports: [{target: 80, published: '80'}]}";
+    compose(project).orFail();
+    meshctl(
+        "service update --force --no-resolve-image --allow-from-add app --publish-rm 80 --publish-add published=80,target=80,allow=192.0.2.0/24 --image image:latest@sha256:"
+            + "a".repeat(64)
+            + " s_web");
+    List<String> tasks = running("s_web");
+    compose(project + "\nworker: {}").assertPrints("192.0.2.0/24");
+    assertEquals(tasks, running("s_web"));
+    assertEquals("app", spec("s_web").at("/EndpointSpec/Policy/AllowFrom/0").asText());
+    assertEquals(spec("s_web").findValue("Image"), spec("s_worker").findValue("Image"));
+    compose("web: {image: 'image:2'}").orFail();
+    assertEquals("image:2", spec("s_web").findPath("Image").asText());
+  }
+
+  @Test
+  void restartsADependentOnlyIfItAsksAndItsTargetChanges() {
+    String project =
+        "{db: {command: [v1]}, a: {depends_on: {db: {restart: true}}}, b: {depends_on: {db: {}}}}";
+    compose(project).orFail();
+    List<String> asking = running("s_a");
+    List<String> other = running("s_b");
+    compose(project).orFail();
+    assertEquals(asking, running("s_a"));
+    compose(project.replace("v1", "v2")).orFail();
+    assertNotEquals(asking, running("s_a"));
+    assertEquals(other, running("s_b"));
+  }
+
+  @Test
+  void startsStoppedServicesAgain() {
+    String project =
+        "{web: {restart: 'no', command: [run=60s exit=1]}, setup: {command: [run=1s]}}";
+    compose(project).orFail();
+    pass(100);
+    assertEquals(List.of(), running("s_web"));
+    compose(project).assertPrints("s_setup: 1/1 complete");
+    assertEquals(1, running("s_web").size());
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+      tty: true | on-failure | 0
+      restart: "no" | none | 0
+      restart: always | any | 0
+      restart: unless-stopped | any | 0
+      restart: "on-failure:3" | on-failure | 3
+      restart: "no", deploy: {restart_policy: {max_attempts: 2}} | any | 2
+      """)
+  void translatesRestartPolicies(String setting, String condition, int attempts) {
+    compose("web: {" + setting + "}", "-d").orFail();
+    assertEquals(condition, spec("s_web").findPath("Condition").asText());
+    assertEquals(attempts, spec("s_web").findPath("MaxAttempts").asInt());
+  }
+
+  @Test
+  void tiesOnlyServicesThatNeedTheNodeAndHaveNoPlacement() {
+    compose(
+            """
+        db: {%1$s, scale: 2}
+        admin: {ports: [{host_ip: 127.0.0.1, target: 80, published: '81'}]}
+        placed: {%1$s, deploy: {placement: {constraints: [node.hostname==host3]}}}
+        web: {scale: 3}
+        """
+                .formatted(VOLUME))
+        .assertPrints(
+            "s_db is tied to host1 by volume s_data", "81->80/tcp on 127.0.0.1 of its node");
+    assertEquals(
+        List.of("2/0/0", "1/0/0", "0/0/1", "1/1/1"),
+        Stream.of("s_db", "s_admin", "s_placed", "s_web").map(this::spread).toList());
+    compose("placed: {" + VOLUME + "}").assertFails("its data is on host3");
+  }
+
+  @Test
+  void nodeLabelOutlastsTheServicesAndMovesTheProject() {
+    String project = "db: {" + VOLUME + "}";
+    compose(project).orFail();
+    meshctl("node update --label-add " + NODE_LABEL + "=data host2");
+    compose(project).assertFails("host1, host2");
+    meshctl("node update --label-rm " + NODE_LABEL + " host1");
+    compose(project).assertPrints("tied to host2");
+    assertEquals("0/1/0", spread("s_db"));
+    meshctl("service rm s_db");
+    compose(project).assertPrints("tied to host2");
+    compose("db: {volumes: [{type: bind, source: /srv, target: /srv}]}")
+        .assertFails("/srv is a new or changed bind source", "host2");
+    loseNode(2);
+    compose(project).assertFails("host2", "is down");
+    meshctl("node rm --force host2");
+    compose(project).assertFails("was removed", NODE_LABEL);
+  }
+
+  @Test
+  void refusesASecondWriterAfterARename() {
+    compose("db: {" + VOLUME + "}").orFail();
+    compose("postgres: {" + VOLUME + "}", "--prune").assertFails("meshctl service rm s_db");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+      pid: host | services.web.pid
+      later_key: false | services.web.later_key
+      healthcheck: {later_key: 1} | services.web.healthcheck.later_key
+      ports: [{target: 80, later_key: 1}] | services.web.ports[0].later_key
+      ports: [{target: 80, host_ip: "::1"}] | services.web.ports[0].host_ip
+      networks: {default: {mac_address: x}} | services.web.networks.default.mac_address
+      depends_on: {db: {condition: later}} | services.web.depends_on.db.condition
+      security_opt: ["apparmor:custom"] | services.web.security_opt[0]
+      tmpfs: ["/run:uid=1"] | services.web.tmpfs[0]
+      network_mode: none | services.web.network_mode
+      entrypoint: [] | services.web.entrypoint
+      image: null, build: {context: .} | meshd builds no images
+      devices: [/dev/fuse] | allow-devices
+      links: ["db:web"] | would name both
+      deploy: {mode: global} | meshctl service rm s_web
+      deploy: {labels: {io.meshd.allow-form: db}} | services.web: unknown label
+      ports: [{target: 80, published: "8099"}] | in use by nginx
+      mem_limit: "512" | services.web: invalid memory value
+      """)
+  void refusesASettingByNameBeforeAnythingChanges(String setting, String error) {
+    compose("{db: {}, web: {}}", "-d").orFail();
+    assertUnchangedAfter(
+        () -> compose("{db: {command: [v2]}, web: {" + setting + "}}").assertFails(error));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "internal: true",
+        "driver_opts: {encrypted: ''}",
+        "labels: {io.meshd.default-policy: deny}"
+      })
+  void refusesAProtectionThatTheExistingNetworkLacks(String setting) {
+    compose("web: {}", "-d").orFail();
+    composeWith("networks: {default: {name: s_default, " + setting + "}}", "web: {}")
+        .assertFails("networks.default");
+    for (int deploy = 0; deploy < 2; deploy++) {
+      composeWith("networks: {default: {name: s_new, " + setting + "}}", "web: {}", "-d").orFail();
+    }
+  }
+
+  @Test
+  void opensPortsNoWiderThanCompose() {
+    composeWith(
+            "networks: {default: {name: s_default}, back: {name: s_back, internal: true}}",
+            """
+        db: {networks: {back: null}, ports: [{target: 5432, published: '5432'}]}
+        web: {ports: [{target: 80}, {target: 81, published: '81', host_ip: 0.0.0.0}]}
+        """)
+        .assertPrints(
+            "30000->80/tcp on all nodes", "81->81/tcp on all nodes, for the clients [0.0.0.0/0]");
+    assertTrue(spec("s_db").findPath("Ports").isEmpty());
+    assertEquals(List.of("preserve", "preserve"), spec("s_web").findValuesAsText("ClientAddress"));
+  }
+
+  @Test
+  void keepsFixedAddressesFreeForLaterStages() {
+    composeWith(
+            "networks: {default: {name: s_default, ipam: {config: [{subnet: 172.30.0.0/24}]}}}",
+            "{db: {scale: 3}, dns: {depends_on: {db: {}}, networks: {default: {ipv4_address: 172.30.0.3}}}}")
+        .orFail();
+    assertEquals("172.30.0.3", spec("s_dns").findPath("Slots").path(0).asText());
+  }
+
+  @Test
+  void nameOfAnAnonymousVolumeIsAStoredFormat() {
+    compose("web: {volumes: [{type: volume, target: /a}]}", "-d").orFail();
+    assertEquals("s_web-a-00000612.{{.Task.Slot}}", spec("s_web").findPath("Source").asText());
+  }
+
+  @Test
+  void dryRunChangesNothingAndPrintsNoValues() {
+    compose("old: {}", "-d").orFail();
+    assertUnchangedAfter(
+        () -> {
+          MeshctlResult result =
+              composeWith(
+                  "configs: {key: {name: s_key, content: hush}}",
+                  "web: {command: [hush], environment: {PASSWORD: hush}, labels: {a: hush}, configs: [{source: key}], "
+                      + VOLUME
+                      + "}",
+                  "--dry-run --prune");
+          result.assertPrints(
+              "Would create service s_web",
+              "PASSWORD",
+              "s_key",
+              "s_data:/data",
+              "Would remove service s_old");
+          assertFalse(result.toString().contains("hush"), result::toString);
+        });
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"cpus: 0.3", "cpu_quota: 30000", "deploy: {resources: {limits: {cpus: '0.3'}}}"})
+  void translatesCpuLimits(String setting) {
+    compose("web: {" + setting + "}", "-d").orFail();
+    assertEquals(300_000_000, spec("s_web").at("/TaskTemplate/Resources/Limits/NanoCPUs").asLong());
+  }
+}
