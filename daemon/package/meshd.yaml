@@ -77,7 +77,7 @@
 
 # The API that a container task gets when it mounts the Docker socket, as reverse proxies, management UIs
 # and updaters do. "swarm" is this node's meshd API, which passes other requests on to the Engine; "engine"
-# is the Engine's own socket.
+# is the Engine's own socket. Tasks with the label io.meshd.socket=discovery get neither.
 #task-socket: swarm
 
 # The eBPF fast path. With "off", meshd forwards all overlay traffic in userspace. With "kernel", the kernel

@@ -170,6 +170,7 @@ final class ServiceText {
       list(" Devices:\t", host.devices());
       field(" Privileged:\t", host.privileged());
       field(" Shm size:\t", host.shmSize() == null ? null : HumanText.bytes(host.shmSize()));
+      field(" Socket:\t", host.socket());
     }
     capabilities(container);
     values("SysCtls:", " ", ": ", container.sysctls());

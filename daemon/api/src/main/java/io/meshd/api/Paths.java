@@ -64,6 +64,9 @@ public final class Paths {
 
   public static final String REBALANCE = MESH + "/rebalance";
 
+  /** The root of the paths that a task with {@code io.meshd.socket=discovery} can call. */
+  public static final String DISCOVERY = MESH + "/discovery";
+
   /** {@code GET} on a manager: {@link Checkups.Checkup} of all nodes. */
   public static final String DOCTOR = MESH + "/doctor";
 

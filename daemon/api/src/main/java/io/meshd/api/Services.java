@@ -261,12 +261,20 @@ public final class Services {
    *
    * @param devices as for {@code docker run --device}: {@code /dev/a[:/dev/b][:rwm]}
    * @param shmSize of /dev/shm, in bytes
+   * @param socket {@code discovery} limits the Docker socket that it mounts; null for the full one
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record HostAccess(
       @JsonProperty("Devices") @Nullable List<String> devices,
       @JsonProperty("Privileged") @Nullable Boolean privileged,
-      @JsonProperty("ShmSize") @Nullable Long shmSize) {}
+      @JsonProperty("ShmSize") @Nullable Long shmSize,
+      @JsonProperty("Socket") @Nullable String socket) {
+    /** Creates settings that do not limit the socket. */
+    public HostAccess(
+        @Nullable List<String> devices, @Nullable Boolean privileged, @Nullable Long shmSize) {
+      this(devices, privileged, shmSize, null);
+    }
+  }
 
   /** A secret that tasks get; Docker requires its ID and its name. */
   @JsonInclude(JsonInclude.Include.NON_NULL)

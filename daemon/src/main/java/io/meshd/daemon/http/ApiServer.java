@@ -79,6 +79,7 @@ public final class ApiServer implements AutoCloseable {
   /** The same for unauthenticated peers. */
   private static final int MAX_UNAUTHENTICATED_HEAD = 16 << 10;
 
+  private static final int MAX_DISCOVERY_CONNECTIONS = 256;
   private static final int MAX_CHUNK = 64 << 10;
 
   private static final int KEEP_IDLE_SECONDS = 30;
@@ -126,6 +127,7 @@ public final class ApiServer implements AutoCloseable {
    * @param limiter null on the unix socket
    * @param peers identifies the peer of a connection
    * @param refusal the error for every request of a connection, or null to serve them
+   * @param discovery see {@link SocketScope#DISCOVERY}
    */
   private record ListenerOptions(
       boolean forUsers,
@@ -133,7 +135,8 @@ public final class ApiServer implements AutoCloseable {
       Map<String, Consumer<Channel>> protocols,
       @Nullable ConnectionLimiter limiter,
       Function<Channel, Caller> peers,
-      Function<Channel, RequestReader.@Nullable Malformed> refusal) {}
+      Function<Channel, RequestReader.@Nullable Malformed> refusal,
+      boolean discovery) {}
 
   private record Listener(
       Channel channel, ChannelGroup connections, @Nullable ConnectionLimiter limiter) {
@@ -169,7 +172,7 @@ public final class ApiServer implements AutoCloseable {
       throw new IllegalStateException("the unix socket is already open");
     }
     UnixSocketFile file = new UnixSocketFile(path, group);
-    unix = bind(file, false);
+    unix = bind(file, SocketScope.FULL);
     socketFile = file;
   }
 
@@ -179,22 +182,21 @@ public final class ApiServer implements AutoCloseable {
    *
    * @param group whose processes may use it besides root
    * @param earlier descriptor of the socket that is bound to the path already; empty for a new one
-   * @param forTasks whether it stands in for the Engine's socket, and so serves no keys
    * @return the listening descriptor, which this server closes; the caller keeps a copy of it
    */
   public synchronized int openLasting(
-      Path path, String group, OptionalInt earlier, boolean forTasks) throws IOException {
+      Path path, String group, OptionalInt earlier, SocketScope scope) throws IOException {
     if (lasting.containsKey(path)) {
       throw new IllegalStateException("the persistent unix socket is already open");
     }
     UnixSocketFile file = new UnixSocketFile(path, group);
     Listener listener =
-        earlier.isPresent() ? adopt(file, earlier.getAsInt(), forTasks) : bind(file, forTasks);
+        earlier.isPresent() ? adopt(file, earlier.getAsInt(), scope) : bind(file, scope);
     lasting.put(path, listener);
     return ((UnixChannel) listener.channel()).fd().intValue();
   }
 
-  private Listener bind(UnixSocketFile file, boolean forTasks) throws IOException {
+  private Listener bind(UnixSocketFile file, SocketScope scope) throws IOException {
     file.prepare();
     AtomicReference<@Nullable SocketUsers> users = new AtomicReference<>();
     Listener listener =
@@ -204,14 +206,15 @@ public final class ApiServer implements AutoCloseable {
                     .channel(EpollServerDomainSocketChannel.class)
                     .bind(new DomainSocketAddress(file.bindPath().toFile())),
             file.toString(),
-            local(users, forTasks));
+            local(users, scope));
     users.set(new SocketUsers(file.path(), file.restrict(), refusedUsers));
     file.publish();
     return listener;
   }
 
   /** Accepts on a socket that an earlier process has bound to the file. */
-  private Listener adopt(UnixSocketFile file, int descriptor, boolean forTasks) throws IOException {
+  private Listener adopt(UnixSocketFile file, int descriptor, SocketScope scope)
+      throws IOException {
     SocketUsers users = new SocketUsers(file.path(), file.group(), refusedUsers);
     return open(
         server ->
@@ -219,18 +222,19 @@ public final class ApiServer implements AutoCloseable {
                 .channelFactory(() -> new EpollServerDomainSocketChannel(descriptor, true))
                 .register(),
         file.toString(),
-        local(new AtomicReference<>(users), forTasks));
+        local(new AtomicReference<>(users), scope));
   }
 
   private static ListenerOptions local(
-      AtomicReference<@Nullable SocketUsers> users, boolean forTasks) {
+      AtomicReference<@Nullable SocketUsers> users, SocketScope scope) {
     return new ListenerOptions(
         true,
         null,
         Map.of(),
         null,
-        channel -> CallerIdentity.local(channel, forTasks),
-        channel -> refusal(users, channel));
+        channel -> CallerIdentity.local(channel, scope != SocketScope.FULL),
+        channel -> refusal(users, channel),
+        scope == SocketScope.DISCOVERY);
   }
 
   /** The refusal, or null. {@code users} is set before the socket gets its public name. */
@@ -303,7 +307,8 @@ public final class ApiServer implements AutoCloseable {
         open(
             server -> bindTcp(server.option(SmallSegments.OPTION, SmallSegments.MSS), address),
             name,
-            new ListenerOptions(false, engines, protocols, limiter, limiter::peer, _ -> null));
+            new ListenerOptions(
+                false, engines, protocols, limiter, limiter::peer, _ -> null, false));
     tls = listener;
     return (InetSocketAddress) listener.channel().localAddress();
   }
@@ -336,7 +341,7 @@ public final class ApiServer implements AutoCloseable {
         open(
             server -> bindTcp(server, address),
             address.getHostString() + ":" + address.getPort(),
-            new ListenerOptions(true, engines, Map.of(), limiter, peers, _ -> null));
+            new ListenerOptions(true, engines, Map.of(), limiter, peers, _ -> null, false));
   }
 
   /** Closes the connections of {@link #openForClients}, with their streams. */
@@ -377,7 +382,8 @@ public final class ApiServer implements AutoCloseable {
                 new ConnectionLimiter(
                     healthRefusals, ConnectionLimits.PLAIN, null, new MemberAddresses()),
                 CallerIdentity::anyone,
-                _ -> null));
+                _ -> null,
+                false));
     plain = listener;
     return (InetSocketAddress) listener.channel().localAddress();
   }
@@ -436,7 +442,10 @@ public final class ApiServer implements AutoCloseable {
                   protected void initChannel(Channel channel) {
                     use(channel.eventLoop());
                     ConnectionLimiter limiter = options.limiter();
-                    if (limiter == null || limiter.admit(channel)) {
+                    if (options.discovery() && connections.size() >= MAX_DISCOVERY_CONNECTIONS) {
+                      refusedUsers.increment();
+                      var _ = channel.close();
+                    } else if (limiter == null || limiter.admit(channel)) {
                       connections.add(channel);
                       prepare(channel, options);
                     }
@@ -477,16 +486,19 @@ public final class ApiServer implements AutoCloseable {
     if (deadline != null) {
       http.add(deadline);
     }
-    http.add(codec(limiter == null));
+    boolean discovery = options.discovery();
+    http.add(codec(limiter == null && !discovery));
     http.add(
         new RequestReader(
             options.refusal().apply(channel),
             deadline,
-            () -> oneRequest && limiter != null && limiter.isUnauthenticated(channel),
-            options.forUsers() ? this::isForFallback : (_, _) -> false,
+            () ->
+                discovery || (oneRequest && limiter != null && limiter.isUnauthenticated(channel)),
+            options.forUsers() && !discovery ? this::isForFallback : (_, _) -> false,
             limiter == null ? this::isRestore : _ -> false));
     http.add(new IdleStateHandler(0, 0, settings.idle().toMillis(), TimeUnit.MILLISECONDS));
-    http.add(new HttpConnection(channel, settings, routes, bodies, options.peers(), limiter));
+    http.add(
+        new HttpConnection(channel, settings, routes, bodies, options.peers(), limiter, discovery));
     if (!options.protocols().isEmpty()) {
       pipeline.addLast(new ProtocolSwitch(options.protocols(), http));
     }

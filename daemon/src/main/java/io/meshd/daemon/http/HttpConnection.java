@@ -1,5 +1,6 @@
 package io.meshd.daemon.http;
 
+import io.meshd.api.Paths;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -9,6 +10,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
+import io.netty.handler.codec.http.EmptyHttpHeaders;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpVersion;
@@ -42,6 +44,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private final BodyBudget bodies;
   private final Function<Channel, Caller> peers;
   private final @Nullable ConnectionLimiter limiter;
+  private final boolean discovery;
   private final WriteGate gate;
   private final Deque<RawRequest> queued = new ArrayDeque<>();
   private @Nullable NettyExchange running;
@@ -55,13 +58,15 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
       RouteTable routes,
       BodyBudget bodies,
       Function<Channel, Caller> peers,
-      @Nullable ConnectionLimiter limiter) {
+      @Nullable ConnectionLimiter limiter,
+      boolean discovery) {
     this.settings = settings;
     this.versions = new ApiVersions(settings.oldestVersion(), settings.newestVersion());
     this.routes = routes;
     this.bodies = bodies;
     this.peers = peers;
     this.limiter = limiter;
+    this.discovery = discovery;
     this.gate = new WriteGate(channel);
   }
 
@@ -77,6 +82,18 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   public void channelRead(ChannelHandlerContext context, Object message) {
     switch (message) {
       case RawRequest _ when closing -> {}
+      case RawRequest request when discovery -> {
+        closing = true;
+        start(
+            context,
+            new RawRequest(
+                request.method(),
+                request.target(),
+                EmptyHttpHeaders.INSTANCE,
+                new byte[0],
+                false,
+                request.chunks()));
+      }
       case RawRequest request when running == null -> start(context, request);
       case RawRequest request -> {
         queued.add(request);
@@ -137,7 +154,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private void answer(NettyExchange exchange) {
     try {
       Caller peer = peers.apply(exchange.channel());
-      String path = exchange.route(versions, peer);
+      String path = exchange.route(versions, peer, discovery ? Paths.DISCOVERY : "");
       Handler handler = exchange.bodyUnread() ? routes.fallback(exchange.method(), path) : null;
       if (handler == null) {
         RouteTable.Match match = find(exchange, path, peer);
@@ -164,6 +181,12 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     try {
       return routes.find(exchange.method(), path, peer);
     } catch (ApiException e) {
+      if (discovery && e.status() != 400) {
+        throw new ApiException(
+            403,
+            "with io.meshd.socket=discovery, this socket serves only GET /_ping, /version,"
+                + " /services, /tasks, /networks, /nodes and /nodes/{id}");
+      }
       if (e.status() == 403 && limiter != null) {
         limiter.count(exchange.channel(), RefusalReason.ROLE);
       }

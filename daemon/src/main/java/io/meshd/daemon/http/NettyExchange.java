@@ -68,11 +68,11 @@ final class NettyExchange implements Exchange {
     return channel;
   }
 
-  /** Checks and removes the API version of the path; returns the remaining path. */
-  String route(ApiVersions versions, Caller caller) {
+  /** Checks the API version of the path, and puts {@code root} in its place; returns that path. */
+  String route(ApiVersions versions, Caller caller, String root) {
     peer = caller;
     ApiVersions.Target target = versions.split(path);
-    path = target.path();
+    path = root + target.path();
     version = target.version();
     return path;
   }

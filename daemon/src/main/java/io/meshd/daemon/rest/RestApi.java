@@ -73,13 +73,15 @@ public record RestApi(
     new SwarmRoutes(cluster, ids).addTo(routes);
     new KeyRoutes(cluster).addTo(routes);
     SpecVersions versions = new SpecVersions();
-    new NodeRoutes(cluster, versions).addTo(routes);
+    NodeRoutes nodes = new NodeRoutes(cluster, versions);
+    nodes.addTo(routes);
 
     PortSurvey survey = new PortSurvey(cluster, local.ports(), surveyLimit);
     NetworkApi networks = new NetworkApi(cluster, engine, local.bridges(), host.hostname(), survey);
     networks.addTo(routes, ids, local.endpoints(), local.plugin(), clock);
     ServiceApi services = new ServiceApi(cluster, survey, versions, engine::answers);
     services.addTo(routes, ids);
+    new DiscoveryRoutes(cluster).addTo(routes, services, nodes, ids);
     new DryRunRoutes(
             cluster,
             host,

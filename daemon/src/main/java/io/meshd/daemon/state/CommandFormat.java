@@ -140,6 +140,9 @@ public final class CommandFormat {
   /** Nodes that pull an update's image before its tasks exist. */
   public static final int EARLY_PULLS = 15;
 
+  /** Tasks whose Docker socket serves only discovery. */
+  static final int DISCOVERY_SOCKET = 15;
+
   /** The highest format that this meshd knows. */
   public static final int CURRENT = VOLUME_HOMES;
 

@@ -5,16 +5,21 @@ import io.meshd.api.HostPermissions;
 import io.meshd.api.Nodes;
 import io.meshd.api.Services;
 import io.meshd.api.Services.HostAccess;
+import io.meshd.api.settings.DiscoverySocket;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Checks a task's devices, privileged mode and shared memory size, and which nodes allow them. */
+/**
+ * Checks a task's devices, privileged mode, shared memory size and socket, and which nodes allow
+ * them.
+ */
 public final class HostAccessCheck {
   private HostAccessCheck() {}
 
   public static void check(Services.TaskSpec task) {
+    checkSocket(task);
     if (!isUsedBy(task)) {
       return;
     }
@@ -40,6 +45,26 @@ public final class HostAccessCheck {
     }
   }
 
+  private static void checkSocket(Services.TaskSpec task) {
+    HostAccess host = host(task);
+    if (host == null || host.socket() == null) {
+      return;
+    }
+    if (!host.socket().equals(DiscoverySocket.VALUE)) {
+      throw Refusal.invalid("invalid HostAccess.Socket: use discovery, or leave it out");
+    }
+    if (Services.TaskSpec.PROCESS.equals(task.runtime())) {
+      throw Refusal.invalid(
+          DiscoverySocket.LABEL
+              + " cannot limit a process task, which sees its node's files: give the service an image");
+    }
+    if (privileged(task)) {
+      throw Refusal.invalid(
+          DiscoverySocket.LABEL
+              + " cannot limit a privileged task, which is root on its node: remove one setting");
+    }
+  }
+
   /** Whether the task is privileged, and the node does not allow that. */
   public static boolean forbidsPrivileged(NodeRecord node, Services.TaskSpec task) {
     return privileged(task) && !permissions(node).privileged();
@@ -52,7 +77,9 @@ public final class HostAccessCheck {
   }
 
   public static boolean allows(NodeRecord node, Services.TaskSpec task) {
-    return !forbidsPrivileged(node, task) && !forbidsDevice(node, task);
+    return !forbidsPrivileged(node, task)
+        && !forbidsDevice(node, task)
+        && (!DiscoverySocket.isUsedBy(task) || node.knows(CommandFormat.DISCOVERY_SOCKET));
   }
 
   private static HostPermissions permissions(NodeRecord node) {

@@ -6,6 +6,7 @@ import io.meshd.api.Services.EndpointSpec;
 import io.meshd.api.Services.PortConfig;
 import io.meshd.api.Services.ServiceSpec;
 import io.meshd.api.Services.TaskSpec;
+import io.meshd.api.settings.DiscoverySocket;
 import io.meshd.api.settings.LabelKeys;
 import io.meshd.api.settings.WaitFor;
 import java.util.Comparator;
@@ -61,6 +62,8 @@ public record SpecGate<V>(
           ofEndpoint(CommandFormat.ACCESS_AND_ADDRESSES, EndpointSpec::addresses),
           ofTask(CommandFormat.ACCESS_AND_ADDRESSES, task -> HostAccessCheck.host(task) != null)
               .onTasksNode("devices, privileged and shm-size", HostAccessCheck::isUsedBy),
+          ofTask(CommandFormat.DISCOVERY_SOCKET, DiscoverySocket::isUsedBy)
+              .onTasksNode(DiscoverySocket.KEY, DiscoverySocket::isUsedBy),
           ofEndpoint(CommandFormat.PUBLISH_NETWORK, EndpointSpec::publishNetwork),
           ofPort(
                   CommandFormat.STAND_IN_ADDRESSES,

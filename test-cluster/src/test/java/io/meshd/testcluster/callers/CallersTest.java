@@ -316,6 +316,7 @@ class CallersTest {
   private static boolean isRefusal(RouteRow row, Response response) {
     return switch (response.status()) {
       case 401, 403, 405 -> true;
+      case 421 -> row.route().contains("/discovery/"); // only the leader checks and serves these
       case 404 -> row.method().equals("HEAD") || response.body().contains("page not found");
       case 503 ->
           response.body().contains("not a swarm manager")

@@ -38,7 +38,12 @@ public enum ServiceSetting {
   PRIVILEGED("privileged", "/TaskTemplate/ContainerSpec/HostAccess/Privileged", Syntax.BOOLEAN),
   SHM_SIZE("shm-size", "/TaskTemplate/ContainerSpec/HostAccess/ShmSize", Syntax.SIZE),
   PUBLISH_NETWORK("publish-network", "/EndpointSpec/PublishNetwork", Syntax.TEXT),
-  FLOATING_EXCLUSIVE("floating-exclusive", "/EndpointSpec/FloatingExclusive", Syntax.BOOLEAN);
+  FLOATING_EXCLUSIVE("floating-exclusive", "/EndpointSpec/FloatingExclusive", Syntax.BOOLEAN),
+  SOCKET(
+      "socket",
+      "/TaskTemplate/ContainerSpec/HostAccess/Socket",
+      Syntax.WORD,
+      DiscoverySocket.VALUE);
 
   /** Stands for an empty list of clients, which admits nobody. */
   public static final String NOBODY = "none";

@@ -85,6 +85,7 @@ class ServiceLabelsTest {
   @Test
   void spellingMakesNoDifference() throws IOException {
     assertMeans("true", "privileged", "true", " TRUE\r\n", "Yes", "on", "1", "\"true\"", "'y'");
+    assertMeans("'discovery'", "socket", "discovery", " Discovery");
     assertMeans("false", "endpoint-eject", "False", "no", "OFF", "0");
     assertMeans(
         "67108864",

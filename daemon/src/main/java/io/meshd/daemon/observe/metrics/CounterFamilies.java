@@ -205,7 +205,8 @@ final class CounterFamilies {
           counter(
               "{door=api.socket}.refused",
               "refused_users",
-              "API socket connections refused because the user is not root or in the"
+              "API socket connections refused because the discovery socket has too many, or"
+                  + " because the user is not root or in the"
                   + " meshd group."),
           counter(
               "log.lost.{kind}",

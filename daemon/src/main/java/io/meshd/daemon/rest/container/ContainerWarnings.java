@@ -1,7 +1,9 @@
 package io.meshd.daemon.rest.container;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.api.settings.DiscoverySocket;
 import io.meshd.api.settings.LabelKeys;
+import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.JsonBody;
 import io.meshd.daemon.tasks.engine.Engine;
@@ -16,7 +18,16 @@ final class ContainerWarnings {
   /** Has the Engine create the container, and adds the warnings to its response. */
   static void create(Engine engine, Exchange exchange, JsonNode request, byte[] body)
       throws IOException, InterruptedException {
-    List<String> warnings = LabelKeys.onContainer(JsonBody.field(request, "Labels"));
+    JsonNode labels = JsonBody.field(request, "Labels");
+    if (labels
+        .propertyStream()
+        .anyMatch(label -> LabelKeys.is(label.getKey(), DiscoverySocket.KEY))) {
+      throw new ApiException(
+          400,
+          "label %s works only on services, so this container would get the full socket: deploy it as a service, or remove the label"
+              .formatted(DiscoverySocket.KEY));
+    }
+    List<String> warnings = LabelKeys.onContainer(labels);
     if (warnings.isEmpty()) {
       engine.pass(exchange, exchange.path(), body);
       return;

@@ -1,13 +1,17 @@
 package io.meshd.daemon.rest.network;
 
 import io.meshd.daemon.cluster.command.Ids;
+import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.cluster.control.WhileActive;
+import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.plugin.ManagedPlugin;
 import io.meshd.daemon.tasks.reconcile.NamespaceEndpoints;
 import java.time.Clock;
+import java.util.List;
+import java.util.Set;
 
 /** The routes of networks and of the endpoints on them. */
 public final class NetworkApi {
@@ -55,6 +59,11 @@ public final class NetworkApi {
   /** The handler that creates a network, for dry runs. */
   public ClusterAccess.OnLeader create(Ids ids) {
     return networks(ids)::create;
+  }
+
+  /** The response of {@code GET /networks} without the Engine's networks. */
+  public static List<?> listOfCluster(Exchange exchange, Proposer proposer) {
+    return NetworkRoutes.ofCluster(proposer.state(), NetworkRoutes.filters(exchange), Set.of());
   }
 
   public EngineNetworkMirror mirror() {

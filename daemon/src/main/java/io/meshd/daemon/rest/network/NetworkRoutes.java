@@ -103,15 +103,9 @@ final class NetworkRoutes {
   }
 
   private void list(Exchange exchange) throws IOException {
-    Filters filters = Filters.of(exchange, FILTERS);
-    for (String type : filters.get("type")) {
-      if (!type.equals("custom") && !type.equals("builtin")) {
-        throw new ApiException(400, "invalid filter: 'type'='" + type + "'");
-      }
-    }
+    Filters filters = filters(exchange);
     ClusterState state = versioned(exchange);
     Boolean dangling = filters.flag("dangling");
-    List<JsonNode> networks = new ArrayList<>();
     Set<String> byMirror = new HashSet<>();
     for (String id : filters.get("id")) {
       NetworkRecord mirrored = mirrored(state, id);
@@ -119,6 +113,28 @@ final class NetworkRoutes {
         byMirror.add(mirrored.id());
       }
     }
+    List<JsonNode> networks = ofCluster(state, filters, byMirror);
+    networks.addAll(
+        localNetworks.list(
+            exchange,
+            state,
+            network -> !Boolean.TRUE.equals(dangling) && matches(network, filters, Set.of())));
+    exchange.respond(200, networks);
+  }
+
+  static Filters filters(Exchange exchange) {
+    Filters filters = Filters.of(exchange, FILTERS);
+    for (String type : filters.get("type")) {
+      if (!type.equals("custom") && !type.equals("builtin")) {
+        throw new ApiException(400, "invalid filter: 'type'='" + type + "'");
+      }
+    }
+    return filters;
+  }
+
+  static List<JsonNode> ofCluster(ClusterState state, Filters filters, Set<String> byMirror) {
+    Boolean dangling = filters.flag("dangling");
+    List<JsonNode> networks = new ArrayList<>();
     state.networks().values().stream()
         .sorted(Comparator.comparing(NetworkRecord::createdAt))
         .filter(network -> dangling == null || dangling == isDangling(network, state))
@@ -131,12 +147,7 @@ final class NetworkRoutes {
         .map(NetworkView::listed)
         .filter(network -> matches(network, filters, Set.of()))
         .forEach(network -> networks.add(Json.MAPPER.valueToTree(network)));
-    networks.addAll(
-        localNetworks.list(
-            exchange,
-            state,
-            network -> !Boolean.TRUE.equals(dangling) && matches(network, filters, Set.of())));
-    exchange.respond(200, networks);
+    return networks;
   }
 
   /** This node's state, with its version as a response header: a worker may lag behind. */

@@ -1,12 +1,16 @@
 package io.meshd.daemon.rest.service;
 
 import io.meshd.daemon.cluster.command.Ids;
+import io.meshd.daemon.cluster.command.Proposer;
 import io.meshd.daemon.cluster.control.ClusterAccess;
+import io.meshd.daemon.http.Exchange;
 import io.meshd.daemon.http.Routes;
 import io.meshd.daemon.rest.network.PortSurvey;
 import io.meshd.daemon.rest.request.SpecVersions;
 import io.meshd.daemon.state.PayloadKind;
 import java.security.SecureRandom;
+import java.util.List;
+import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 
 /** The routes of services and tasks, and of the secrets and configs that they use. */
@@ -54,5 +58,15 @@ public final class ServiceApi {
   public ClusterAccess.OnLeader updateService(Ids ids) {
     return new ServiceRoutes(cluster, survey, new SpecVersions(), ids, names, ownEngineAnswers)
         ::updateByName;
+  }
+
+  /** Makes the response of {@code GET /services}. */
+  public BiFunction<Exchange, Proposer, List<?>> listServices(Ids ids) {
+    return new ServiceRoutes(cluster, survey, versions, ids, names, ownEngineAnswers)::list;
+  }
+
+  /** Makes the response of {@code GET /tasks}. */
+  public BiFunction<Exchange, Proposer, List<?>> listTasks() {
+    return new TaskRoutes(cluster)::list;
   }
 }

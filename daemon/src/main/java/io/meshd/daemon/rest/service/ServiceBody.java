@@ -68,6 +68,7 @@ final class ServiceBody {
     Services.ServiceSpec old = service == null ? null : service.spec();
     SpecGate.addedLabels(spec, old)
         .forEach(label -> ClusterAccess.requireManagersKnow(state, label));
+    SocketLabelCheck.check(spec, old);
     Services.TaskSpec task = spec.taskTemplate();
     try {
       if (old == null || !task.containerSpec().equals(old.taskTemplate().containerSpec())) {

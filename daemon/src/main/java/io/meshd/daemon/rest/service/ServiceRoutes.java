@@ -66,7 +66,11 @@ final class ServiceRoutes {
   }
 
   void addTo(Routes routes) {
-    cluster.add(routes, "GET", Paths.SERVICES, this::list);
+    cluster.add(
+        routes,
+        "GET",
+        Paths.SERVICES,
+        (exchange, proposer) -> exchange.respond(200, list(exchange, proposer)));
     cluster.add(routes, "GET", Paths.SERVICES + "/{id}", this::inspect);
     addChange(routes, "/create", _ -> null, this::create);
     addChange(routes, "/{id}/update", exchange -> exchange.param("id"), this::update);
@@ -92,7 +96,7 @@ final class ServiceRoutes {
         });
   }
 
-  private void list(Exchange exchange, Proposer proposer) {
+  List<Services.Service> list(Exchange exchange, Proposer proposer) {
     Filters filters = Filters.of(exchange, FILTERS);
     for (String mode : filters.get("mode")) {
       if (!MODES.contains(mode)) {
@@ -106,23 +110,20 @@ final class ServiceRoutes {
             ? state.tasks().values().stream().collect(Collectors.groupingBy(TaskRecord::serviceId))
             : Map.of();
     Map<String, String> problems = cluster.control().schedulingProblems();
-    List<Services.Service> services =
-        state.services().values().stream()
-            .filter(service -> matches(service, filters))
-            .sorted(Comparator.comparing(ServiceRecord::createdAt))
-            .map(
-                service ->
-                    status
-                        ? ServiceView.withStatus(
-                            service,
-                            tasks.getOrDefault(service.id(), List.of()),
-                            state,
-                            problems,
-                            Instant.parse(cluster.now()))
-                        : ServiceView.of(
-                            service, false, state, problems, Instant.parse(cluster.now())))
-            .toList();
-    exchange.respond(200, services);
+    return state.services().values().stream()
+        .filter(service -> matches(service, filters))
+        .sorted(Comparator.comparing(ServiceRecord::createdAt))
+        .map(
+            service ->
+                status
+                    ? ServiceView.withStatus(
+                        service,
+                        tasks.getOrDefault(service.id(), List.of()),
+                        state,
+                        problems,
+                        Instant.parse(cluster.now()))
+                    : ServiceView.of(service, false, state, problems, Instant.parse(cluster.now())))
+        .toList();
   }
 
   private static boolean matches(ServiceRecord service, Filters filters) {
@@ -266,6 +267,7 @@ final class ServiceRoutes {
     List<String> warnings = new ArrayList<>(fields.warnings());
     warnings.addAll(RequestFields.printable(PlacementWarnings.of(spec, proposer.state())));
     warnings.addAll(warnings(service, proposer.state()));
+    warnings.addAll(SocketLabelCheck.warnings(spec, service.spec()));
     exchange.respond(200, new Services.UpdateResponse(warnings.isEmpty() ? null : warnings));
   }
 

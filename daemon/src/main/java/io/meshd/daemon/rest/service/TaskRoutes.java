@@ -36,11 +36,15 @@ final class TaskRoutes {
   }
 
   void addTo(Routes routes) {
-    cluster.add(routes, "GET", Paths.TASKS, this::list);
+    cluster.add(
+        routes,
+        "GET",
+        Paths.TASKS,
+        (exchange, proposer) -> exchange.respond(200, list(exchange, proposer)));
     cluster.add(routes, "GET", Paths.TASKS + "/{id}", this::inspect);
   }
 
-  private void list(Exchange exchange, Proposer proposer) {
+  List<Tasks.Task> list(Exchange exchange, Proposer proposer) {
     Filters filters = Filters.of(exchange, FILTERS);
     Set<String> desired = filters.words("desired-state", STATES);
     ClusterState state = proposer.state();
@@ -68,7 +72,7 @@ final class TaskRoutes {
             .sorted(Comparator.comparing(TaskRecord::createdAt).thenComparing(TaskRecord::id))
             .toList();
     // Each view exists only while it is sent.
-    exchange.respond(200, Lists.transform(tasks, task -> TaskView.of(task, state, meshctl)));
+    return Lists.transform(tasks, task -> TaskView.of(task, state, meshctl));
   }
 
   private static boolean isMeshctl(Exchange exchange) {

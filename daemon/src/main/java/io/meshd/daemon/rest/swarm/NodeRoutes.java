@@ -37,13 +37,21 @@ public final class NodeRoutes {
   }
 
   public void addTo(Routes routes) {
-    cluster.add(routes, "GET", Paths.NODES, this::list);
-    cluster.add(routes, "GET", Paths.NODES + "/{id}", this::inspect);
+    cluster.add(
+        routes,
+        "GET",
+        Paths.NODES,
+        (exchange, proposer) -> exchange.respond(200, list(exchange, proposer)));
+    cluster.add(
+        routes,
+        "GET",
+        Paths.NODES + "/{id}",
+        (exchange, proposer) -> exchange.respond(200, inspect(exchange, proposer)));
     cluster.add(routes, "POST", Paths.NODES + "/{id}/update", this::update);
     cluster.add(routes, "DELETE", Paths.NODES + "/{id}", this::remove);
   }
 
-  private void list(Exchange exchange, Proposer proposer) {
+  public List<Nodes.Node> list(Exchange exchange, Proposer proposer) {
     Filters filters = Filters.of(exchange, FILTERS);
     Set<String> roles = filters.words("role", ApiEnum.words(NodeRole.values()));
     // Every node of the state is a member.
@@ -52,14 +60,12 @@ public final class NodeRoutes {
     SwarmControl control = cluster.control();
     Managers managers = control.managers();
     String leader = control.leaderAddress();
-    List<Nodes.Node> nodes =
-        versions.read(proposer.state()).nodes().values().stream()
-            .filter(node -> members && (roles.isEmpty() || roles.contains(node.spec().role())))
-            .filter(node -> matches(node, filters))
-            .sorted(Comparator.comparing(NodeRecord::createdAt).thenComparing(NodeRecord::id))
-            .map(node -> NodeView.of(node, managers, leader))
-            .toList();
-    exchange.respond(200, nodes);
+    return versions.read(proposer.state()).nodes().values().stream()
+        .filter(node -> members && (roles.isEmpty() || roles.contains(node.spec().role())))
+        .filter(node -> matches(node, filters))
+        .sorted(Comparator.comparing(NodeRecord::createdAt).thenComparing(NodeRecord::id))
+        .map(node -> NodeView.of(node, managers, leader))
+        .toList();
   }
 
   private static boolean matches(NodeRecord node, Filters filters) {
@@ -69,10 +75,9 @@ public final class NodeRoutes {
         && filters.swarmLabels("label", node.description().engine().labels());
   }
 
-  private void inspect(Exchange exchange, Proposer proposer) {
+  public Nodes.Node inspect(Exchange exchange, Proposer proposer) {
     NodeRecord node = Lookup.node(versions.read(proposer.state()), exchange.param("id"));
-    exchange.respond(
-        200, NodeView.of(node, cluster.control().managers(), cluster.control().leaderAddress()));
+    return NodeView.of(node, cluster.control().managers(), cluster.control().leaderAddress());
   }
 
   private void update(Exchange exchange, Proposer proposer) {

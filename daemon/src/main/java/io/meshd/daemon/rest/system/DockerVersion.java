@@ -6,9 +6,9 @@ import com.fasterxml.jackson.databind.JsonNode;
  * The Docker version in {@code /version} and {@code /info}, which scripts compare with the one that
  * they need. Meshd's own version is in {@code Components} and {@code MeshdVersion}.
  */
-final class DockerVersion {
+public final class DockerVersion {
   /** An Engine whose newest API is {@link io.meshd.api.Paths#API_VERSION}. */
-  static final String WITHOUT_ENGINE = "29.7.0";
+  public static final String WITHOUT_ENGINE = "29.7.0";
 
   private DockerVersion() {}
 

@@ -141,6 +141,7 @@ final class EngineContainers {
     if (!container.nodeLocal().isEmpty()) {
       bridges.cover().accept(BridgeDevices.in(calls.get(BridgeDevices.LIST)));
     }
+    swarm.checkVolumes(container, calls);
     CreateRequest request = new CreateRequest(task, container);
     String id = make(task, request.body(names.isEmpty() ? null : names.getFirst(), hostAccess));
     for (int i = 1; i < names.size(); i++) {

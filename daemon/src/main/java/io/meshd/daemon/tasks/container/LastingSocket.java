@@ -2,6 +2,7 @@ package io.meshd.daemon.tasks.container;
 
 import io.meshd.daemon.host.socket.SocketKeeper;
 import io.meshd.daemon.http.ApiServer;
+import io.meshd.daemon.http.SocketScope;
 import io.meshd.dataplane.sys.thread.PeriodicCheck;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,7 +33,7 @@ final class LastingSocket implements AutoCloseable {
   private final Path socket;
   private final Path holder;
   private final Supplier<Path> original;
-  private final boolean forTasks;
+  private final SocketScope scope;
 
   // Guarded by this.
   private @Nullable SocketKeeper keeper;
@@ -45,14 +46,17 @@ final class LastingSocket implements AutoCloseable {
   /**
    * @param socket its file, in a directory that has no other such socket
    * @param original the socket that it stands in for. Containers join its group, so both have it
-   * @param forTasks as in {@link ApiServer#openLasting}
    */
-  LastingSocket(ApiServer server, Path socket, Supplier<Path> original, boolean forTasks) {
+  LastingSocket(ApiServer server, Path socket, Supplier<Path> original, SocketScope scope) {
     this.server = server;
     this.socket = socket;
     this.holder = socket.resolveSibling("sockets.json");
     this.original = original;
-    this.forTasks = forTasks;
+    this.scope = scope;
+  }
+
+  Path file() {
+    return socket;
   }
 
   /** Serves the socket that an earlier meshd has kept, if there is one. */
@@ -82,10 +86,10 @@ final class LastingSocket implements AutoCloseable {
           "the process that holds the API socket for tasks exited while meshd was not running:"
               + " replace the tasks that mount {} (meshctl service update --force), and restart"
               + " other containers that do",
-          forTasks ? "the Docker socket" : model);
+          scope != SocketScope.FULL ? "the Docker socket" : model);
     }
     descriptor =
-        server.openLasting(socket, Files.exists(model) ? groupOf(model) : group, earlier, forTasks);
+        server.openLasting(socket, Files.exists(model) ? groupOf(model) : group, earlier, scope);
     keeper = opened;
     keep(opened);
     check = PeriodicCheck.start(this::settle);

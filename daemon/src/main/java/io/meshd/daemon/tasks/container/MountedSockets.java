@@ -1,7 +1,9 @@
 package io.meshd.daemon.tasks.container;
 
 import io.meshd.api.Containers;
+import io.meshd.api.settings.DiscoverySocket;
 import io.meshd.daemon.http.ApiServer;
+import io.meshd.daemon.http.SocketScope;
 import io.meshd.daemon.tasks.engine.MovedSocket;
 import io.meshd.daemon.tasks.runtime.DesiredContainer;
 import io.meshd.daemon.tasks.runtime.DesiredTask;
@@ -23,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  *       or a panel in a task finds the swarm.
  *   <li>For meshd's own it gets one with the same access. The original is not kept, because its
  *       clients on the node must fail rather than wait while meshd is stopped.
+ *   <li>A task with the {@link DiscoverySocket} gets that for both, whatever the node's setting.
  * </ul>
  */
 public final class MountedSockets implements AutoCloseable {
@@ -32,6 +35,8 @@ public final class MountedSockets implements AutoCloseable {
   private final Path own;
   private final LastingSocket forEngine;
   private final LastingSocket forOwn;
+  private final LastingSocket forDiscovery;
+  private final DiscoveryMounts discovery;
 
   /**
    * @param server serves the sockets
@@ -45,8 +50,25 @@ public final class MountedSockets implements AutoCloseable {
     this.enabled = enabled;
     enginePaths = List.of("/run/docker.sock", canonical(engine.toString()));
     this.own = own;
-    forEngine = new LastingSocket(server, folder.resolve("docker.sock"), this.engine::engine, true);
-    forOwn = new LastingSocket(server, folder.resolve("own/meshd.sock"), () -> own, false);
+    forEngine =
+        new LastingSocket(
+            server, folder.resolve("docker.sock"), this.engine::engine, SocketScope.TASK);
+    forOwn =
+        new LastingSocket(server, folder.resolve("own/meshd.sock"), () -> own, SocketScope.FULL);
+    // No longer than the path above, on which the limit of run-dir is based.
+    forDiscovery =
+        new LastingSocket(
+            server, folder.resolve("discovery/sock"), this.engine::engine, SocketScope.DISCOVERY);
+    discovery =
+        new DiscoveryMounts(
+            forDiscovery,
+            List.of(
+                engine,
+                this.engine.moved(),
+                own,
+                forEngine.file(),
+                forOwn.file(),
+                forDiscovery.file()));
   }
 
   private static String canonical(String path) {
@@ -57,6 +79,7 @@ public final class MountedSockets implements AutoCloseable {
   public void start() {
     forEngine.start();
     forOwn.start();
+    forDiscovery.start();
   }
 
   LastingSocket forEngine() {
@@ -73,12 +96,22 @@ public final class MountedSockets implements AutoCloseable {
    * @throws IOException when a socket cannot be served, or not yet
    */
   DesiredContainer mountedBy(DesiredContainer container) throws IOException {
+    if (DiscoverySocket.isUsedBy(container.spec())) {
+      return discovery.mountedBy(container);
+    }
     List<Containers.Mount> mounts = new ArrayList<>();
     for (Containers.Mount mount : container.mounts()) {
       Path source = replacement(boundPath(mount));
       mounts.add(source == null ? mount : mount.withSource(source.toString()));
     }
     return mounts.equals(container.mounts()) ? container : container.withMounts(mounts);
+  }
+
+  /** Refuses a volume of the Engine that would undo a task's {@link DiscoverySocket}. */
+  void checkVolumes(DesiredContainer container, EngineCalls calls) throws IOException {
+    if (DiscoverySocket.isUsedBy(container.spec())) {
+      discovery.checkVolumes(container, calls);
+    }
   }
 
   private @Nullable Path replacement(String source) throws IOException {
@@ -126,11 +159,17 @@ public final class MountedSockets implements AutoCloseable {
     forEngine.keepIf(
         () -> tasks.get().flatMap(MountedSockets::boundPaths).anyMatch(this::isEngines));
     forOwn.keepIf(() -> tasks.get().flatMap(MountedSockets::boundPaths).anyMatch(this::isOwn));
+    forDiscovery.keepIf(() -> tasks.get().anyMatch(MountedSockets::discovers));
+  }
+
+  private static boolean discovers(DesiredTask task) {
+    DesiredContainer container = task.container();
+    return container != null && DiscoverySocket.isUsedBy(container.spec());
   }
 
   private static Stream<String> boundPaths(DesiredTask task) {
     DesiredContainer container = task.container();
-    return container == null
+    return container == null || discovers(task)
         ? Stream.empty()
         : container.mounts().stream().map(MountedSockets::boundPath);
   }
@@ -138,7 +177,8 @@ public final class MountedSockets implements AutoCloseable {
   /** To be called after the server is closed. */
   @Override
   public void close() throws IOException {
-    try (forOwn) {
+    try (forOwn;
+        forDiscovery) {
       forEngine.close();
     }
   }

@@ -29,7 +29,12 @@ public record MovedSocket(Path usual) {
 
   /** Where the Engine listens now. */
   public Path engine() {
-    return isMoved() ? usual.resolveSibling(ENGINE) : usual;
+    return isMoved() ? moved() : usual;
+  }
+
+  /** Where the Engine listens after the move. */
+  public Path moved() {
+    return usual.resolveSibling(ENGINE);
   }
 
   /** Leads the clients of the usual path to a socket. */

@@ -2,6 +2,7 @@ package io.meshd.daemon.tasks.reconcile;
 
 import io.meshd.api.Networks;
 import io.meshd.api.Services;
+import io.meshd.api.settings.DiscoverySocket;
 import io.meshd.daemon.state.Attachment;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
@@ -63,7 +64,10 @@ final class DesiredContainers {
       nodeLocal.put(network.id(), network.request());
     }
     return new DesiredContainer(
-        spec, labels(task, spec), networks, nodeLocal.isEmpty() ? null : nodeLocal);
+        DiscoverySocket.guarded(spec),
+        labels(task, spec),
+        networks,
+        nodeLocal.isEmpty() ? null : nodeLocal);
   }
 
   /** The user's labels, and those that Docker Swarm sets on its containers. */

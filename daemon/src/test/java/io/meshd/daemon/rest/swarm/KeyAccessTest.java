@@ -9,6 +9,7 @@ import io.meshd.daemon.cluster.control.ClusterAccess;
 import io.meshd.daemon.host.linux.Sysctls;
 import io.meshd.daemon.http.ApiServer;
 import io.meshd.daemon.http.RawHttpClient;
+import io.meshd.daemon.http.SocketScope;
 import io.meshd.daemon.rest.ApiOnSocket;
 import io.meshd.daemon.rest.RestApi;
 import io.meshd.daemon.rest.TestSwarm;
@@ -31,7 +32,7 @@ final class KeyAccessTest extends ApiOnSocket {
   @Test
   void tasksGetNeitherBackupsNorGossipKeys() throws IOException {
     Path mounted = folder.resolve("docker.sock");
-    var _ = server.openLasting(mounted, "root", OptionalInt.empty(), true);
+    var _ = server.openLasting(mounted, "root", OptionalInt.empty(), SocketScope.TASK);
     for (String target :
         new String[] {
           Paths.BACKUP, "/v1.47" + Paths.BACKUP + "?locked=true", "/mesh/v1/gossip/keys"
