@@ -65,6 +65,10 @@ final class MarkedServices {
     mount(container, "{'Type':'bind','Source':'/var/run/docker.sock','Target':'/docker.sock'}");
     mount(container, "{'Type':'bind','Source':'/run/meshd/meshd.sock','Target':'/meshd.sock'}");
     deploy(container, true);
+    ObjectNode proxy = container("proxy", image);
+    proxy.withObject("/Labels").put("io.meshd.socket", "discovery");
+    mount(proxy, "{'Type':'bind','Source':'/var/run/docker.sock','Target':'/docker.sock'}");
+    deploy(proxy, true);
     deployFailingProcesses();
     deployFailingContainers(image);
     await().untilAsserted(() -> assertEquals(runs, taskOutcomes(), this::statuses));
@@ -194,7 +198,7 @@ final class MarkedServices {
   private ObjectNode service(String name, String node, String config) throws IOException {
     return json(
         """
-        {'Name':'%1$s','Labels':{'note':'%3$s'},'TaskTemplate':{'Runtime':'process',
+        {'Name':'%1$s','Labels':{'note':'%8$s'},'TaskTemplate':{'Runtime':'process',
           'RestartPolicy':{'Condition':'none'},'Placement':{'Constraints':['node.hostname==%2$s']},
           'ContainerSpec':{'Command':['sh','-c','exec sleep 100000'],'Args':['%3$s'],
             'Env':['A=%4$s','not.portable=%4$s'],'StopSignal':'KILL',
@@ -208,7 +212,8 @@ final class MarkedServices {
                 text(Kind.ENVIRONMENT, node),
                 manager.get("/secrets/key-" + node).path("ID").asText(),
                 config,
-                manager.get("/configs/" + config).path("ID").asText()));
+                manager.get("/configs/" + config).path("ID").asText(),
+                text(Kind.LABEL, node)));
   }
 
   private static ObjectNode withEnv(ObjectNode spec, String variable) {

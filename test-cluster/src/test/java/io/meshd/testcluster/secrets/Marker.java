@@ -18,8 +18,10 @@ record Marker(Kind kind, String node, String text) {
     CONFIG,
     LOGIN,
     ENVIRONMENT,
-    /** Arguments, labels and the options of drivers. */
+    /** Arguments and the options of drivers. */
     ARGUMENT,
+    /** A label of a service. */
+    LABEL,
     /** Part of a refused request. */
     REFUSED,
     JOIN_TOKEN,

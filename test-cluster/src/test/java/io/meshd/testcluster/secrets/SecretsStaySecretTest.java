@@ -1,5 +1,6 @@
 package io.meshd.testcluster.secrets;
 
+import static io.meshd.api.Paths.DISCOVERY;
 import static io.meshd.testcluster.harness.CommandWait.await;
 import static io.meshd.testcluster.secrets.Marker.Kind.ARGUMENT;
 import static io.meshd.testcluster.secrets.Marker.Kind.CLUSTER_KEY;
@@ -7,6 +8,7 @@ import static io.meshd.testcluster.secrets.Marker.Kind.CONFIG;
 import static io.meshd.testcluster.secrets.Marker.Kind.DASHBOARD_TOKEN;
 import static io.meshd.testcluster.secrets.Marker.Kind.ENVIRONMENT;
 import static io.meshd.testcluster.secrets.Marker.Kind.JOIN_TOKEN;
+import static io.meshd.testcluster.secrets.Marker.Kind.LABEL;
 import static io.meshd.testcluster.secrets.Marker.Kind.LOGIN;
 import static io.meshd.testcluster.secrets.Marker.Kind.PRIVATE_KEY;
 import static io.meshd.testcluster.secrets.Marker.Kind.REFUSED;
@@ -49,8 +51,9 @@ class SecretsStaySecretTest {
   /** What routes show to those who may call them. */
   private static final Map<String, Set<Kind>> ROUTES =
       Map.ofEntries(
-          Map.entry("/services", SPEC),
-          Map.entry("/services/{id}", SPEC),
+          Map.entry("/services", Set.of(ENVIRONMENT, ARGUMENT, LABEL)),
+          Map.entry("/services/{id}", Set.of(ENVIRONMENT, ARGUMENT, LABEL)),
+          Map.entry(DISCOVERY + "/services", Set.of(LABEL)),
           Map.entry("/tasks", SPEC),
           Map.entry("/tasks/{id}", SPEC),
           Map.entry("/containers/json", Set.of(ARGUMENT)),
@@ -63,7 +66,7 @@ class SecretsStaySecretTest {
           Map.entry("/mesh/v1/page", Set.of(DASHBOARD_TOKEN)),
           Map.entry(
               "/mesh/v1/agent/watch",
-              Set.of(SECRET, CONFIG, LOGIN, ENVIRONMENT, ARGUMENT, CLUSTER_KEY)));
+              Set.of(SECRET, CONFIG, LOGIN, ENVIRONMENT, ARGUMENT, LABEL, CLUSTER_KEY)));
 
   /** What files hold in plaintext, by the beginning of their paths. */
   private static final Map<String, Set<Kind>> FILES =
@@ -71,11 +74,11 @@ class SecretsStaySecretTest {
           "/var/lib/meshd/node.pem", Set.of(PRIVATE_KEY),
           "/var/lib/meshd/page-token", Set.of(DASHBOARD_TOKEN),
           "/run/meshd/state.keys", Set.of(CLUSTER_KEY),
-          "/run/meshd/state.tasks", Set.of(LOGIN, ENVIRONMENT, ARGUMENT),
+          "/run/meshd/state.tasks", Set.of(LOGIN, ENVIRONMENT, ARGUMENT, LABEL),
           "/run/meshd/state.payloads", Set.of(SECRET, CONFIG),
           "/run/meshd/payloads/", Set.of(SECRET, CONFIG),
           "/run/meshd/specs/", SPEC,
-          "/run/meshd/view", Set.of(CLUSTER_KEY, ENVIRONMENT, ARGUMENT));
+          "/run/meshd/view", Set.of(CLUSTER_KEY, ENVIRONMENT, ARGUMENT, LABEL));
 
   /** The files that others than root may use, with their modes. */
   private static final Set<String> NOT_PRIVATE =
@@ -89,6 +92,8 @@ class SecretsStaySecretTest {
           // These stand in for the Engine's socket and for meshd's, and have their groups.
           "755 /run/meshd/task-socket",
           "660 /run/meshd/task-socket/docker.sock",
+          "755 /run/meshd/task-socket/discovery",
+          "660 /run/meshd/task-socket/discovery/sock",
           "755 /run/meshd/task-socket/own",
           "660 /run/meshd/task-socket/own/meshd.sock");
 
@@ -130,7 +135,7 @@ class SecretsStaySecretTest {
       }
     }
     for (String node : NODES) {
-      for (Kind kind : List.of(SECRET, CONFIG, LOGIN, ENVIRONMENT, ARGUMENT)) {
+      for (Kind kind : List.of(SECRET, CONFIG, LOGIN, ENVIRONMENT, ARGUMENT, LABEL)) {
         markers.add(Marker.of(kind, node));
       }
       markers.add(new Marker(DASHBOARD_TOKEN, node, dashboardToken(node)));
@@ -216,14 +221,15 @@ class SecretsStaySecretTest {
     List<String> leaks = new ArrayList<>();
     Map<String, Set<Kind>> shown = new TreeMap<>();
     for (var caller : byCaller.entrySet()) {
-      boolean manager = caller.getKey().startsWith("n1");
       for (var response : caller.getValue().join().entrySet()) {
+        boolean ofAllNodes =
+            caller.getKey().startsWith("n1") || response.getKey().startsWith(DISCOVERY);
         Set<Kind> kinds = ROUTES.getOrDefault(response.getKey(), Set.of());
         leaks.addAll(
             leaks(
                 response.getKey() + " for " + caller.getKey(),
                 response.getValue(),
-                marker -> kinds.contains(marker.kind()) && (manager || isFor("n2", marker))));
+                marker -> kinds.contains(marker.kind()) && (ofAllNodes || isFor("n2", marker))));
         markers.stream()
             .filter(marker -> marker.isIn(response.getValue()))
             .forEach(
@@ -233,6 +239,10 @@ class SecretsStaySecretTest {
                         .add(marker.kind()));
       }
     }
+    String discovery = "--unix-socket /run/meshd/task-socket/discovery/sock";
+    String discovered = responses.get("n2", discovery, "http://meshd", gets).toString();
+    assertTrue(Marker.of(LABEL, "n1").isIn(discovered), discovered);
+    leaks.addAll(leaks("the discovery socket", discovered, marker -> marker.kind() == LABEL));
     assertEquals(List.of(), leaks);
     assertEquals(
         new TreeMap<>(ROUTES), shown, "the search finds what the routes are meant to show");
