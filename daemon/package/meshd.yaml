@@ -83,7 +83,8 @@
 # The eBPF fast path. With "off", meshd forwards all overlay traffic in userspace. With "kernel", the kernel
 # forwards traffic between tasks, and from published ports to tasks, where it can. That is faster, and
 # continues while meshd restarts. A change applies to published ports and to new tasks, but not to running
-# tasks; see /usr/share/doc/meshd/docs/reference/NETWORKING.md.
+# tasks; see /usr/share/doc/meshd/docs/reference/NETWORKING.md. Without this key, the node follows
+# `meshctl swarm update --flow-cache`, whose default is "off".
 #flow-cache: off
 
 # Whether VXLAN is sent and received in batches (UDP GSO and GRO), which saves CPU time. With "auto", meshd

@@ -135,6 +135,9 @@ public interface Dataplane extends AutoCloseable {
   /** Reads the fast path's tc filters and devices from the kernel; changes nothing. */
   FastPathStatus fastPath() throws IOException;
 
+  /** The ports of unencrypted networks that have a TAP in place of a veth. */
+  Set<String> portsWithoutFastPath();
+
   /** Visits the flows to virtual IPs, also those that ended lately, while they may change. */
   void flows(Consumer<VirtualFlow> visitor);
 

@@ -6,6 +6,7 @@ import io.meshd.cli.command.CliCommand;
 import io.meshd.cli.grammar.Arguments;
 import io.meshd.cli.grammar.Failure;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +19,7 @@ public final class SwarmInit extends CliCommand {
   @Mixin MemberFlags member = new MemberFlags();
 
   @Mixin SettingFlags settings = new SettingFlags();
+  @Mixin FlowCacheFlag flowCache = new FlowCacheFlag();
 
   @Option(
       names = "--data-path-port",
@@ -75,6 +77,8 @@ public final class SwarmInit extends CliCommand {
 
   @Override
   public int run() {
+    Map<String, Object> spec = new TreeMap<>(settings.bySection());
+    spec.putAll(flowCache.field());
     String nodeId =
         init(
             new Swarm.InitRequest(
@@ -85,7 +89,7 @@ public final class SwarmInit extends CliCommand {
                 defaultAddrPool,
                 Math.toIntExact(Math.min(maskLength, Integer.MAX_VALUE)),
                 forceNewCluster,
-                new TreeMap<>(settings.bySection()),
+                spec,
                 autolock,
                 member.availability()));
     Integer port = forceNewCluster ? null : port();
@@ -108,6 +112,7 @@ public final class SwarmInit extends CliCommand {
     if (autolock) {
       UnlockInstructions.print(out(), UnlockInstructions.key(api()));
     }
+    flowCache.requireStored(api());
     return 0;
   }
 

@@ -17,6 +17,7 @@ import picocli.CommandLine.Option;
 @Command(description = "Update the swarm")
 public final class SwarmUpdate extends CliCommand {
   @Mixin SettingFlags settings = new SettingFlags();
+  @Mixin FlowCacheFlag flowCache = new FlowCacheFlag();
 
   @Option(
       names = "--autolock",
@@ -43,7 +44,10 @@ public final class SwarmUpdate extends CliCommand {
   @Override
   public int run() {
     Map<String, Map<String, Object>> changes = settings.bySection();
-    if (autolock == null && stateLimit == null && changes.isEmpty()) {
+    if (autolock == null
+        && stateLimit == null
+        && changes.isEmpty()
+        && flowCache.field().isEmpty()) {
       throw new Failure("nothing to update: specify at least one flag");
     }
     SwarmSpecEdit spec = SwarmSpecEdit.load(api());
@@ -57,11 +61,14 @@ public final class SwarmUpdate extends CliCommand {
     changes.forEach(
         (section, values) ->
             spec.child(section).setAll(Json.MAPPER.<ObjectNode>valueToTree(values)));
+    flowCache.field().forEach(spec.root()::put);
     spec.send("");
     out().println("Swarm updated.");
     if (!hadAutolock && spec.hasAutolock()) {
       UnlockInstructions.print(out(), UnlockInstructions.key(api()));
     }
+    flowCache.requireStored(api());
+    flowCache.printRemainingSteps(api(), out());
     return 0;
   }
 

@@ -109,6 +109,7 @@ public enum FindingCode implements ApiEnum {
   FLOW_LIMIT("The flow table for virtual IPs is or was short of capacity"),
   FASTPATH_BROKEN("A qdisc, tc filter or device of the eBPF fast path is missing"),
   FASTPATH_UNAVAILABLE("The eBPF fast path is configured, but cannot be used"),
+  FASTPATH_PENDING("A node or task does not use the chosen flow-cache setting"),
   FASTPATH_CORRUPT("Packets of the eBPF fast path do not arrive intact"),
   FASTPATH_BYPASSED("VXLAN from other nodes bypasses the eBPF fast path"),
 

@@ -1,5 +1,6 @@
 package io.meshd.daemon.node;
 
+import io.meshd.api.FlowCacheSetting;
 import io.meshd.api.Swarm;
 import io.meshd.daemon.cluster.backup.Backup;
 import io.meshd.daemon.cluster.command.Ids;
@@ -19,6 +20,7 @@ import io.meshd.daemon.security.IdentityStore;
 import io.meshd.daemon.security.NodeIdentity;
 import io.meshd.daemon.security.UnlockKey;
 import io.meshd.daemon.state.Outcome;
+import io.meshd.daemon.state.SwarmSettings;
 import io.meshd.daemon.state.format.Command;
 import io.meshd.daemon.state.machine.FirstIngress;
 import io.meshd.daemon.state.machine.StateMachine;
@@ -90,7 +92,10 @@ final class ClusterEntry {
       }
     }
     entries.addAll(FirstIngress.move(trial.state(), ownBridges(), ids.next()));
-    return startFirstManager(identity, lock, entries, "created");
+    boolean kernel =
+        request.spec() != null
+            && FlowCacheSetting.KERNEL.equals(request.spec().get(FlowCacheSetting.FIELD));
+    return startFirstManager(identity, kernel, lock, entries, "created");
   }
 
   private static List<String> ownBridges() {
@@ -156,7 +161,7 @@ final class ClusterEntry {
     // Saved before the log counts on this node's vote, which has to return after a crash.
     identities.save(identity);
     try {
-      node.enter(identity, roles::open);
+      node.enter(identity, joined.kernel(), roles::open);
     } catch (IOException | InterruptedException | RuntimeException e) {
       identities.delete();
       roles.announceFailedJoin(identity);
@@ -174,6 +179,7 @@ final class ClusterEntry {
     String listen = SwarmRequests.restoredListenAddress(backup.head(), config.listenAddr());
     return startFirstManager(
         located(backup.identity()).withListenAddress(listen),
+        SwarmSettings.of(backup.state()).usesKernel(),
         backup.unlockKey(),
         RestoreRequest.commands(backup),
         "restored");
@@ -184,13 +190,18 @@ final class ClusterEntry {
    * log on disk belongs to no node and is deleted when the node next enters a cluster.
    */
   private String startFirstManager(
-      NodeIdentity identity, @Nullable UnlockKey lock, List<Command> entries, String verb)
+      NodeIdentity identity,
+      boolean kernel,
+      @Nullable UnlockKey lock,
+      List<Command> entries,
+      String verb)
       throws IOException, InterruptedException {
     requireFreePorts(identity.listenAddress());
     deleteOldFiles();
     var _ = identities.lock(lock);
     node.enter(
         identity,
+        kernel,
         context -> {
           ManagerRole manager = roles.control().openFirstManager(context, roles.logDirectory());
           if (manager.write(entries) instanceof Outcome.Refused refused) {

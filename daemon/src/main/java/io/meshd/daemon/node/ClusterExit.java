@@ -79,6 +79,7 @@ final class ClusterExit implements AutoCloseable {
     NodeForwarding opened =
         new NodeForwarding(
             roles.config(),
+            node.flowCache().apply(),
             identity,
             roles.listenAddress(identity.listenAddress()).getPort(),
             InetAddress.getLoopbackAddress(),
@@ -104,6 +105,7 @@ final class ClusterExit implements AutoCloseable {
 
   private void finish() throws IOException {
     node.standBy();
+    node.flowCache().store(false);
     roles.deleteState();
     roles.identities().delete();
   }

@@ -1,5 +1,6 @@
 package io.meshd.daemon.node;
 
+import io.meshd.api.FlowCacheSetting;
 import io.meshd.api.Nodes;
 import io.meshd.api.Version;
 import io.meshd.daemon.cluster.control.NodeInput;
@@ -32,11 +33,13 @@ final class LocalDescription implements SelfDescription.Source {
 
   private final AtomicBoolean warned = new AtomicBoolean();
   private final MeshdConfig config;
+  private final FlowCacheChoice flowCache;
   private final HostFacts host;
   private final Engine engine;
   private final EngineLabels engineLabels;
 
-  LocalDescription(MeshdConfig config, Engine engine) {
+  LocalDescription(MeshdConfig config, Engine engine, FlowCacheChoice flowCache) {
+    this.flowCache = flowCache;
     this.config = config;
     this.engine = engine;
     host = HostFacts.read(Version.TEXT, config.hostname());
@@ -101,6 +104,7 @@ final class LocalDescription implements SelfDescription.Source {
     Map<String, String> labels = new TreeMap<>(CommandFormat.labels());
     labels.putAll(bridgeLabels(state));
     labels.putAll(StateLimit.labels());
+    labels.put(FlowCacheSetting.LABEL, flowCache.label());
     labels.putAll(config.hostPermissions().labels());
     InetSocketAddress page = config.pageAddr();
     if (page != null && !page.getAddress().isLoopbackAddress()) {

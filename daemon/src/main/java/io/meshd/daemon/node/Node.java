@@ -60,6 +60,7 @@ public final class Node implements AutoCloseable {
   private static final Duration WIND_DOWN = Duration.ofSeconds(1);
 
   private final MeshdConfig config;
+  private final FlowCacheChoice flowCache;
   private final ControlListener control;
   private final RoleOpener roles;
   private final RoleChanges roleChanges;
@@ -80,7 +81,8 @@ public final class Node implements AutoCloseable {
   public Node(MeshdConfig config) {
     this.config = config;
     Engine engine = new Engine(config.dockerSocket(), config.socket());
-    LocalDescription description = new LocalDescription(config, engine);
+    flowCache = new FlowCacheChoice(config);
+    LocalDescription description = new LocalDescription(config, engine, flowCache);
     ApiServer server = new ApiServer(RestApi.serverSettings(description.host()));
     control = new ControlListener(server, active().map(ActiveNode::role));
     roles = new RoleOpener(config, new IdentityStore(config.dataDir()), control, description);
@@ -137,9 +139,14 @@ public final class Node implements AutoCloseable {
     waiting = wait;
   }
 
-  /** Activates the node in a cluster that is new to it. A failure leaves nothing on the host. */
-  void enter(NodeIdentity identity, CurrentRole.Factory factory)
+  /**
+   * Activates the node in a cluster that is new to it. A failure leaves nothing on the host.
+   *
+   * @param kernel whether the cluster has chosen the eBPF fast path
+   */
+  void enter(NodeIdentity identity, boolean kernel, CurrentRole.Factory factory)
       throws IOException, InterruptedException {
+    flowCache.store(kernel);
     activate(identity, factory, failed -> failed.leave(() -> {}));
   }
 
@@ -172,6 +179,7 @@ public final class Node implements AutoCloseable {
     NodeForwarding traffic =
         new NodeForwarding(
             config,
+            flowCache.apply(),
             identity,
             roles.listenAddress(identity.listenAddress()).getPort(),
             gossipIp(identity),
@@ -191,7 +199,8 @@ public final class Node implements AutoCloseable {
       if (!context.files().keptSinceBoot()) {
         tasks.reconciler().awaitCurrent();
       }
-      active = new ActiveNode(traffic, role, tasks);
+      FlowCacheChoice.Follower choices = opened.add(flowCache.new Follower());
+      active = new ActiveNode(traffic, role, tasks, choices);
       if (shuttingDown) {
         prepareShutdown();
       }
@@ -201,7 +210,12 @@ public final class Node implements AutoCloseable {
       traffic.serve(tasks::onState, role::askAssignments);
       role.start(
           tasks.reconciler()::onCurrent,
-          List.of(roleChanges.follower(), control.watch(), api.events(), tasks.startPulls(role)));
+          List.of(
+              roleChanges.follower(),
+              control.watch(),
+              api.events(),
+              tasks.startPulls(role),
+              choices));
       tasks.start();
     } catch (IOException | InterruptedException | RuntimeException e) {
       active = null;
@@ -227,6 +241,7 @@ public final class Node implements AutoCloseable {
     node.tasks().reconciler().drainAll();
     node.forwarding().leave(node.tasks()::leave);
     closeTasksAndRole(node);
+
     control.close();
   }
 
@@ -287,6 +302,7 @@ public final class Node implements AutoCloseable {
     node.currentRole().stopStates();
     node.tasks().close();
     node.currentRole().close();
+    node.flowCache().close();
   }
 
   /** Has the network plugin tell Docker that the node is in no cluster. */
@@ -359,6 +375,10 @@ public final class Node implements AutoCloseable {
 
   Optional<NodeForwarding> forwarding() {
     return Optional.ofNullable(forwarding);
+  }
+
+  FlowCacheChoice flowCache() {
+    return flowCache;
   }
 
   NodeApi api() {

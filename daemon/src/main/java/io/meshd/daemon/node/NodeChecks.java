@@ -50,6 +50,7 @@ import io.meshd.daemon.observe.doctor.traffic.ConnectionCheck;
 import io.meshd.daemon.observe.doctor.traffic.DropCheck;
 import io.meshd.daemon.observe.doctor.traffic.FastPathCheck;
 import io.meshd.daemon.observe.doctor.traffic.FloatingCheck;
+import io.meshd.daemon.observe.doctor.traffic.FlowCacheCheck;
 import io.meshd.daemon.observe.doctor.traffic.FlowCheck;
 import io.meshd.daemon.observe.doctor.traffic.HostPortCheck;
 import io.meshd.daemon.observe.doctor.traffic.NamesCheck;
@@ -131,6 +132,10 @@ record NodeChecks(NodeInspection node, @Nullable TcpApiStatus tcpApi) implements
     doctor.add("firewall", notes -> FirewallRulesCheck.report(firewall.review(), notes));
     doctor.add("egress", new TaskPathCheck(here, ports, host));
     doctor.add("fastpath", new FastPathCheck(dataplane));
+    doctor.add(
+        "fastpath",
+        new FlowCacheCheck(
+            here, forwarding.usesKernel(), node.config().flowCache() != null, dataplane));
     doctor.add("drops", new DropCheck(node::counters));
     doctor.add("names", new NamesCheck(limitedClients()));
     doctor.add("names", new OldTaskDnsCheck(here, engine));

@@ -42,7 +42,7 @@ final class NodeDataplane {
    * @throws IOException in one sentence: the port is taken, or the address is not this node's
    */
   static Dataplane open(
-      MeshdConfig config, NodeIdentity identity, String local, SocketKeeper keeper)
+      MeshdConfig config, boolean kernel, NodeIdentity identity, String local, SocketKeeper keeper)
       throws IOException {
     try {
       return openDataplane(
@@ -57,9 +57,7 @@ final class NodeDataplane {
               DataplaneConfig.DEFAULT_FLOWS,
               PathTiming.DEFAULT,
               keeper,
-              config.flowCache() == MeshdConfig.FlowCache.KERNEL
-                  ? DataplaneConfig.FLOW_CACHE_LEASE
-                  : Duration.ZERO,
+              kernel ? DataplaneConfig.FLOW_CACHE_LEASE : Duration.ZERO,
               DataplaneConfig.HOLD,
               config.udpOffload() == MeshdConfig.UdpOffload.AUTO));
     } catch (IOException e) {

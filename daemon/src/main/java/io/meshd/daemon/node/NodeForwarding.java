@@ -92,6 +92,7 @@ final class NodeForwarding implements AutoCloseable {
   private static final int DEAD_PROBES = 5;
 
   private final OpenParts opened = new OpenParts();
+  private final boolean kernel;
   private final String nodeId;
   private final int gossipPortNumber;
   private final SocketKeeper keeper;
@@ -112,17 +113,20 @@ final class NodeForwarding implements AutoCloseable {
   private volatile boolean successorFollows;
 
   /**
+   * @param kernel whether to use the eBPF fast path
    * @param gossipIp where gossip listens
    * @param cached the state on disk, for the restart from a version that stored no view
    * @throws IOException in one sentence: a port that is taken, a device that cannot be made
    */
   NodeForwarding(
       MeshdConfig config,
+      boolean kernel,
       NodeIdentity identity,
       int controlPort,
       InetAddress gossipIp,
       Supplier<ClusterState> cached)
       throws IOException {
+    this.kernel = kernel;
     nodeId = identity.nodeId();
     gossipPortNumber = config.gossipPort();
     keeper = SocketKeeper.open(config.runDir().resolve("sockets.json"));
@@ -138,7 +142,7 @@ final class NodeForwarding implements AutoCloseable {
       var gossipPort = opened.add(NodeDataplane.reserve(config.gossipPort()));
       // Closed after the data plane, so that the last write covers every datagram.
       replayMarks = opened.add(new ReplayMarksFile(config.dataDir().resolve("replay-marks")));
-      dataplane = opened.add(NodeDataplane.open(config, identity, local, keeper));
+      dataplane = opened.add(NodeDataplane.open(config, kernel, identity, local, keeper));
       replayMarks.start(dataplane.replayMarks());
       Previous previous = reading.join();
       stored = previous.view;
@@ -348,6 +352,11 @@ final class NodeForwarding implements AutoCloseable {
   /** Null before the first pass. */
   private @Nullable List<PortStatus> appliedPorts() {
     return loop.served().get() == null ? null : ingress.ports();
+  }
+
+  /** Whether it was opened with {@code flow-cache: kernel}. */
+  boolean usesKernel() {
+    return kernel;
   }
 
   Dataplane dataplane() {

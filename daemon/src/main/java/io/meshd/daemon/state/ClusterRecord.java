@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param keysVersion the state's version when the rings or their rotation last changed. Kept apart
  *     from {@code version}, so that an automatic rotation does not make an operator's update out of
  *     sequence
- * @param settings null for none, and in the state that workers receive
+ * @param settings null for none
  * @param terms see {@link History}; null for none
  * @param userChange the last since the first term; null for none, and in the state that workers
  *     receive, whom most changes do not concern
@@ -96,7 +96,7 @@ public record ClusterRecord(
     edit.managerToken = "";
     edit.authority = authority == null ? null : authority.withoutKeys();
     edit.unlockKey = null;
-    edit.settings = null;
+    edit.settings = settings == null ? null : settings.forWorkers();
     edit.userChange = null;
     return edit.build();
   }

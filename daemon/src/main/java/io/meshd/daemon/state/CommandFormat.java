@@ -143,6 +143,9 @@ public final class CommandFormat {
   /** Tasks whose Docker socket serves only discovery. */
   static final int DISCOVERY_SOCKET = 15;
 
+  /** The cluster's choice of the eBPF fast path. */
+  static final int FLOW_CACHE = 15;
+
   /** The highest format that this meshd knows. */
   public static final int CURRENT = VOLUME_HOMES;
 

@@ -1,27 +1,31 @@
 package io.meshd.daemon.state;
 
+import io.meshd.api.FlowCacheSetting;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Settings of the cluster that only managers have. {@code raft} and {@code labels} have no effect:
- * a Docker Swarm's clients send them and expect to read them again.
+ * Settings of the cluster of which workers have only {@code flowCache}. {@code raft} and {@code
+ * labels} have no effect: a Docker Swarm's clients send them and expect to read them again.
  *
  * @param raft fields of the spec's {@code Raft} that differ from Docker's defaults
  * @param labels of the cluster
  * @param forceRotate the last {@code CAConfig.ForceRotate}: another number asks for a new CA
  * @param heartbeatNanos {@code Dispatcher.HeartbeatPeriod}; null for the default
  * @param stateLimit bytes that the state may grow to; null for the default
+ * @param flowCache {@code kernel}; null for off
  */
 public record SwarmSettings(
     Map<String, Long> raft,
     Map<String, String> labels,
     long forceRotate,
     @Nullable Long heartbeatNanos,
-    @Nullable Long stateLimit) {
-  public static final SwarmSettings NONE = new SwarmSettings(Map.of(), Map.of(), 0, null, null);
+    @Nullable Long stateLimit,
+    @Nullable String flowCache) {
+  public static final SwarmSettings NONE =
+      new SwarmSettings(Map.of(), Map.of(), 0, null, null, null);
 
   /** Swarm's default (swarmkit manager/dispatcher). */
   public static final Duration DEFAULT_HEARTBEAT = Duration.ofSeconds(5);
@@ -33,7 +37,7 @@ public record SwarmSettings(
     labels = Map.copyOf(Objects.requireNonNullElse(labels, Map.of()));
   }
 
-  /** The settings in a manager's state; the defaults in a worker's, which has none. */
+  /** The settings in a state, or else the defaults. */
   public static SwarmSettings of(ClusterState state) {
     ClusterRecord cluster = state.cluster();
     return cluster == null ? NONE : Objects.requireNonNullElse(cluster.settings(), NONE);
@@ -46,8 +50,21 @@ public record SwarmSettings(
 
   /** The lowest {@link CommandFormat} that knows these settings. */
   public int format() {
+    if (flowCache != null) {
+      return CommandFormat.FLOW_CACHE;
+    }
     return heartbeatNanos == null && stateLimit == null
         ? CommandFormat.SWARM_SETTINGS
         : CommandFormat.CLUSTER_LIMITS;
+  }
+
+  public boolean usesKernel() {
+    return FlowCacheSetting.KERNEL.equals(flowCache);
+  }
+
+  @Nullable SwarmSettings forWorkers() {
+    return flowCache == null
+        ? null
+        : new SwarmSettings(Map.of(), Map.of(), 0, null, null, flowCache);
   }
 }

@@ -170,7 +170,7 @@ public final class VethPorts {
     return both == null ? 0 : both.veth;
   }
 
-  boolean has(String name) {
+  public boolean has(String name) {
     return ports.containsKey(name);
   }
 

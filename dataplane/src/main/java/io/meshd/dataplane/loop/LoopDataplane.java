@@ -55,6 +55,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -437,6 +438,17 @@ public final class LoopDataplane implements Dataplane {
   @Override
   public synchronized FastPathStatus fastPath() throws IOException {
     return flowCache.status();
+  }
+
+  @Override
+  public synchronized Set<String> portsWithoutFastPath() {
+    return spec.networks().stream()
+        .filter(network -> !network.encrypted())
+        .flatMap(network -> network.ports().stream())
+        .map(ForwardingSpec.LocalPort::port)
+        .filter(
+            port -> taps.slotOf(port) != ForwardingTables.NO_SLOT && !flowCache.ports().has(port))
+        .collect(Collectors.toSet());
   }
 
   private FrameDryRun trial() {

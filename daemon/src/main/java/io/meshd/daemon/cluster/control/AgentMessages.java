@@ -52,6 +52,7 @@ public final class AgentMessages {
    * @param certificate PEM, as is {@code root}
    * @param managers control addresses host:port
    * @param seenAddress the address that the call came from, if another one is advertised; else null
+   * @param flowCache the cluster's setting, which the node needs before it has a state
    */
   public record JoinAnswer(
       String nodeId,
@@ -64,7 +65,8 @@ public final class AgentMessages {
       String controlAddress,
       String vtep,
       int dataPathPort,
-      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String seenAddress) {}
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String seenAddress,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String flowCache) {}
 
   /** {@code POST /mesh/v1/agent/renew}: requests the caller's new certificate, PKCS #10 as PEM. */
   public record RenewCall(String csr) {}

@@ -1,5 +1,6 @@
 package io.meshd.daemon.cluster.join;
 
+import io.meshd.api.FlowCacheSetting;
 import io.meshd.api.Json;
 import io.meshd.api.NodeRole;
 import io.meshd.api.Nodes;
@@ -64,8 +65,9 @@ public final class JoinClient {
    *
    * @param seenAddress under which the manager sees this node, if that is not the advertised
    *     address; else null
+   * @param kernel whether the cluster has chosen the eBPF fast path
    */
-  public record Joined(NodeIdentity identity, @Nullable String seenAddress) {}
+  public record Joined(NodeIdentity identity, @Nullable String seenAddress, boolean kernel) {}
 
   /** No manager has got the request, and one may be behind a path that loses packets. */
   public static final class NoResponseException extends IOException {
@@ -113,7 +115,10 @@ public final class JoinClient {
       try (SSLSocket socket = open(dialer, remote, limits.answer)) {
         asked = true;
         AgentMessages.JoinAnswer answer = ask(socket, remote, call, limits.answer);
-        return new Joined(identity(answer, keys), answer.seenAddress());
+        return new Joined(
+            identity(answer, keys),
+            answer.seenAddress(),
+            FlowCacheSetting.KERNEL.equals(answer.flowCache()));
       } catch (IOException e) {
         failure = "cannot join through " + remote + ": " + ErrorText.of(e);
         if (e instanceof SocketTimeoutException || e instanceof BusyNodeException) {

@@ -20,6 +20,7 @@ import io.meshd.daemon.security.Pem;
 import io.meshd.daemon.state.ClusterRecord;
 import io.meshd.daemon.state.ControlAddress;
 import io.meshd.daemon.state.Outcome;
+import io.meshd.daemon.state.SwarmSettings;
 import io.meshd.daemon.state.format.Command;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
@@ -118,7 +119,8 @@ public final class JoinHandler {
         control,
         vtep,
         cluster.dataPathPort(),
-        seenAddress.isEmpty() || seenAddress.equals(advertise) ? null : seenAddress);
+        seenAddress.isEmpty() || seenAddress.equals(advertise) ? null : seenAddress,
+        SwarmSettings.of(leading.state()).flowCache());
   }
 
   private static NodeRole roleOf(String text, ClusterRecord cluster) {

@@ -50,7 +50,9 @@ public enum ConfigKey {
       "WHICH",
       "API for tasks that mount the Docker socket: swarm or engine (default: swarm)"),
   FLOW_CACHE(
-      "flow-cache", "WHERE", "eBPF fast path for established flows: off or kernel (default: off)"),
+      "flow-cache",
+      "WHERE",
+      "eBPF fast path for established flows: off or kernel (default: as the cluster)"),
   UDP_OFFLOAD(
       "udp-offload",
       "MODE",

@@ -261,7 +261,9 @@ public final class ConfigReader {
         RealPaths.ofSocket(
             path(values.get(ConfigKey.PLUGIN_SOCKET), Path.of("/run/docker/plugins/meshd.sock"))),
         word(values.get(ConfigKey.TASK_SOCKET), TaskSocket.SWARM, "swarm or engine"),
-        word(values.get(ConfigKey.FLOW_CACHE), FlowCache.OFF, "off or kernel"),
+        values.get(ConfigKey.FLOW_CACHE) == null
+            ? null
+            : word(values.get(ConfigKey.FLOW_CACHE), FlowCache.OFF, "off or kernel"),
         word(values.get(ConfigKey.UDP_OFFLOAD), UdpOffload.AUTO, "auto or off"),
         isTrue(values.get(ConfigKey.IP_FORWARD_NO_DROP)),
         new HostPermissions(

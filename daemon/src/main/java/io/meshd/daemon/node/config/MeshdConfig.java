@@ -39,7 +39,8 @@ import org.jspecify.annotations.Nullable;
  *     the Engine looks for plugins, named like the driver; default /run/docker/plugins/meshd.sock
  * @param taskSocket {@code task-socket}: what a container task finds where it mounts the Engine's
  *     socket; default swarm
- * @param flowCache {@code flow-cache}: who carries the frames of open flows; default off
+ * @param flowCache {@code flow-cache}: who carries the frames of open flows; null for the cluster's
+ *     choice
  * @param udpOffload {@code udp-offload}: whether VXLAN is sent and received in batches; default
  *     auto
  * @param ipForwardNoDrop {@code ip-forward-no-drop}: leaves FORWARD's policy alone when meshd turns
@@ -65,7 +66,7 @@ public record MeshdConfig(
     Path dockerSocket,
     Path pluginSocket,
     TaskSocket taskSocket,
-    FlowCache flowCache,
+    @Nullable FlowCache flowCache,
     UdpOffload udpOffload,
     boolean ipForwardNoDrop,
     HostPermissions hostPermissions) {

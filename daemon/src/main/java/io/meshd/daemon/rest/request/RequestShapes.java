@@ -35,27 +35,32 @@ public final class RequestShapes {
   public static final Fields SWARM_SPEC =
       new Fields(
           Map.of(
-              "Name", Leaf.VALUE,
-              "Labels", Leaf.VALUE,
-              "StateLimit", Leaf.VALUE,
-              "Orchestration", values("TaskHistoryRetentionLimit"),
+              "Name",
+              Leaf.VALUE,
+              "Labels",
+              Leaf.VALUE,
+              "StateLimit",
+              Leaf.VALUE,
+              "FlowCache",
+              Leaf.VALUE,
+              "Orchestration",
+              values("TaskHistoryRetentionLimit"),
               "Raft",
-                  values(
-                      "SnapshotInterval",
-                      "KeepOldSnapshots",
-                      "LogEntriesForSlowFollowers",
-                      "ElectionTick",
-                      "HeartbeatTick"),
-              "Dispatcher", values("HeartbeatPeriod"),
+              values(
+                  "SnapshotInterval",
+                  "KeepOldSnapshots",
+                  "LogEntriesForSlowFollowers",
+                  "ElectionTick",
+                  "HeartbeatTick"),
+              "Dispatcher",
+              values("HeartbeatPeriod"),
               "CAConfig",
-                  values(
-                      "NodeCertExpiry",
-                      "ExternalCAs",
-                      "SigningCACert",
-                      "SigningCAKey",
-                      "ForceRotate"),
-              "TaskDefaults", values("LogDriver"),
-              "EncryptionConfig", values("AutoLockManagers")));
+              values(
+                  "NodeCertExpiry", "ExternalCAs", "SigningCACert", "SigningCAKey", "ForceRotate"),
+              "TaskDefaults",
+              values("LogDriver"),
+              "EncryptionConfig",
+              values("AutoLockManagers")));
 
   private static final ClassValue<Fields> OF_RECORD =
       new ClassValue<>() {

@@ -1,6 +1,7 @@
 package io.meshd.daemon.rest.swarm;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.api.FlowCacheSetting;
 import io.meshd.api.Json;
 import io.meshd.api.Services;
 import io.meshd.api.Swarm;
@@ -83,7 +84,12 @@ public final class SwarmSpec {
   private static List<String> keptFields() {
     List<String> fields =
         new ArrayList<>(
-            List.of("Labels", "CAConfig.ForceRotate", "Dispatcher.HeartbeatPeriod", STATE_LIMIT));
+            List.of(
+                "Labels",
+                "CAConfig.ForceRotate",
+                "Dispatcher.HeartbeatPeriod",
+                STATE_LIMIT,
+                FlowCacheSetting.FIELD));
     RAFT.keySet().forEach(name -> fields.add("Raft." + name));
     return fields;
   }
@@ -105,6 +111,9 @@ public final class SwarmSpec {
     spec.put("CAConfig", ca);
     spec.put("TaskDefaults", Map.of());
     spec.put("EncryptionConfig", Map.of("AutoLockManagers", record.unlockKey() != null));
+    if (settings.flowCache() != null) {
+      spec.put(FlowCacheSetting.FIELD, settings.flowCache());
+    }
     if (settings.stateLimit() != null) {
       spec.put(STATE_LIMIT, settings.stateLimit());
     }
@@ -150,7 +159,20 @@ public final class SwarmSpec {
         labels.isEmpty() ? now.labels() : labels,
         rotation == 0 ? now.forceRotate() : rotation,
         heartbeat(now, requested.path("Dispatcher").path("HeartbeatPeriod")),
-        stateLimit(now, requested.path(STATE_LIMIT)));
+        stateLimit(now, requested.path(STATE_LIMIT)),
+        flowCache(now, requested.path(FlowCacheSetting.FIELD)));
+  }
+
+  private static @Nullable String flowCache(SwarmSettings now, JsonNode value) {
+    if (JsonBody.isUnset(value)) {
+      return now.flowCache();
+    }
+    return switch (value.asText()) {
+      case FlowCacheSetting.KERNEL -> FlowCacheSetting.KERNEL;
+      case FlowCacheSetting.OFF -> null;
+      default ->
+          throw new ApiException(400, "invalid flow cache %s: use kernel or off".formatted(value));
+    };
   }
 
   /** Refuses a negative period in Swarm's words (swarmkit manager/controlapi/cluster.go). */

@@ -86,6 +86,7 @@ class GoldenMessagesTest {
             "192.0.2.2:2377",
             "192.0.2.3",
             4789,
+            null,
             null),
         new AgentMessages.RenewCall("request"),
         new AgentMessages.RenewAnswer("certificate"),

@@ -50,7 +50,7 @@ class ConfigReaderTest {
             Path.of("/var/run/docker.sock"),
             Path.of("/run/docker/plugins/meshd.sock"),
             TaskSocket.SWARM,
-            FlowCache.OFF,
+            null,
             UdpOffload.AUTO,
             false,
             HostPermissions.NONE),
