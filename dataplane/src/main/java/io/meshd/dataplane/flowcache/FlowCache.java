@@ -403,6 +403,12 @@ public final class FlowCache implements AutoCloseable {
     return loaded == null || ports.isEmpty() ? null : loaded.flows;
   }
 
+  /** The number of datagrams from other nodes that the kernel has delivered. */
+  public long receivedDatagrams() {
+    Programs loaded = loader.programs();
+    return loaded == null ? 0 : loaded.shared.count(Counter.DATAGRAMS_IN);
+  }
+
   /** Adds what the kernel has forwarded to the counters of the loops. */
   public void addTo(Map<String, Long> totals) {
     Programs loaded = loader.programs();

@@ -73,6 +73,14 @@ public final class PortRedirect {
     }
   }
 
+  /** See {@link SharedState#SOCKET_COALESCES}. */
+  public void socketCoalesces(boolean on) {
+    Programs loaded = loader.programs();
+    if (loaded != null) {
+      loaded.shared.socketCoalesces(on);
+    }
+  }
+
   private void socketPort(int number) {
     Programs loaded = loader.programs();
     if (loaded != null) {

@@ -25,7 +25,7 @@ import java.util.List;
  * <pre>
  * 0 lease (8) | 8 underlay's device (4) | 12 own address (4) | 16 VXLAN port (2)
  * | 18 socket's port (2) | 20 largest frame (4) | 24 datagram seen (4) | 28 probe sent (4)
- * | 32 attended (8)
+ * | 32 attended (8) | 40 socket coalesces (4)
  * 64 counters: 16 for each processor | then the number of flows with each hash (4)
  * | then a mark for each TCP port (1) | then a socket's port for each lane (2)
  * | then the directions of flows | then the generations of backends (4)
@@ -53,6 +53,9 @@ final class SharedState implements AutoCloseable {
 
   /** Time of CLOCK_MONOTONIC until which a daemon certainly runs. */
   static final Field ATTENDED = Field.longAt(32);
+
+  /** Not 0 while the kernel coalesces datagrams that have a checksum for the switch's socket. */
+  static final Field SOCKET_COALESCES = Field.wordAt(40);
 
   /** Longer than the time between two renewals of the lease. */
   private static final long ATTENDED_NANOS = 1_500_000_000L;
@@ -151,6 +154,10 @@ final class SharedState implements AutoCloseable {
     memory.set(JAVA_INT, UNDERLAY.offset(), device);
     memory.set(JAVA_INT, OWN_ADDRESS.offset(), Wire.order(address));
     memory.set(JAVA_SHORT, VXLAN_PORT.offset(), (short) Wire.order16(port));
+  }
+
+  void socketCoalesces(boolean on) {
+    memory.set(JAVA_INT, SOCKET_COALESCES.offset(), on ? 1 : 0);
   }
 
   void socketPort(int port) {

@@ -80,6 +80,7 @@ final class UnderlayProgram extends FlowProgram {
     UnderlayProgram program = new UnderlayProgram(endpoints, paths, flows, shared);
     program.checkOuter();
     program.checkLease();
+    program.checkCoalescing();
     program.clearNewAddress();
     program.checkFrame(INNER);
     program.checkAddresses(preserved, Endpoint.OWN_NODE);
@@ -168,6 +169,22 @@ final class UnderlayProgram extends FlowProgram {
         .jumpIf(ARG2, Is.EQUAL, 0, SWITCH)
         .store(STACK, ECN, CONGESTED)
         .label("marks agree");
+  }
+
+  /**
+   * Only the switch can take coalesced datagrams, and their flow's single ones must not overtake
+   * them. The fast path of other nodes sends no checksums, so it is not concerned.
+   */
+  private void checkCoalescing() {
+    a.shared(ARG2, shared)
+        .load(ARG1, ARG2, SharedState.SOCKET_COALESCES)
+        .jumpIf(ARG1, Is.EQUAL, 0, "not coalesced")
+        .load(ARG1, STACK, Udp.CHECKSUM.in(OUTER_UDP))
+        .jumpIf(ARG1, Is.EQUAL, 0, "not coalesced")
+        .load(ARG1, STACK, NOW)
+        .load(ARG2, ARG2, SharedState.ATTENDED)
+        .jumpIf(ARG1, Is.LESS, ARG2, SWITCH)
+        .label("not coalesced");
   }
 
   /** Copies the mark into the frame, which begins with the packet. */

@@ -280,15 +280,20 @@ public final class LoopDataplane implements Dataplane {
       confirmPaths(); // the interface may have another MTU
     }
     if (applied) {
-      portExchange.check();
+      long encrypted = counted(TrafficCounter.OPENED);
+      portExchange.check(
+          encrypted,
+          counted(TrafficCounter.VXLAN_RX_DATAGRAMS) - encrypted + flowCache.receivedDatagrams());
     }
   }
 
   private long received() {
     return proberCounters.counted(TrafficCounter.PATH_ANSWERS)
-        + loops.stream()
-            .mapToLong(loop -> loop.counters().counted(TrafficCounter.VXLAN_RX_DATAGRAMS))
-            .sum();
+        + counted(TrafficCounter.VXLAN_RX_DATAGRAMS);
+  }
+
+  private long counted(TrafficCounter counter) {
+    return loops.stream().mapToLong(loop -> loop.counters().counted(counter)).sum();
   }
 
   /** Moves the traffic of peers to or from the fast path, as probes and IPsec policies demand. */
@@ -372,7 +377,7 @@ public final class LoopDataplane implements Dataplane {
       }
       flowCache.learn();
     }
-    underlay.joinDatagrams(!flowCache.takesDatagrams());
+    portExchange.chooseCoalescing();
   }
 
   private static Set<IpAddress> vtepsOf(ForwardingSpec spec) {

@@ -41,6 +41,7 @@ final class PortExchange {
   /** Seconds that are left until the kernel is asked again. */
   private int refused;
 
+  private final GroPreference preference = new GroPreference();
   private int unused;
 
   private boolean shared;
@@ -130,17 +131,27 @@ final class PortExchange {
     share();
   }
 
-  /** To be called every second, after {@link #begin}. */
-  void check() {
+  /**
+   * Has the sockets coalesce datagrams, unless that would take them off the fast path for nothing.
+   */
+  void chooseCoalescing() {
+    flowCache.redirect().socketCoalesces(preference.prefersEncrypted());
+    underlay.joinDatagrams(preference.prefersEncrypted() || !flowCache.takesDatagrams());
+  }
+
+  /** To be called every second, after {@link #begin}, with the totals of received datagrams. */
+  void check(long encrypted, long plain) {
+    preference.count(encrypted, plain);
+    chooseCoalescing();
     boolean used = flowCache.takesDatagrams();
     unused = used ? 0 : unused + 1;
     if (!underlay.isBeside()) {
       if (refused > 0) {
         refused--;
-      } else if (used) {
+      } else if (used && !preference.prefersEncrypted()) {
         giveToKernel();
       }
-    } else if (unused > SECONDS_UNUSED || flowCache.underIpsec()) {
+    } else if (unused > SECONDS_UNUSED || preference.prefersEncrypted() || flowCache.underIpsec()) {
       takeBack();
     } else {
       flowCache.redirect().takePort();
