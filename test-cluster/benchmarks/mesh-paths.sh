@@ -47,15 +47,20 @@ assign_cores() {
   done
 }
 
+# With VPN=wireguard, the nodes' VXLAN goes through wireguard-go, whose device is a TUN like Tailscale's.
+vtep_of() { if [ -n "$VPN" ]; then echo "10.251.0.${1#n}"; else ip_of "$1"; fi; }
+MTU=${VPN:+1370} MTU=${MTU:-1450}
+
 meshd_path() { # FLOW-CACHE
   local node
   "$TC/up" --nodes 2 --bare --flags "--flow-cache $1"
   assign_cores
+  [ -z "$VPN" ] || up_wireguard
   write_pages
   for node in n1 n2; do start_meshd $node; done
   for node in n1 n2; do await_meshd $node; done
-  meshctl n2 swarm init --advertise-addr "$(ip_of n2)"
-  meshctl n1 swarm join --token "$(meshctl n2 swarm join-token -q worker)" "$(ip_of n2):2377"
+  meshctl n2 swarm init --data-path-addr "$(vtep_of n2)" --advertise-addr "$(ip_of n2)"
+  meshctl n1 swarm join --data-path-addr "$(vtep_of n1)" --token "$(meshctl n2 swarm join-token -q worker)" "$(ip_of n2):2377"
   meshctl n2 network create --driver overlay --attachable bench
   [[ ! $LOADS =~ beside|download|udp ]] || service stream --network bench -p $STREAM_PORT:5201 -p $STREAM_PORT:5201/udp iperf3 -s
   page_service page $PAGE_PORT --network bench
@@ -78,16 +83,16 @@ meshd_path() { # FLOW-CACHE
 swarm_overlay() { # NODE OTHER-NODE
   on "$1" sh -ec '
     ip netns add overlay
-    ip -n overlay link add br0 up mtu 1450 type bridge
-    ip link add vx0 netns overlay mtu 1450 type vxlan id 77 dstport 4789 remote "$0"
-    ip -n overlay link set vx0 master br0 up' "$(ip_of "$2")"
+    ip -n overlay link add br0 up mtu "$1" type bridge
+    ip link add vx0 netns overlay mtu "$1" type vxlan id 77 dstport 4789 remote "$0"
+    ip -n overlay link set vx0 master br0 up' "$(vtep_of "$2")" "$MTU"
 }
 
 swarm_endpoint() { # NODE NAMESPACE ADDRESS
   on "$1" sh -ec '
     ip netns add "$0"
-    ip -n overlay link add "to-$0" up master br0 mtu 1450 type veth peer name eth0 mtu 1450 netns "$0"
-    ip -n "$0" addr add "$1/24" dev eth0; ip -n "$0" link set eth0 up; ip -n "$0" link set lo up' "$2" "$3"
+    ip -n overlay link add "to-$0" up master br0 mtu "$2" type veth peer name eth0 mtu "$2" netns "$0"
+    ip -n "$0" addr add "$1/24" dev eth0; ip -n "$0" link set eth0 up; ip -n "$0" link set lo up' "$2" "$3" "$MTU"
 }
 
 # Docker Swarm's devices and hops: DNAT to the gateway bridge, the load balancer's sandbox, masquerade, overlay bridge,
@@ -96,6 +101,7 @@ swarm_endpoint() { # NODE NAMESPACE ADDRESS
 swarm_path() {
   "$TC/up" --nodes 2 --bare
   assign_cores
+  [ -z "$VPN" ] || up_wireguard
   write_pages
   swarm_overlay n1 n2
   swarm_overlay n2 n1
@@ -106,17 +112,17 @@ swarm_path() {
   start_program n2 haproxy ip netns exec task haproxy -db -f "$RUN/page.cfg"
   start_program n2 iperf3 ip netns exec task iperf3 -s
   on n1 sh -ec '
-    ip link add gwbridge up type bridge; ip addr add 10.251.0.1/24 dev gwbridge
+    ip link add gwbridge up type bridge; ip addr add 10.252.0.1/24 dev gwbridge
     ip link add gwport up master gwbridge type veth peer name eth1 netns sandbox
-    ip -n sandbox addr add 10.251.0.2/24 dev eth1; ip -n sandbox link set eth1 up
-    ip -n sandbox route add default via 10.251.0.1
+    ip -n sandbox addr add 10.252.0.2/24 dev eth1; ip -n sandbox link set eth1 up
+    ip -n sandbox route add default via 10.252.0.1
     sysctl -qw net.ipv4.ip_forward=1
     ip netns exec sandbox sysctl -qw net.ipv4.ip_forward=1 net.ipv4.conf.all.send_redirects=0 net.ipv4.conf.eth0.send_redirects=0'
   on n1 nft -f - <<EOF
 table ip swarm {
   chain in {
     type nat hook prerouting priority dstnat
-    iifname eth0 meta l4proto { tcp, udp } th dport $PAGE_PORT-$PRESERVE_PORT dnat to 10.251.0.2
+    iifname eth0 meta l4proto { tcp, udp } th dport $PAGE_PORT-$PRESERVE_PORT dnat to 10.252.0.2
   }
 }
 EOF
