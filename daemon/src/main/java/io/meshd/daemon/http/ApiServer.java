@@ -79,7 +79,7 @@ public final class ApiServer implements AutoCloseable {
   /** The same for unauthenticated peers. */
   private static final int MAX_UNAUTHENTICATED_HEAD = 16 << 10;
 
-  private static final int MAX_DISCOVERY_CONNECTIONS = 256;
+  private static final int MAX_DISCOVERY_CONNECTIONS = 1024;
   private static final int MAX_CHUNK = 64 << 10;
 
   private static final int KEEP_IDLE_SECONDS = 30;
@@ -429,6 +429,7 @@ public final class ApiServer implements AutoCloseable {
       Function<ServerBootstrap, ChannelFuture> start, String name, ListenerOptions options)
       throws IOException {
     ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
+    ContainerConnections containers = new ContainerConnections();
     ServerBootstrap server =
         new ServerBootstrap()
             .group(loops)
@@ -442,7 +443,9 @@ public final class ApiServer implements AutoCloseable {
                   protected void initChannel(Channel channel) {
                     use(channel.eventLoop());
                     ConnectionLimiter limiter = options.limiter();
-                    if (options.discovery() && connections.size() >= MAX_DISCOVERY_CONNECTIONS) {
+                    if (options.discovery()
+                        && (connections.size() >= MAX_DISCOVERY_CONNECTIONS
+                            || !containers.admit(channel))) {
                       refusedUsers.increment();
                       var _ = channel.close();
                     } else if (limiter == null || limiter.admit(channel)) {

@@ -1,5 +1,8 @@
 package io.meshd.daemon.http;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /** The peer that sent a request. */
@@ -13,7 +16,16 @@ public sealed interface Caller {
    *
    * @param task whether it uses the socket that tasks mount in place of the Docker Engine's
    */
-  record Unix(int uid, int gid, int pid, boolean task) implements Local {}
+  record Unix(int uid, int gid, int pid, boolean task) implements Local {
+    /** Tells containers apart; empty if the process has exited or is not visible. */
+    public String pidNamespace() {
+      try {
+        return Files.readSymbolicLink(Path.of("/proc/" + pid + "/ns/pid")).toString();
+      } catch (IOException _) {
+        return "";
+      }
+    }
+  }
 
   /**
    * A client of the API over TCP, with a verified certificate of the user's CA.

@@ -16,7 +16,7 @@ final class CallerIdentity {
   private CallerIdentity() {}
 
   /** The process on a unix socket, by SO_PEERCRED (unix(7)). */
-  static Caller local(Channel channel, boolean task) {
+  static Caller.Unix local(Channel channel, boolean task) {
     try {
       PeerCredentials credentials = ((EpollDomainSocketChannel) channel).peerCredentials();
       int[] gids = credentials.gids();

@@ -1,5 +1,8 @@
 package io.meshd.daemon.rest;
 
+import com.google.common.cache.CacheBuilder;
+import com.google.common.cache.CacheLoader;
+import com.google.common.cache.LoadingCache;
 import com.google.common.collect.Lists;
 import io.meshd.api.Paths;
 import io.meshd.api.settings.DiscoverySocket;
@@ -31,14 +34,16 @@ import java.util.function.BiFunction;
  * has more. Without a leader the call fails, and these clients keep what they know.
  */
 final class DiscoveryRoutes {
-  private static final int MAX_RUNNING = 4;
-  private static final int MAX_WAITING = 128;
+  private static final int MAX_RUNNING = 2;
   private static final int WAIT_SECONDS = 15;
 
   private final ClusterAccess cluster;
 
-  /** Limits the work that this node's tasks can cause here and on the leader. */
-  private final Semaphore turns = new Semaphore(MAX_RUNNING, true);
+  /** Limits the work that each container can cause here and on the leader. */
+  private final LoadingCache<String, Semaphore> turnsOf =
+      CacheBuilder.newBuilder()
+          .weakValues()
+          .build(CacheLoader.from(() -> new Semaphore(MAX_RUNNING, true)));
 
   DiscoveryRoutes(ClusterAccess cluster) {
     this.cluster = cluster;
@@ -99,9 +104,11 @@ final class DiscoveryRoutes {
       return;
     }
     var _ = exchange.query("filters"); // refuses a malformed query, which cannot be forwarded
-    if (turns.getQueueLength() >= MAX_WAITING
-        || !turns.tryAcquire(WAIT_SECONDS, TimeUnit.SECONDS)) {
-      throw new ApiException(503, "too many discovery requests of this node wait for a manager");
+    Semaphore turns =
+        turnsOf.getUnchecked(
+            exchange.peer() instanceof Caller.Unix client ? client.pidNamespace() : "");
+    if (!turns.tryAcquire(WAIT_SECONDS, TimeUnit.SECONDS)) {
+      throw new ApiException(503, "too many discovery requests of this task wait for a manager");
     }
     try {
       cluster.dispatch(exchange, handler);

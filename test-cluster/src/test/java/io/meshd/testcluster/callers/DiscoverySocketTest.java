@@ -156,6 +156,7 @@ class DiscoverySocketTest {
 
     socket = socketOf(services.update("proxy", "--label-add", LABEL).getFirst());
     assertEquals("403", status("/images/json"));
+    assertGreedyClientBlocksOnlyItself();
     assertEquals("200", status("/nodes/n1"));
     assertFalse(doctorHasNote());
   }
@@ -305,5 +306,20 @@ class DiscoverySocketTest {
     socket = socketOf(services.awaitTask("late"));
     assertEquals("200", status("/services"));
     assertEquals("403", status("/info"));
+  }
+
+  /** Like each task, the second client has its own PID namespace. */
+  private void assertGreedyClientBlocksOnlyItself() {
+    String script =
+        """
+    import socket, subprocess, sys
+    held = [socket.socket(socket.AF_UNIX) for _ in range(300)]
+    for one in held: one.connect(sys.argv[1])
+    assert held[-1].recv(1) == b''
+    subprocess.run(['unshare', '-pf', 'curl', '-s', '--unix-socket', sys.argv[1], 'http://meshd/_ping'])
+    """;
+    assertEquals(
+        "OK",
+        cluster.run("n2", "unshare", "-pf", "/usr/bin/python3", "-c", script, socket).orFail());
   }
 }
