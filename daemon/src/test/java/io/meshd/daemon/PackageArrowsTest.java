@@ -143,7 +143,7 @@ class PackageArrowsTest {
       observe.service:    state
       observe.trace:      cluster.command cluster.control host.firewall host.socket http network.dns
                           network.floating network.forwarding network.ingress state state.view
-      observe.traffic:    cluster.command cluster.control host.socket http network.forwarding
+      observe.traffic:    tasks.egress cluster.command cluster.control host.socket http network.forwarding
                           network.ingress observe.trace state state.view
       raft:               host.disk
       raft.transport:     raft security
@@ -173,11 +173,12 @@ class PackageArrowsTest {
       state.view:         state state.format
       tasks.container:    host.disk host.link host.linux host.socket http tasks.engine tasks.plugin
                           tasks.runtime
+      tasks.egress:       host.firewall host.link host.linux state tasks.runtime
       tasks.engine:       http
-      tasks.plugin:       host.disk host.link host.linux http network.dns state state.view
+      tasks.plugin:       tasks.egress host.disk host.link host.linux http network.dns state state.view
                           tasks.engine tasks.reconcile
-      tasks.process:      host.disk host.firewall host.link host.linux host.socket tasks.runtime
-      tasks.reconcile:    host host.disk host.firewall host.link host.linux network.forwarding
+      tasks.process:      tasks.egress host.disk host.firewall host.link host.linux host.socket tasks.runtime
+      tasks.reconcile:    tasks.egress host host.disk host.firewall host.link host.linux network.forwarding
                           network.peers state state.format state.template state.view tasks.runtime
       tasks.runtime:      host.disk host.linux host.socket
       """;

@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Formats the output of {@code service access}: a line for each way in, then the warnings. */
+/**
+ * Formats the output of {@code service access}: a line for each way in and each allow-to list, then
+ * the warnings.
+ */
 final class AccessText {
   private AccessText() {}
 
@@ -21,18 +24,35 @@ final class AccessText {
     for (Way way : report.ways()) {
       lines.add(
           String.join("\t", way.service(), name(way), seen(way), encrypted(way), admitted(way)));
-      for (Access.Flag flag : way.flags()) {
-        warnings.add(
-            "\n(!) %s: %s\n    fix: %s\n".formatted(way.service(), flag.text(), flag.fix()));
-      }
+      way.flags().forEach(flag -> warnings.add(warning(way.service(), flag)));
     }
+    String egress = report.egress() == null ? "" : egress(report.egress(), warnings);
+
     if (!report.staleNodes().isEmpty()) {
       warnings.add(
           "\nThese nodes are not ready, and may enforce older rules: "
               + String.join(", ", report.staleNodes())
               + "\n");
     }
-    return TabWriter.align(lines) + String.join("", warnings);
+    return TabWriter.align(lines) + egress + String.join("", warnings);
+  }
+
+  private static String egress(List<Access.Outbound> services, Set<String> warnings) {
+    List<String> lines = new ArrayList<>(List.of("SERVICE\tMAY CONNECT TO"));
+    for (Access.Outbound one : services) {
+      lines.add(
+          one.service()
+              + "\t"
+              + (one.allowed().isEmpty() ? "only its overlays" : String.join(", ", one.allowed()))
+              + (one.audit() ? " (audit mode: everything else too)" : "")
+              + (one.flags().isEmpty() ? "" : " (!)"));
+      one.flags().forEach(flag -> warnings.add(warning(one.service(), flag)));
+    }
+    return "\n" + TabWriter.align(lines);
+  }
+
+  private static String warning(String service, Access.Flag flag) {
+    return "\n(!) %s: %s\n    fix: %s\n".formatted(service, flag.text(), flag.fix());
   }
 
   private static String name(Way way) {

@@ -16,7 +16,8 @@ import picocli.CommandLine.Mixin;
       "",
       "Lists each way into the service, or into all services: networks, published ports and"
           + " floating addresses. A way that undoes a policy, an allow-list or encryption is"
-          + " flagged. The nodes' own firewalls are not considered."
+          + " flagged. A second table has the allow-to lists. The nodes' own firewalls are not"
+          + " considered."
     })
 public final class ServiceAccessShow extends CliCommand {
   @Mixin InspectFlags flags = new InspectFlags();

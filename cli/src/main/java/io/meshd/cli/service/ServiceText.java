@@ -323,6 +323,7 @@ final class ServiceText {
     if (policy != null) {
       line("Policy:");
       field(" Allow from:\t", policy.allowFrom() == null ? null : clients(policy.allowFrom()));
+      field(" Allow to:\t", policy.allowTo() == null ? null : clients(policy.allowTo()));
       field(" Mode:\t\t", policy.mode());
     }
     list("Routes:\t\t", spec.routes());

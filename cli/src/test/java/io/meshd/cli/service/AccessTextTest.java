@@ -71,6 +71,6 @@ class AccessTextTest {
 
         These nodes are not ready, and may enforce older rules: n3
         """,
-        AccessText.of(new Access.Report(ways, List.of("n3"))).replaceAll("  +", "|"));
+        AccessText.of(new Access.Report(ways, List.of("n3"), null)).replaceAll("  +", "|"));
   }
 }

@@ -16,9 +16,25 @@ public final class Access {
    * @param ways sorted by service; a service that nobody can connect to has none
    * @param staleNodes hostnames of the nodes that may enforce older rules, because they are out of
    *     contact with the leader or cannot store its state
+   * @param egress of the services with {@code allow-to}, sorted; null if there are none
    */
+  @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Report(
-      @JsonProperty("Ways") List<Way> ways, @JsonProperty("StaleNodes") List<String> staleNodes) {}
+      @JsonProperty("Ways") List<Way> ways,
+      @JsonProperty("StaleNodes") List<String> staleNodes,
+      @JsonProperty("Egress") @Nullable List<Outbound> egress) {}
+
+  /**
+   * Where a service's tasks may connect outside their overlays.
+   *
+   * @param allowed the items of {@code allow-to}, and those for the service's DNS servers
+   * @param audit whether other destinations are only reported
+   */
+  public record Outbound(
+      @JsonProperty("Service") String service,
+      @JsonProperty("Allowed") List<String> allowed,
+      @JsonProperty("Audit") boolean audit,
+      @JsonProperty("Flags") List<Flag> flags) {}
 
   public enum Kind implements ApiEnum {
     OVERLAY,

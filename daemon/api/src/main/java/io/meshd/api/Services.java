@@ -41,6 +41,9 @@ public final class Services {
    *     ContainerSpec.Image; its command line is Command plus Args. Docker's clients accept only
    *     {@code container} here, so they may ask for a process by the image {@link #PROCESS}, and
    *     see it that way
+   * @param restrictedEgress meshd's own field, which it sets itself: true if the service has {@link
+   *     Policy#allowTo}. So adding or removing that list replaces the tasks, and editing it does
+   *     not
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record TaskSpec(
@@ -51,8 +54,48 @@ public final class Services {
       @JsonProperty("Networks") @Nullable List<NetworkAttachmentConfig> networks,
       @JsonProperty("LogDriver") @Nullable Map<String, Object> logDriver,
       @JsonProperty("ForceUpdate") @Nullable Long forceUpdate,
-      @JsonProperty("Runtime") @Nullable String runtime) {
+      @JsonProperty("Runtime") @Nullable String runtime,
+      @Extension @JsonProperty("RestrictedEgress") @Nullable Boolean restrictedEgress) {
     public static final String PROCESS = "process";
+
+    /** Creates a spec without meshd's own field. */
+    public TaskSpec(
+        ContainerSpec containerSpec,
+        @Nullable Map<String, Object> resources,
+        @Nullable RestartPolicy restartPolicy,
+        @Nullable Placement placement,
+        @Nullable List<NetworkAttachmentConfig> networks,
+        @Nullable Map<String, Object> logDriver,
+        @Nullable Long forceUpdate,
+        @Nullable String runtime) {
+      this(
+          containerSpec,
+          resources,
+          restartPolicy,
+          placement,
+          networks,
+          logDriver,
+          forceUpdate,
+          runtime,
+          null);
+    }
+
+    public boolean hasRestrictedEgress() {
+      return Boolean.TRUE.equals(restrictedEgress);
+    }
+
+    public TaskSpec withRestrictedEgress(boolean restricted) {
+      return new TaskSpec(
+          containerSpec,
+          resources,
+          restartPolicy,
+          placement,
+          networks,
+          logDriver,
+          forceUpdate,
+          runtime,
+          restricted ? true : null);
+    }
 
     public TaskSpec with(ContainerSpec container, @Nullable String otherRuntime) {
       return new TaskSpec(
@@ -63,17 +106,34 @@ public final class Services {
           networks,
           logDriver,
           forceUpdate,
-          otherRuntime);
+          otherRuntime,
+          restrictedEgress);
     }
 
     public TaskSpec withForceUpdate(long count) {
       return new TaskSpec(
-          containerSpec, resources, restartPolicy, placement, networks, logDriver, count, runtime);
+          containerSpec,
+          resources,
+          restartPolicy,
+          placement,
+          networks,
+          logDriver,
+          count,
+          runtime,
+          restrictedEgress);
     }
 
     public TaskSpec withRestartPolicy(RestartPolicy policy) {
       return new TaskSpec(
-          containerSpec, resources, policy, placement, networks, logDriver, forceUpdate, runtime);
+          containerSpec,
+          resources,
+          policy,
+          placement,
+          networks,
+          logDriver,
+          forceUpdate,
+          runtime,
+          restrictedEgress);
     }
   }
 
@@ -470,16 +530,24 @@ public final class Services {
   }
 
   /**
-   * Who may open connections to a service's tasks.
+   * Who may open connections to a service's tasks, and where these may connect.
    *
    * @param allowFrom rules such as {@code app:5432}; empty for nobody, null for the networks'
    *     defaults
    * @param mode enforce (default), or audit: only report what would be dropped
+   * @param allowTo destinations outside the overlays, such as {@code public:443}; empty for none,
+   *     null for all
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Policy(
       @JsonProperty("AllowFrom") @Nullable List<String> allowFrom,
-      @JsonProperty("Mode") @Nullable String mode) {}
+      @JsonProperty("Mode") @Nullable String mode,
+      @JsonProperty("AllowTo") @Nullable List<String> allowTo) {
+    /** Creates a policy that does not restrict egress. */
+    public Policy(@Nullable List<String> allowFrom, @Nullable String mode) {
+      this(allowFrom, mode, null);
+    }
+  }
 
   /**
    * Addresses chosen by the user. Each belongs to the service's network whose subnet contains it.

@@ -61,6 +61,7 @@ record NodeInspection(
         forwarding.dataplane(),
         forwarding.ingress(),
         forwarding.plumbing().allowLists()::refused,
+        tasks.reconciler().egress(),
         role::state);
   }
 
@@ -80,6 +81,7 @@ record NodeInspection(
   Map<String, Long> counters() {
     Map<String, Long> all = new TreeMap<>(forwarding.counters());
     all.putAll(role.counters());
+    all.putAll(tasks.reconciler().egress().counters());
     return all;
   }
 

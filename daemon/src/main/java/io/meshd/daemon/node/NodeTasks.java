@@ -123,6 +123,7 @@ final class NodeTasks implements AutoCloseable {
               forwarding.loop().served(),
               new ContainerTaps(forwarding.dataplane(), plumbing.hostNetns()),
               forwarding.names(),
+              reconciler.egress(),
               plumbing.bridges()::followEgressBridge,
               plumbing.bridges().firewall()::coverBridges);
     } catch (IOException | RuntimeException e) {

@@ -137,6 +137,9 @@ public final class CommandFormat {
   /** The nodes of the slots' local volumes. */
   public static final int VOLUME_HOMES = 15;
 
+  /** Services with {@code allow-to}. */
+  static final int RESTRICTED_EGRESS = 15;
+
   /** Nodes that pull an update's image before its tasks exist. */
   public static final int EARLY_PULLS = 15;
 

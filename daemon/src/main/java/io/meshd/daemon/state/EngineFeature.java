@@ -22,7 +22,8 @@ public enum EngineFeature {
   TMPFS_OPTIONS("options of tmpfs mounts", "1.46", 27),
   ENDPOINT_SYSCTLS("per-interface sysctls", "1.46", 27),
   INTERFACE_NAMES("interface names", "1.48", 28),
-  IMAGE_MOUNTS("image mounts", "1.48", 28);
+  IMAGE_MOUNTS("image mounts", "1.48", 28),
+  RESTRICTED_EGRESS("allow-to", "1.48", 28);
 
   private final String words;
   private final String apiVersion;
@@ -84,6 +85,8 @@ public enum EngineFeature {
       case INTERFACE_NAMES ->
           hasDriverOption(task, Services.NetworkAttachmentConfig.INTERFACE_NAME);
       case IMAGE_MOUNTS -> mounts(task).anyMatch(mount -> "image".equals(mount.type()));
+      case RESTRICTED_EGRESS ->
+          task.hasRestrictedEgress() && !Services.TaskSpec.PROCESS.equals(task.runtime());
     };
   }
 

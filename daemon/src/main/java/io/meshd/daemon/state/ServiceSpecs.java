@@ -282,7 +282,8 @@ public final class ServiceSpecs {
         networks,
         task.logDriver(),
         task.forceUpdate(),
-        task.runtime());
+        task.runtime(),
+        task.restrictedEgress());
   }
 
   /** Whether two such tasks could corrupt the same files. */

@@ -65,6 +65,13 @@ public record SpecGate<V>(
           ofTask(CommandFormat.DISCOVERY_SOCKET, DiscoverySocket::isUsedBy)
               .onTasksNode(DiscoverySocket.KEY, DiscoverySocket::isUsedBy),
           ofEndpoint(CommandFormat.PUBLISH_NETWORK, EndpointSpec::publishNetwork),
+          // On all nodes, so that a downgraded one is drained: it would ignore edits of the list.
+          ofEndpoint(
+                  CommandFormat.RESTRICTED_EGRESS,
+                  endpoint -> endpoint.policy() == null ? null : endpoint.policy().allowTo())
+              .onAllNodes("an allow-to list", _ -> true),
+          ofTask(CommandFormat.RESTRICTED_EGRESS, task -> task.restrictedEgress() != null)
+              .onTasksNode("allow-to", TaskSpec::hasRestrictedEgress),
           ofPort(
                   CommandFormat.STAND_IN_ADDRESSES,
                   port -> ServiceSpecs.preservesStrictly(port) ? publishedPort(port) : null)

@@ -336,6 +336,10 @@ public record TaskRecord(
 
   /** The resolvers of {@code --dns}. */
   public List<String> resolvers() {
+    return resolvers(spec);
+  }
+
+  static List<String> resolvers(Services.TaskSpec spec) {
     var config = spec.containerSpec().dnsConfig();
     return config != null && config.get("Nameservers") instanceof List<?> list
         ? list.stream().filter(String.class::isInstance).map(String.class::cast).toList()

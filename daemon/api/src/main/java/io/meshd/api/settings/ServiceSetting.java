@@ -43,7 +43,8 @@ public enum ServiceSetting {
       "socket",
       "/TaskTemplate/ContainerSpec/HostAccess/Socket",
       Syntax.WORD,
-      DiscoverySocket.VALUE);
+      DiscoverySocket.VALUE),
+  ALLOW_TO("allow-to", "/EndpointSpec/Policy/AllowTo", Syntax.RULES);
 
   /** Stands for an empty list of clients, which admits nobody. */
   public static final String NOBODY = "none";

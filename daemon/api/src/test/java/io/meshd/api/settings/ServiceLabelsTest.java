@@ -116,6 +116,7 @@ class ServiceLabelsTest {
     assertMeans(
         "['app:1-9/udp','mon_*']", "allow-from", "app:1-9/udp, mon_*", "app : 1 - 9 / udp\tmon_*");
     assertMeans("[]", "allow-from", "none", " NONE");
+    assertMeans("['[fd00::1]:443','::/0']", "allow-to", "[fd00::1]:443, ::/0");
     assertMeans("['/dev/A:/dev/b:r','/dev/c']", "devices", "/dev/c /dev/A : /dev/b : r");
     assertEquals(
         ServiceSetting.ALLOW,

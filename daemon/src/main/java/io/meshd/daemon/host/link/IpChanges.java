@@ -77,6 +77,11 @@ public final class IpChanges {
     return set(device, "mtu " + mtu, links -> links.mtu(device, mtu));
   }
 
+  /** Sets the device's group, which it keeps in another namespace and under another name. */
+  public IpChanges group(String device, int group) {
+    return set(device, "group " + group, links -> links.group(device, group));
+  }
+
   /** Sets how many segments the kernel may pass as one frame. */
   public IpChanges gsoMaxSegments(String device, int segments) {
     return set(device, "gso_max_segs " + segments, links -> links.gsoMaxSegments(device, segments));

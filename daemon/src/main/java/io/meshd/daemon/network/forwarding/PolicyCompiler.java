@@ -143,7 +143,7 @@ public final class PolicyCompiler {
     List<Ipv4Address> addresses =
         Stream.concat(member.addresses.stream(), Stream.ofNullable(member.virtualIp)).toList();
     Services.Policy own = member.access == null ? null : member.access.policy();
-    if (own == null) {
+    if (own == null || (own.allowTo() != null && own.allowFrom() == null && own.mode() == null)) {
       return new Group(member.label, byDefault, BY_NETWORK, addresses);
     }
     Mode mode = "audit".equals(own.mode()) ? Mode.AUDIT : Mode.ENFORCE;

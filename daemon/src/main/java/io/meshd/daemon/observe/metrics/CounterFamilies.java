@@ -29,6 +29,11 @@ final class CounterFamilies {
               "Frames to a protected service that no rule allows: dropped (denied), or passed in"
                   + " audit mode (audited), by the setting that protects it (rule)."),
           counter(
+              "egress.{verdict=denied|audited}.{service}",
+              "egress_packets",
+              "Packets of a service's tasks to destinations that are not in its allow-to list:"
+                  + " dropped (denied), or passed in audit mode (audited)."),
+          counter(
               "tap.{direction}_frames",
               "tap_frames",
               "Frames received from (rx) and sent to (tx) the overlay interfaces of this"

@@ -35,7 +35,7 @@ public final class NodeReading {
 
   private static final Pattern DROPS =
       Pattern.compile(
-          "(dropped|policy|host_ports\\.dropped)\\..*|ingress\\.(failed|udp\\.dropped)\\..*|dns\\.dropped\\..*|.*\\.refused\\..*");
+          "(dropped|policy|egress\\.denied|host_ports\\.dropped)\\..*|ingress\\.(failed|udp\\.dropped)\\..*|dns\\.dropped\\..*|.*\\.refused\\..*");
 
   private static final Duration DENIAL_AGE = Duration.ofMinutes(10);
   private static final int MAX_DENIALS = 50;

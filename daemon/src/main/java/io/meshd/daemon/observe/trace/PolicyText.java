@@ -6,7 +6,17 @@ import org.jspecify.annotations.Nullable;
 
 /** A policy's verdict in words, for traces and the list of dropped frames. */
 public final class PolicyText {
+  /** Precedes the service's name in the rule of a dropped egress packet. */
+  public static final String ALLOW_TO = "allow-to of ";
+
   private PolicyText() {}
+
+  /** Why an egress packet was dropped or reported. */
+  public static String unlisted(String service, boolean audit) {
+    return (audit ? "passes only in audit mode: " : "")
+        + "the destination is not in io.meshd.allow-to of "
+        + service;
+  }
 
   /** The protected service and its rule or setting: {@code allow-from of shop_db}. */
   public static String rule(PolicyVerdict verdict) {

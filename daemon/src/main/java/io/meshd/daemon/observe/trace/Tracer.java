@@ -214,6 +214,9 @@ final class Tracer {
     if (task != null && TaskNetworks.isInternalOnly(state, task)) {
       throw TraceRun.end(End.NO_WAY_OUT);
     }
+    if (task != null) {
+      EgressTrace.check(run, state, task, address, protocol, port);
+    }
     NodeRecord sender = run.node(place.nodeId());
     NodeRecord node = lookup.node(address);
     String source = ipv6 ? leaveByIpv6(place, task, sender) : sender.address();

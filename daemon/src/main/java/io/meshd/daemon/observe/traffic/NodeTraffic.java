@@ -5,6 +5,7 @@ import io.meshd.api.Traffic;
 import io.meshd.daemon.host.socket.RefusedClient;
 import io.meshd.daemon.network.ingress.Ingress;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.tasks.egress.TaskEgress;
 import io.meshd.dataplane.Dataplane;
 import java.io.IOException;
 import java.util.List;
@@ -25,12 +26,13 @@ public final class NodeTraffic {
       Dataplane dataplane,
       Ingress ingress,
       Supplier<Map<String, List<RefusedClient>>> hostPorts,
+      TaskEgress egress,
       Supplier<ClusterState> state) {
     this.nodeId = nodeId;
     this.dataplane = dataplane;
     this.ingress = ingress;
     this.state = state;
-    drops = new RecentDrops(dataplane, ingress, hostPorts);
+    drops = new RecentDrops(dataplane, ingress, hostPorts, egress);
   }
 
   /** The clients that policies and allow-lists have denied, unordered. */

@@ -7,6 +7,8 @@ import io.meshd.api.Traffic.Headers;
 import io.meshd.daemon.host.socket.RefusedClient;
 import io.meshd.daemon.network.ingress.Ingress;
 import io.meshd.daemon.observe.trace.PolicyText;
+import io.meshd.daemon.tasks.egress.EgressDenials;
+import io.meshd.daemon.tasks.egress.TaskEgress;
 import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.PolicyVerdict;
 import io.meshd.dataplane.SeenFrame;
@@ -25,7 +27,10 @@ import org.jspecify.annotations.Nullable;
  * @param hostPorts the clients that the kernel has refused, by task ID
  */
 record RecentDrops(
-    Dataplane dataplane, Ingress ingress, Supplier<Map<String, List<RefusedClient>>> hostPorts) {
+    Dataplane dataplane,
+    Ingress ingress,
+    Supplier<Map<String, List<RefusedClient>>> hostPorts,
+    TaskEgress egress) {
   /** The keys identify a drop in later calls. Denials of one client and port are one drop. */
   Map<Object, Drop> read(EndpointNames names) {
     Map<Object, Drop> all = new HashMap<>();
@@ -41,6 +46,7 @@ record RecentDrops(
     }
     ingress.refusedClients().forEach((service, list) -> addRefused(all, names, service, list));
     hostPorts.get().forEach((task, list) -> addRefused(all, names, names.serviceOf(task), list));
+    egress.denials().forEach((task, list) -> list.forEach(to -> addEgress(all, names, task, to)));
     return all;
   }
 
@@ -77,6 +83,26 @@ record RecentDrops(
               new Headers(client.protocol(), source, new End(service, "", client.port()), "", 0),
               "allow-list of " + service));
     }
+  }
+
+  private static void addEgress(
+      Map<Object, Drop> all, EndpointNames names, String taskId, EgressDenials.Destination to) {
+    String service = names.serviceOf(taskId);
+    End source = new End(names.backend(taskId), "", 0);
+    all.put(
+        List.of(taskId, to.address(), to.protocol(), to.port(), to.audited()),
+        new Drop(
+            names.ownHostname(),
+            to.unixMillis() * 1000,
+            to.audited() ? PolicyVerdict.AUDIT_LABEL : "policy_denied",
+            PolicyText.unlisted(service, to.audited()),
+            to.packets(),
+            null,
+            source.name(),
+            null,
+            new Headers(
+                to.protocol(), source, names.outside(Ipv6.textOf(to.address()), to.port()), "", 0),
+            PolicyText.ALLOW_TO + service));
   }
 
   private static Drop dropped(EndpointNames names, SeenFrame frame) {

@@ -2,6 +2,7 @@ package io.meshd.daemon.observe.traffic;
 
 import io.meshd.api.Overviews.Link;
 import io.meshd.api.Traffic;
+import io.meshd.daemon.observe.trace.PolicyText;
 import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.Ipv4Address;
 import io.meshd.dataplane.RefusedFlows;
@@ -66,7 +67,9 @@ record ServiceLinks(EndpointNames names, Dataplane dataplane) {
       String port = number > 0 ? number + "/" + packet.protocol() : packet.protocol();
       String from = drop.reason().equals(Traffic.NOT_ALLOWED) ? port : owner(packet.source());
       String verdict = drop.reason().equals("policy_audit") ? "audited" : "denied";
-      links.add(new Link(from, owner(packet.destination()), verdict, List.of(port), null, null));
+      boolean egress = drop.rule() != null && drop.rule().startsWith(PolicyText.ALLOW_TO);
+      String to = egress ? "(egress)" : owner(packet.destination());
+      links.add(new Link(from, to, verdict, List.of(port), null, null));
     }
   }
 

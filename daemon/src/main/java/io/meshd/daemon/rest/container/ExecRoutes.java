@@ -1,7 +1,10 @@
 package io.meshd.daemon.rest.container;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.meshd.api.Json;
 import io.meshd.api.Mesh;
 import io.meshd.api.Paths;
+import io.meshd.api.settings.LabelKeys;
 import io.meshd.daemon.cluster.command.Ids;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Exchange;
@@ -10,6 +13,8 @@ import io.meshd.daemon.http.Routes.Access;
 import io.meshd.daemon.rest.logs.LogFrames;
 import io.meshd.daemon.rest.network.NetworkView;
 import io.meshd.daemon.rest.request.RequestFields;
+import io.meshd.daemon.state.EgressPolicy;
+import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.engine.NoEngineException;
 import io.meshd.daemon.tasks.process.LocalTasks.LocalTask;
@@ -53,6 +58,7 @@ final class ExecRoutes {
     }
     LocalTask task = containers.findProcess(reference);
     if (task == null) {
+      refusePrivilegedIfRestricted(exchange);
       engine.pass(exchange, containers.enginesPath(exchange.path()), exchange.body());
       return;
     }
@@ -70,6 +76,37 @@ final class ExecRoutes {
     String id = NetworkView.hexId("exec", ids.next());
     keep(id, new ExecSession(id, task.id(), request));
     exchange.respond(201, new Mesh.IdResponse(id));
+  }
+
+  /** It would run the task's own programs with the capabilities that remove its egress rules. */
+  private void refusePrivilegedIfRestricted(Exchange exchange) throws IOException {
+    if (!isPrivileged(exchange.body())) {
+      return;
+    }
+    JsonNode container =
+        engine.find(containers.enginesPath(exchange.path()).replaceFirst("/exec$", "/json"));
+    String id =
+        container == null ? "" : container.at("/Config/Labels").path(LabelKeys.TASK).asText();
+    TaskRecord task = containers.state().tasks().get(id);
+    if (task != null && task.spec().hasRestrictedEgress()) {
+      throw new ApiException(
+          403,
+          "a privileged command could remove the rules of %s from task %s: omit --privileged"
+              .formatted(EgressPolicy.LABEL, task.name()));
+    }
+  }
+
+  private static boolean isPrivileged(byte[] request) {
+    try {
+      return Json.MAPPER
+          .readTree(request)
+          .propertyStream()
+          .anyMatch(
+              field ->
+                  field.getKey().equalsIgnoreCase("Privileged") && field.getValue().asBoolean());
+    } catch (IOException _) {
+      return false; // the Engine reports the error
+    }
   }
 
   private void keep(String id, ExecSession session) {

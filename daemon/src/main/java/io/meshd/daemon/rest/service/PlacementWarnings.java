@@ -3,6 +3,7 @@ package io.meshd.daemon.rest.service;
 import io.meshd.api.HostPermissions;
 import io.meshd.api.Services;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.EgressPolicy;
 import io.meshd.daemon.state.EngineFeature;
 import io.meshd.daemon.state.HostAccessCheck;
 import io.meshd.daemon.state.NodeLabels;
@@ -18,7 +19,7 @@ final class PlacementWarnings {
   static List<String> of(Services.ServiceSpec spec, ClusterState state) {
     List<String> warnings = new ArrayList<>(ofPreferences(spec));
     for (EngineFeature feature : EngineFeature.values()) {
-      if (!feature.isUsedBy(spec.taskTemplate())) {
+      if (!feature.isUsedBy(EgressPolicy.template(spec))) {
         continue;
       }
       long old = state.nodes().values().stream().filter(node -> node.lacks(feature)).count();

@@ -11,7 +11,10 @@ import io.meshd.daemon.rest.request.LabelSettings;
 import io.meshd.daemon.rest.request.RequestFields;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.Constraint;
+import io.meshd.daemon.state.EgressPolicy;
+import io.meshd.daemon.state.EngineFeature;
 import io.meshd.daemon.state.FloatingIps;
+import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Outcome;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
@@ -55,7 +58,9 @@ final class ServiceBody {
             tree -> ServiceExtensions.keep(exchange, tree, unlabeled));
     // Other clients than meshctl may send back the fields of labels that they change or remove.
     Services.ServiceSpec own =
-        ServiceExtensions.knowsAll(exchange) ? sent : LabelSettings.reset(sent, stored);
+        ServiceExtensions.knowsAll(exchange)
+            ? LabelSettings.resetAllowTo(sent, stored)
+            : LabelSettings.reset(sent, stored);
     Services.ServiceSpec requested = LabelSettings.apply(own, stored, fields::warn);
     Services.ServiceSpec spec = ServiceEdit.of(requested, old.spec(), state);
     checkValues(spec, old, state);
@@ -69,6 +74,9 @@ final class ServiceBody {
     SpecGate.addedLabels(spec, old)
         .forEach(label -> ClusterAccess.requireManagersKnow(state, label));
     SocketLabelCheck.check(spec, old);
+    if (old == null || !EngineFeature.RESTRICTED_EGRESS.isUsedBy(old.taskTemplate())) {
+      requireEngineForEgress(spec, state);
+    }
     Services.TaskSpec task = spec.taskTemplate();
     try {
       if (old == null || !task.containerSpec().equals(old.taskTemplate().containerSpec())) {
@@ -85,6 +93,21 @@ final class ServiceBody {
       throw ClusterAccess.error(e);
     } catch (IllegalArgumentException e) {
       throw ClusterAccess.refused(Outcome.Reason.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** An update would stop the running tasks for new ones that no node can take. */
+  private static void requireEngineForEgress(Services.ServiceSpec spec, ClusterState state) {
+    List<NodeRecord> engines =
+        state.nodes().values().stream().filter(NodeRecord::runsContainers).toList();
+    if (EngineFeature.RESTRICTED_EGRESS.isUsedBy(EgressPolicy.template(spec))
+        && !engines.isEmpty()
+        && engines.stream().allMatch(node -> node.lacks(EngineFeature.RESTRICTED_EGRESS))) {
+      throw ClusterAccess.refused(
+          Outcome.Reason.FAILED_PRECONDITION,
+          EgressPolicy.LABEL
+              + " needs Docker Engine 28 or later, which no node has: an older one could start a"
+              + " container before its rules exist");
     }
   }
 

@@ -54,7 +54,7 @@ final class ServiceEdit {
 
   /** Without placement, which replaces no task, and networks, which are compared by ID. */
   private static TaskSpec withoutPlacement(TaskSpec task) {
-    return ServiceSpecs.with(task, null, null);
+    return ServiceSpecs.with(task, null, null).withRestrictedEgress(false); // the state derives it
   }
 
   /** ID, aliases and driver options of each network. */

@@ -16,7 +16,7 @@ import org.apache.commons.lang3.StringUtils;
 
 /** Checks a service's policy and routed subnets. */
 public final class PolicyCheck {
-  private static final int MAX_RULES = 1000;
+  static final int MAX_RULES = 1000;
   private static final int MAX_ROUTES = 100;
   private static final int SHOWN_CHARS = 80;
 
@@ -66,7 +66,7 @@ public final class PolicyCheck {
     access.subnets().forEach(route -> checkRoute(Objects.requireNonNullElse(route, "")));
   }
 
-  private static void requireAtMost(int limit, List<String> items, String setting) {
+  static void requireAtMost(int limit, List<String> items, String setting) {
     if (items.size() > limit) {
       throw Refusal.invalid(
           "%s has %d items: at most %d are allowed".formatted(setting, items.size(), limit));
@@ -86,7 +86,9 @@ public final class PolicyCheck {
   /** Refuses settings that would have no effect. */
   private static void checkEffect(
       String service, ServiceAccess access, List<NetworkRecord> overlays) {
-    if (overlays.isEmpty() && (access.policy() != null || !access.subnets().isEmpty())) {
+    Services.Policy policy = access.policy();
+    boolean inbound = policy != null && (policy.allowFrom() != null || policy.allowTo() == null);
+    if (overlays.isEmpty() && (inbound || !access.subnets().isEmpty())) {
       throw Refusal.invalid(
           ("allow-from, policy-mode and routes apply only to overlay networks, and service %s is"
                   + " attached to none; to restrict a published port, use its allow setting")
@@ -109,7 +111,7 @@ public final class PolicyCheck {
         : KeptNetworks.subnets(network).stream().anyMatch(own -> own.contains(Cidr.parse(route)));
   }
 
-  private static String shown(String text) {
+  static String shown(String text) {
     return StringUtils.abbreviate(text, SHOWN_CHARS);
   }
 }

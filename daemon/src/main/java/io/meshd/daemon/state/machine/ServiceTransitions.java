@@ -4,6 +4,7 @@ import io.meshd.api.Services;
 import io.meshd.api.TaskState;
 import io.meshd.api.UpdateState;
 import io.meshd.daemon.state.CommandFormat;
+import io.meshd.daemon.state.EgressPolicy;
 import io.meshd.daemon.state.EndpointRecord;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.Outcome;
@@ -15,6 +16,7 @@ import io.meshd.daemon.state.ServiceAccess;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.check.EgressCheck;
 import io.meshd.daemon.state.check.EndpointSpecCheck;
 import io.meshd.daemon.state.check.PolicyCheck;
 import io.meshd.daemon.state.check.ServiceSpecCheck;
@@ -274,7 +276,8 @@ final class ServiceTransitions {
   private static Services.ServiceSpec resolved(Draft draft, Services.ServiceSpec spec) {
     List<Services.NetworkAttachmentConfig> networks = ServiceAddresses.resolve(draft, spec);
     PolicyCheck.check(draft.networks, spec, networks);
-    Services.TaskSpec task = spec.taskTemplate();
+    EgressCheck.check(spec, networks);
+    Services.TaskSpec task = EgressPolicy.template(spec);
     return new Services.ServiceSpec(
         spec.name(),
         spec.labels(),

@@ -7,6 +7,7 @@ import io.meshd.api.template.GoTemplate;
 import io.meshd.api.template.GoValues;
 import io.meshd.api.template.TemplateException;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.EgressGuard;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.PayloadKind;
 import io.meshd.daemon.state.PayloadRecord;
@@ -242,7 +243,7 @@ public final class TaskTemplates {
     long[] total = {0};
     Services.TaskSpec filled =
         each(
-            spec,
+            EgressGuard.remove(spec),
             (_, text) -> {
               String result = filled(text);
               total[0] += result.length();

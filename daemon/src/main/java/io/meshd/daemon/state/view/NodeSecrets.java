@@ -4,6 +4,7 @@ import io.meshd.api.Services;
 import io.meshd.api.SpecOutline;
 import io.meshd.api.settings.DiscoverySocket;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.EgressGuard;
 import io.meshd.daemon.state.ImagePull;
 import io.meshd.daemon.state.PayloadReference;
 import io.meshd.daemon.state.PayloadStore;
@@ -141,7 +142,7 @@ public final class NodeSecrets {
     Map<String, ServiceRecord> services = new HashMap<>();
     for (TaskRecord task : state.tasks().values()) {
       if (isActiveOn(task, nodeId)) {
-        tasks.put(task.id(), guarded(task));
+        tasks.put(task.id(), EgressGuard.add(guarded(task)));
         ServiceRecord service = state.services().get(task.serviceId());
         if (service != null) {
           services.computeIfAbsent(service.id(), _ -> outline(service, service.spec().labels()));
@@ -230,7 +231,7 @@ public final class NodeSecrets {
 
   private static TaskRecord shown(TaskRecord task, String nodeId) {
     if (task.nodeId().equals(nodeId)) {
-      return guarded(task);
+      return EgressGuard.add(guarded(task));
     }
     TaskRecord outline = withSpec(task, SpecOutline.of(task.spec()));
     // An error may quote the spec.

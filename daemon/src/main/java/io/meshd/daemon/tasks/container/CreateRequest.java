@@ -124,7 +124,7 @@ final class CreateRequest {
     put(host, "OomScoreAdj", spec.oomScoreAdj());
     put(host, "Sysctls", spec.sysctls());
     put(host, "CapAdd", spec.capabilityAdd());
-    put(host, "CapDrop", spec.capabilityDrop());
+    put(host, "CapDrop", droppedCapabilities());
     put(host, "Ulimits", spec.ulimits());
     put(host, "SecurityOpt", securityOptions(spec.privileges()));
     logging(host);
@@ -134,13 +134,15 @@ final class CreateRequest {
 
   /**
    * The servers that the Engine asks for external names; empty for its own setting. On overlays
-   * meshd is that server in two cases where the Engine would break a rule:
+   * meshd is that server in three cases where the Engine would break a rule:
    *
    * <ul>
    *   <li>The task has resolvers outside its loopback. The Engine does not reach those that only
    *       the node reaches ({@code dns.TaskUpstreams}).
    *   <li>All its networks are internal. Older Engines would ask a resolver on the host's loopback
    *       (CVE-2024-29018), also while meshd is stopped.
+   *   <li>Its egress is restricted. The Engine asks from the task's namespace, so the node's
+   *       resolvers would have to be on the list.
    * </ul>
    */
   private List<String> nameservers() {
@@ -151,7 +153,9 @@ final class CreateRequest {
         Json.MAPPER.convertValue(spec.dnsConfig(), Containers.DnsConfig.class);
     List<String> own = dns == null || dns.nameservers() == null ? List.of() : dns.nameservers();
     List<String> servers = new ArrayList<>(ResolvConf.loopback(own));
-    if (own.isEmpty() ? isInternalOnly() : servers.size() < own.size()) {
+    if (own.isEmpty()
+        ? (isInternalOnly() || task.hasRestrictedEgress())
+        : servers.size() < own.size()) {
       servers.addFirst(NodeNamespace.RESOLVER);
     }
     return servers;
@@ -161,6 +165,16 @@ final class CreateRequest {
     return container.networks().stream().allMatch(one -> one.internal() || !one.named())
         && container.nodeLocal().values().stream()
             .allMatch(one -> Boolean.TRUE.equals(one.internal()));
+  }
+
+  /** Packet sockets would bypass the rules of {@code allow-to}. */
+  private List<String> droppedCapabilities() {
+    List<String> dropped =
+        new ArrayList<>(Objects.requireNonNullElse(spec.capabilityDrop(), List.of()));
+    if (task.hasRestrictedEgress()) {
+      dropped.add("CAP_NET_RAW");
+    }
+    return dropped;
   }
 
   private void logging(Map<String, Object> host) {

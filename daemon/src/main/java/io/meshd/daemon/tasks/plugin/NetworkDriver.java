@@ -7,6 +7,7 @@ import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.TaskRecord;
 import io.meshd.daemon.state.view.StateHolder;
+import io.meshd.daemon.tasks.egress.TaskEgress;
 import io.meshd.daemon.tasks.reconcile.ContainerTaps;
 import io.meshd.ipam.Cidr;
 import io.meshd.ipam.Ipv4;
@@ -49,6 +50,7 @@ final class NetworkDriver {
   private final InterfaceNames interfaceNames;
   private final StateHolder served;
   private final NodeNames names;
+  private final TaskEgress egress;
   private final HostsFiles hostsFiles;
   private final Runnable prepareEgress;
 
@@ -63,6 +65,7 @@ final class NetworkDriver {
       ContainerTaps taps,
       StateHolder served,
       NodeNames names,
+      TaskEgress egress,
       HostsFiles hostsFiles,
       Runnable prepareEgress) {
     this.prepareEgress = prepareEgress;
@@ -73,6 +76,7 @@ final class NetworkDriver {
     this.interfaceNames = new InterfaceNames(taps);
     this.served = served;
     this.names = names;
+    this.egress = egress;
     this.hostsFiles = hostsFiles;
   }
 
@@ -234,10 +238,15 @@ final class NetworkDriver {
       throw new IOException("endpoint " + request.endpointId() + " is not known to meshd");
     }
     NetworkRecord network = overlays.named(endpoint.overlayId());
+    boolean restricted =
+        egress.join(endpoint.taskId(), Path.of(request.sandboxKey()), overlays.state());
     // The ingress network has no name server: the container asks the one on its way out.
     int prefix = network.ingress() ? 0 : resolverPrefix(endpoint, request.sandboxKey());
     bindings.put(endpoint.joined(request.sandboxKey(), prefix));
     taps.make(endpoint.port(), endpoint.device(), network);
+    if (restricted) {
+      taps.exemptFromEgressRules(endpoint.device());
+    }
     taps.follow(endpoint.port(), Path.of(request.sandboxKey()), endpoint.mac());
     updateNames();
     // Beside a task's own networks, ingress changes neither its egress nor its hostname's address.
@@ -316,8 +325,8 @@ final class NetworkDriver {
   }
 
   /**
-   * Tells the DNS server the containers' namespaces. A Docker Swarm, whose networks are not bound,
-   * has DNS of its own.
+   * Tells the DNS server and the egress rules the containers' namespaces. A Docker Swarm, whose
+   * networks are not bound, has DNS of its own.
    */
   synchronized void updateNames() {
     Map<String, Path> sandboxes = new HashMap<>();
@@ -329,6 +338,7 @@ final class NetworkDriver {
         sandboxes.put(id, Path.of(endpoint.sandbox()));
       }
     }
+    egress.setSandboxes(sandboxes);
     names.setContainers(sandboxes);
   }
 

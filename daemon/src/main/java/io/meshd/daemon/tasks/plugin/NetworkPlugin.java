@@ -5,6 +5,7 @@ import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.LinuxException;
 import io.meshd.daemon.network.dns.NodeNames;
 import io.meshd.daemon.state.view.StateHolder;
+import io.meshd.daemon.tasks.egress.TaskEgress;
 import io.meshd.daemon.tasks.engine.CutOffContainer;
 import io.meshd.daemon.tasks.engine.Engine;
 import io.meshd.daemon.tasks.plugin.PluginMessages.AddressRequest;
@@ -67,6 +68,7 @@ public final class NetworkPlugin implements AutoCloseable {
       StateHolder served,
       ContainerTaps taps,
       NodeNames names,
+      TaskEgress egress,
       EgressNetwork.DeviceListener egressDevice,
       Consumer<Set<String>> bridgeDevices)
       throws IOException {
@@ -88,6 +90,7 @@ public final class NetworkPlugin implements AutoCloseable {
             taps,
             served,
             names,
+            egress,
             hostsFiles,
             () -> new EgressNetwork(engine).prepare(states.get()));
     names.confirmIsolationBy(new IsolatedContainers(engine, bindings::endpoints));

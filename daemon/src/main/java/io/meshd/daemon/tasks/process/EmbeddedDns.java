@@ -44,7 +44,7 @@ final class EmbeddedDns {
     for (String server : nameservers) {
       String source = isRedirectable(server) ? sourceTo(server, stored) : null;
       if (source != null) {
-        table(server, source).apply(netns);
+        table(server, source, stored.task().hasRestrictedEgress()).apply(netns);
         // The answers' destination is a loopback address again before they are routed. What others
         // send to such an address is dropped by the rules.
         Sysctls.apply(netns, Map.of("ipv4/conf/all/route_localnet", "1"));
@@ -72,13 +72,21 @@ final class EmbeddedDns {
         .orElse(stored.bridgeAddress());
   }
 
-  private static NftTable table(String server, String source) {
-    return new NftTable("meshd_dns")
-        .chain("untracked_out", "filter", NftTable.OUTPUT, NftTable.BEFORE_TRACKING)
-        .rule(NftTable.notTo(server), NftTable.notTo(ADDRESS), NftTable.notrack())
+  /** {@code trackAll}: for the rules of {@code allow-to}, which must recognize replies. */
+  private static NftTable table(String server, String source, boolean trackAll) {
+    NftTable table = new NftTable("meshd_dns");
+    if (!trackAll) {
+      table
+          .chain("untracked_out", "filter", NftTable.OUTPUT, NftTable.BEFORE_TRACKING)
+          .rule(NftTable.notTo(server), NftTable.notTo(ADDRESS), NftTable.notrack());
+    }
+    table
         .chain("untracked_in", "filter", NftTable.PREROUTING, NftTable.BEFORE_TRACKING)
-        .rule(NftTable.notIn("lo"), NftTable.to(LOOPBACK), NftTable.drop())
-        .rule(NftTable.notFrom(server), NftTable.notrack())
+        .rule(NftTable.notIn("lo"), NftTable.to(LOOPBACK), NftTable.drop());
+    if (!trackAll) {
+      table.rule(NftTable.notFrom(server), NftTable.notrack());
+    }
+    return table
         .chain("queries", "nat", NftTable.OUTPUT, NftTable.DESTINATION_NAT)
         .rule(NftTable.to(ADDRESS), NftTable.toPort(UDP, PORT), NftTable.destinationNat(server))
         .rule(NftTable.to(ADDRESS), NftTable.toPort(TCP, PORT), NftTable.destinationNat(server))

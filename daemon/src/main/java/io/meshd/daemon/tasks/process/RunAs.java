@@ -2,9 +2,11 @@ package io.meshd.daemon.tasks.process;
 
 import io.meshd.daemon.host.linux.ToolRun;
 import io.meshd.daemon.host.linux.UserNamespace;
+import io.meshd.daemon.tasks.runtime.DesiredTask;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +17,23 @@ import org.jspecify.annotations.Nullable;
  */
 record RunAs(int uid, int gid, String home, List<String> prefix) {
   private static final RunAs ROOT = new RunAs(0, 0, "/root", List.of());
+
+  /**
+   * A task with restricted egress is not root, and gains nothing by setuid or file capabilities.
+   */
+  static RunAs forTask(DesiredTask task) throws IOException {
+    RunAs user = of(task.user());
+    if (!task.hasRestrictedEgress()) {
+      return user;
+    }
+    if (user.uid == 0) {
+      throw new IOException(
+          "io.meshd.allow-to cannot restrict a user with uid 0: set another user");
+    }
+    List<String> prefix = new ArrayList<>(user.prefix);
+    prefix.addAll(1, List.of("--no-new-privs", "--inh-caps=-all"));
+    return new RunAs(user.uid, user.gid, user.home, prefix);
+  }
 
   /**
    * @param user name, uid, or either with :group; null or empty for root. As in Docker, a group

@@ -34,7 +34,7 @@ final class TaskExec {
       @Nullable String workingDir,
       @Nullable TerminalSize terminal)
       throws IOException {
-    RunAs user = RunAs.of(task.user());
+    RunAs user = RunAs.forTask(task);
     List<String> variables = new ArrayList<>();
     if (terminal != null) {
       variables.add("TERM=xterm");

@@ -9,6 +9,7 @@ import io.meshd.daemon.host.linux.ErrorList;
 import io.meshd.daemon.host.linux.NetworkNamespaces;
 import io.meshd.daemon.host.linux.Sysctls;
 import io.meshd.daemon.host.linux.UserNamespace;
+import io.meshd.daemon.tasks.egress.EgressTable;
 import io.meshd.daemon.tasks.runtime.DesiredTask;
 import io.meshd.daemon.tasks.runtime.StoredTask;
 import io.meshd.dataplane.sys.netlink.AddressOption;
@@ -75,6 +76,9 @@ final class TaskInterfaces {
     IpChanges inside = new IpChanges().up("lo");
     int index = 0;
     for (DesiredTask.TaskNetwork network : task.networks()) {
+      if (task.hasRestrictedEgress()) {
+        inside.group("eth" + index, EgressTable.OVERLAY_GROUP);
+      }
       overlay(inside, "eth" + index++, network);
     }
     BridgePort port = bridgePort(stored, "eth" + index);

@@ -61,7 +61,7 @@ final class TaskLauncher {
   int launch(StoredTask stored, TaskFolder folder, Path netns, @Nullable Path cgroup)
       throws IOException {
     DesiredTask task = stored.task();
-    RunAs user = RunAs.of(task.user());
+    RunAs user = RunAs.forTask(task);
     TaskEnvironment environment = TaskEnvironment.of(task, user.home(), List.of());
     String asked = task.directory();
     String directory = asked == null || asked.isEmpty() ? "/" : asked;

@@ -5,6 +5,7 @@ import io.meshd.daemon.host.linux.NetworkNamespaces;
 import io.meshd.daemon.network.forwarding.OverlayNetwork;
 import io.meshd.daemon.network.forwarding.PortNames;
 import io.meshd.daemon.state.NetworkRecord;
+import io.meshd.daemon.tasks.egress.EgressTable;
 import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.TapAttachment;
 import io.meshd.dataplane.sys.netlink.Link;
@@ -141,6 +142,11 @@ public final class ContainerTaps {
                 Thread.currentThread().interrupt();
               }
             });
+  }
+
+  /** Marks a new device as an overlay's for the {@link EgressTable}, before Docker moves it. */
+  public void exemptFromEgressRules(String device) throws IOException {
+    new IpChanges().group(device, EgressTable.OVERLAY_GROUP).apply(hostNetns);
   }
 
   /** Removes the device, wherever it is. */

@@ -87,7 +87,8 @@ final class DesiredTasks {
         names(spec, task, state),
         DesiredContainers.of(task, filled, state),
         targetPorts(task, state.services().get(task.serviceId()), "udp"),
-        onHost ? true : null);
+        onHost ? true : null,
+        task.spec().restrictedEgress());
   }
 
   /** Adds the variables that say which generic resources the task has. */

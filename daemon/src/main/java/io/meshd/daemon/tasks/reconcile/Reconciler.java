@@ -7,6 +7,7 @@ import io.meshd.daemon.network.forwarding.ForwardingLoop;
 import io.meshd.daemon.network.forwarding.PreservedPorts;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.StateListener;
+import io.meshd.daemon.tasks.egress.TaskEgress;
 import io.meshd.daemon.tasks.runtime.TaskRuntime;
 import io.meshd.dataplane.Dataplane;
 import io.meshd.dataplane.sys.thread.Backoff;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li>stop tasks that should no longer run here
- *   <li>namespaces and interfaces of tasks
+ *   <li>namespaces, interfaces and egress rules of tasks
  *   <li>bring forwarding up to date, and store its firewall rules for the next boot
  *   <li>TAPs of endpoints, after those of removed ones are gone
  *   <li>start new tasks' commands; tables and allow-lists are ready for their first packet
@@ -53,6 +54,7 @@ public final class Reconciler implements StateListener, AutoCloseable {
   private final NodePlumbing plumbing;
   private final TaskRuntime tasks;
   private final TaskPass taskPass;
+  private final TaskEgress egress;
   private final ListenerReports listeners;
   private final EndpointTaps endpointTaps;
   private final SeenVersion seen;
@@ -102,6 +104,7 @@ public final class Reconciler implements StateListener, AutoCloseable {
     this.forwarding = forwarding;
     this.plumbing = plumbing;
     this.tasks = tasks;
+    this.egress = new TaskEgress(tasks, plumbing.subnets());
     ReplyPaths replyPaths = new ReplyPaths(preservedPorts);
     this.listeners = new ListenerReports(tasks, reports);
     this.taskPass =
@@ -186,6 +189,10 @@ public final class Reconciler implements StateListener, AutoCloseable {
     }
   }
 
+  public TaskEgress egress() {
+    return egress;
+  }
+
   public PassStatus status() {
     PassStatus now = status;
     ClusterState done = applied;
@@ -237,10 +244,11 @@ public final class Reconciler implements StateListener, AutoCloseable {
       taskPass.stop(state, stale);
     }
     problems.attempt(() -> taskPass.connect(state, stale, checkDevices));
+    problems.attempt(() -> egress.update(state, checkDevices));
     problems.attempt(forwarding::update);
     problems.attempt(plumbing::saveRules);
     problems.attempt(() -> endpointTaps.attach(state, nodeId));
-    taskPass.launch(state, stale, forwarding::mayStart);
+    taskPass.launch(state, stale, id -> forwarding.mayStart(id) && egress.mayStart(id));
     applied = state;
     problems.attempt(() -> taskPass.removeEnded(state, stale));
     problems.attempt(this::restoreHost);

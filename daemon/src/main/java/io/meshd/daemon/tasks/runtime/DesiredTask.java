@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param datagramPorts UDP ports that the task publishes
  * @param hostNetwork true for a task in the node's own network namespace, which has no networks;
  *     else null
+ * @param restrictedEgress true for a task with {@code allow-to}; else null
  */
 public record DesiredTask(
     String id,
@@ -45,7 +46,8 @@ public record DesiredTask(
     TaskNames names,
     @Nullable DesiredContainer container,
     List<Integer> datagramPorts,
-    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Boolean hostNetwork) {
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Boolean hostNetwork,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Boolean restrictedEgress) {
 
   /** Fills in what files of older daemons lack: ports and names. Bounds the grace period. */
   public DesiredTask {
@@ -94,5 +96,9 @@ public record DesiredTask(
       return false;
     }
     return networks.isEmpty() || networks.stream().anyMatch(n -> !n.internal());
+  }
+
+  public boolean hasRestrictedEgress() {
+    return Boolean.TRUE.equals(restrictedEgress);
   }
 }

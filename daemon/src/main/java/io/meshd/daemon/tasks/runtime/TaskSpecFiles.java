@@ -35,7 +35,8 @@ public final class TaskSpecFiles {
 
   /** To be called before the task's file on disk is first written. */
   public void keep(DesiredTask task) throws IOException {
-    DurableFiles.write(file(task.id()), Json.bytes(task));
+    DurableFiles.write(
+        task.hasRestrictedEgress() ? restrictedFile(task.id()) : file(task.id()), Json.bytes(task));
   }
 
   /** The task, if this node accepted it since the machine booted, so that it may be running. */
@@ -106,10 +107,17 @@ public final class TaskSpecFiles {
             : new DesiredContainer(
                 SpecOutline.of(container.spec()), Map.of(), container.networks()),
         task.datagramPorts(),
-        task.hostNetwork());
+        task.hostNetwork(),
+        task.restrictedEgress());
   }
 
   private Path file(String taskId) {
-    return directory.resolve(taskId + ".json");
+    Path restricted = restrictedFile(taskId);
+    return Files.exists(restricted) ? restricted : directory.resolve(taskId + ".json");
+  }
+
+  /** meshd 0.6 does not find this file, and so cannot restart the task without its egress rules. */
+  private Path restrictedFile(String taskId) {
+    return directory.resolve(taskId + ".restricted.json");
   }
 }

@@ -55,7 +55,7 @@ const named = (end) => `${(end.Name ?? '').replace(/\.[0-9a-z]{25}$/, '')} ${end
 const portOf = ({ Destination: to, Protocol: protocol }) => (to.Port ? `${to.Port}/${protocol}` : protocol);
 
 const denialKey = ({ Packet: packet, ...drop }) =>
-  [drop.Node, drop.Reason, drop.Rule, packet.Source.Address, packet.Destination.Address, portOf(packet)].join(' ');
+  [drop.Node, drop.Reason, drop.Rule, packet.Source.Address || drop.From, packet.Destination.Address, portOf(packet)].join(' ');
 
 export function denied(section, overview) {
   const all = overview.Denied;

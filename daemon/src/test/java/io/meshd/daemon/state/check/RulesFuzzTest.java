@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.meshd.api.Device;
 import io.meshd.daemon.state.AllowRule;
 import io.meshd.daemon.state.Constraint;
+import io.meshd.daemon.state.EgressRule;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.Refusal;
 import io.meshd.daemon.state.TestCluster;
@@ -15,7 +16,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Placement constraints, items of allow-from, and devices. */
+/** Placement constraints, items of allow-from and allow-to, and devices. */
 class RulesFuzzTest {
   private final NodeRecord node =
       Objects.requireNonNull(TestCluster.of(1).state().nodes().get("n1"));
@@ -28,6 +29,9 @@ class RulesFuzzTest {
         "engine.labels.os==linux",
         "service/we*b:80-90/udp",
         "container/a.b:icmp",
+        "public:443",
+        "[fd00::1]:53/udp",
+        "10.0.0.0/8:1-9",
         "/dev/fuse:/dev/x:rw",
         "nvidia.com/gpu=all");
   }
@@ -39,6 +43,10 @@ class RulesFuzzTest {
     accepts(() -> Constraint.checkAddress(text));
     accepts(() -> device(text));
     accepts(() -> allowRule(text));
+    accepts(
+        () ->
+            assertTrue(
+                String.valueOf(EgressRule.parse(text).block()).matches("null|[0-9a-f:./]+")));
   }
 
   private static void accepts(Runnable parser) {

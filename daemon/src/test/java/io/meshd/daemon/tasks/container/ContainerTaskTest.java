@@ -587,6 +587,7 @@ class ContainerTaskTest {
             TaskNames.NONE,
             new DesiredContainer(spec, Map.of(), List.of()),
             List.of(),
+            null,
             null);
     return StoredTask.accepted(desired, null).withContainer("c1");
   }

@@ -61,6 +61,7 @@ class CreateRequestTest {
                 List.of("192.0.2.7 h i")),
             container,
             List.of(),
+            null,
             null);
     return Json.MAPPER.valueToTree(new CreateRequest(task, container).body(network, Map.of()));
   }

@@ -68,6 +68,7 @@ class GoldenTaskTest {
               List.of("192.0.2.9 db")),
           CONTAINER,
           List.of(),
+          null,
           null);
 
   private static final StoredTask TASK =

@@ -95,6 +95,7 @@ public final class TaskNode implements AutoCloseable {
         TaskNames.NONE,
         null,
         List.of(),
+        null,
         null);
   }
 
@@ -139,7 +140,8 @@ public final class TaskNode implements AutoCloseable {
         task.names(),
         task.container(),
         task.datagramPorts(),
-        task.hostNetwork());
+        task.hostNetwork(),
+        null);
   }
 
   public String start(DesiredTask task) throws IOException {

@@ -45,6 +45,7 @@ public record LinkMessages(NetlinkSocket socket) {
   private static final int INFO_PORT_KIND = 4;
   private static final int INFO_PORT_DATA = 5;
   private static final int FAMILIES = 26;
+  private static final int GROUP = 27;
   private static final int NETNS_DESCRIPTOR = 28;
   private static final int GSO_MAX_SEGMENTS = 40;
 
@@ -163,6 +164,10 @@ public record LinkMessages(NetlinkSocket socket) {
 
   public void mtu(String device, int mtu) throws IOException {
     set(device, attribute(MTU, mtu));
+  }
+
+  public void group(String device, int group) throws IOException {
+    set(device, attribute(GROUP, group));
   }
 
   public void gsoMaxSegments(String device, int segments) throws IOException {

@@ -15,7 +15,11 @@ public final class AccessFindings {
   /** {@code leader}: its hostname. */
   public static List<Finding> of(String leader, ClusterState state) {
     Notes notes = new Notes(leader, "access");
-    List<Access.Way> ways = AccessReport.of(state, state.services().values()).ways();
+    Access.Report access = AccessReport.of(state, state.services().values());
+    if (access.egress() != null) {
+      access.egress().forEach(one -> report(one.service(), one.flags(), notes));
+    }
+    List<Access.Way> ways = access.ways();
     ways.forEach(way -> report(way.service(), way.flags(), notes));
     ResolverFindings.report(state, ways, notes);
     return notes.findings().stream().distinct().toList();

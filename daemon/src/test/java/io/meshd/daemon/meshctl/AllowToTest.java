@@ -1,0 +1,147 @@
+package io.meshd.daemon.meshctl;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.meshd.api.Services;
+import io.meshd.daemon.state.EgressPolicy;
+import io.meshd.daemon.state.NodeRecord;
+import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.template.TaskTemplates;
+import io.meshd.daemon.state.view.NodeSecrets;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** What the managers accept and do for {@code io.meshd.allow-to}. */
+class AllowToTest extends MeshctlOnSimulation {
+  private static final String LIST = "io.meshd.allow-to=";
+  private static final String CREATE =
+      "service create -d --no-resolve-image --name web --label " + LIST;
+
+  private void givenEngine28(int... nodes) {
+    meshctl("network create -d overlay net");
+    for (int node : nodes) {
+      describeNode(node, NodeRecord.DOCKER, "1.48");
+    }
+  }
+
+  private TaskRecord task() {
+    return Objects.requireNonNull(machine.state().tasks().get(running("web").getFirst()));
+  }
+
+  private List<String> items(TaskRecord task) {
+    return EgressPolicy.of(task, machine.state()).items();
+  }
+
+  @Test
+  void onlyAddingAndRemovingTheLabelReplacesTasks() {
+    givenEngine28(1, 2, 3);
+    givenService("web", "--network net", "v1");
+    meshctl("service update -d --label-add " + LIST + "public:443 web");
+    run("service access").assertPrints("public:443 (!)", "created before it was set");
+    pass(60);
+    TaskRecord restricted = task();
+    assertTrue(restricted.spec().hasRestrictedEgress());
+
+    meshctl("service update --label-add " + LIST + "none web");
+    assertEquals(List.of(), items(task()));
+    meshctl("service rollback web");
+    assertEquals(List.of("public:443"), items(task()));
+    assertEquals(restricted.id(), task().id());
+
+    meshctl("service update --label-rm io.meshd.allow-to web");
+    assertFalse(task().spec().hasRestrictedEgress());
+    meshctl("service rollback web");
+    assertTrue(task().spec().hasRestrictedEgress());
+    meshctl("service rm web");
+    assertEquals(List.of("public:443"), items(task()));
+  }
+
+  @Test
+  void refusesWhatTheRulesCannotHold() {
+    givenEngine28(1);
+    Map.of(
+            "--cap-add net_admin",
+            "NET_ADMIN",
+            "--cap-add CAP_NET_RAW",
+            "NET_RAW",
+            "--cap-add ALL",
+            "ALL",
+            "--privileged",
+            "privileged",
+            "--mount type=bind,src=/var/run/docker.sock,dst=/s,ro",
+            "socket",
+            "--mount type=bind,src=/etc/../run/,dst=/s",
+            "socket",
+            "--mount type=bind,src=/,dst=/s",
+            "socket",
+            "--runtime process",
+            "root",
+            "--runtime process --user 00:7",
+            "root")
+        .forEach(
+            (flags, why) ->
+                run(CREATE + "none --network net " + flags + " image")
+                    .assertFails("cannot restrict", why));
+    run(CREATE + "none --network host image").assertFails("host network");
+    run(CREATE + "none -p 80:80 image").assertFails("without an overlay");
+    run("service create -d --no-resolve-image --container-label " + LIST + "none image")
+        .assertFails("deploy.labels");
+    for (String item :
+        List.of(
+            "example.com:443",
+            "db",
+            "443",
+            "public:0",
+            "public/8",
+            "10.0.0.0/33",
+            "10.1:80",
+            "fd00::1:53/udp")) {
+      run(CREATE + item + " --network net image").assertFails("invalid allow-to item", item);
+    }
+    meshctl(CREATE + "PUBLIC:icmp,[fd00::1]:53/udp,fd00::/8:1-9,::1 --network net image");
+    run("service update -d --cap-add NET_RAW web").assertFails("cannot restrict");
+  }
+
+  @Test
+  void containersRunOnlyOnEngine28() {
+    givenEngine28();
+    run(CREATE + "none --network net image").assertFails("Engine 28");
+    describeNode(2, NodeRecord.DOCKER, "1.48");
+    givenService("web", "--replicas 3 --network net --label " + LIST + "none", "v1");
+    assertEquals("0/3/0", spread("web"));
+  }
+
+  @Test
+  void olderWorkerRunsNoSuchTask() {
+    givenEngine28(2);
+    describeNode(2, "meshd.log-format", "14");
+    run(CREATE + "none --network net image").assertFails("too old on host2");
+    describeNode(2, "meshd.log-format", "15");
+    givenService("web", "--network net --label " + LIST + "none", "v1");
+
+    TaskRecord sent =
+        Objects.requireNonNull(NodeSecrets.of(machine.state(), "n2").tasks().get(task().id()));
+    TaskTemplates templates = new TaskTemplates(sent, machine.state());
+    assertEquals(List.of(), templates.fill(sent.spec()).containerSpec().env());
+    Services.TaskSpec withoutNewField = sent.spec().withRestrictedEgress(false);
+    assertThrows(IllegalArgumentException.class, () -> templates.fill(withoutNewField));
+
+    describeNode(2, "meshd.log-format", "14");
+    pass(60);
+    assertEquals(List.of(), running("web"));
+  }
+
+  @Test
+  void publicExcludesAdvertisedAndFloatingAddresses() {
+    givenService("web", "-p published=80,target=80,floating-ip=203.0.113.5", "v1");
+    Set<String> excluded = EgressPolicy.notPublic(machine.state());
+    assertTrue(excluded.contains("203.0.113.5"));
+    machine.state().nodes().values().forEach(node -> assertTrue(excluded.contains(node.address())));
+  }
+}
