@@ -13,16 +13,22 @@ import io.meshd.testcluster.access.StackPlan.Overlay;
 import io.meshd.testcluster.access.StackPlan.Published;
 import io.meshd.testcluster.harness.Cluster;
 import java.io.IOException;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
 
 /** Reads {@code meshctl service access} as a user would, and compares it with the model. */
 record AccessComparison(ReferenceModel model, Differences differences) {
   void compare(Cluster cluster, List<Attempt> attempts) throws IOException {
     String json = cluster.meshctl(List.of("service", "access", "--format", "json"));
-    List<Way> ways = Json.MAPPER.readValue(json, Access.Report.class).ways();
+    Access.Report report = Json.MAPPER.readValue(json, Access.Report.class);
+    compareEgress(Objects.requireNonNullElse(report.egress(), List.of()));
+    List<Way> ways = report.ways();
     for (Attempt attempt : attempts) {
-      if (model.hasPath(attempt)) {
+      if (model.hasPath(attempt) && !(attempt.via() instanceof Attempt.ViaEgress)) {
         List<Way> lines = ways.stream().filter(way -> describes(way, attempt)).toList();
         differences.expect("access has lines", 1, lines.size(), attempt);
         lines.forEach(way -> compareLine(way, attempt));
@@ -35,11 +41,34 @@ record AccessComparison(ReferenceModel model, Differences differences) {
     }
   }
 
+  private void compareEgress(List<Access.Outbound> shown) {
+    Set<Access.Outbound> expected = new HashSet<>();
+    model
+        .rules()
+        .allowTo()
+        .forEach(
+            (service, items) -> {
+              Stream<String> dns =
+                  Stream.ofNullable(service.resolver())
+                      .map(resolver -> resolver.fixedAddress().orElseThrow())
+                      .flatMap(address -> Stream.of(address + ":53", address + ":53/udp"));
+              expected.add(
+                  new Access.Outbound(
+                      service.fullName(),
+                      Stream.concat(items.stream().map(StackRules.Item::text), dns)
+                          .distinct()
+                          .toList(),
+                      model.rules().audited().contains(service),
+                      List.of()));
+            });
+    differences.expect("access shows allow-to", expected, Set.copyOf(shown), "the stack");
+  }
+
   private static boolean describes(Way way, Attempt attempt) {
     Access.Port port = way.port();
     return way.service().equals(attempt.server().fullName())
         && switch (attempt.via()) {
-          case ViaBridge _ -> false;
+          case ViaBridge _, Attempt.ViaEgress _ -> false;
           case ViaNetwork on ->
               way.kind() == Kind.OVERLAY && way.networks().contains(on.network().fullName());
           case ViaPort at ->
@@ -57,7 +86,7 @@ record AccessComparison(ReferenceModel model, Differences differences) {
 
   private void compareLine(Way way, Attempt attempt) {
     boolean admitted = way.admitted().stream().anyMatch(one -> admits(one, attempt));
-    differences.expect("access admits", model.arrives(attempt), admitted, attempt);
+    differences.expect("access admits", model.isAdmitted(attempt), admitted, attempt);
     Optional<Overlay> carrier = model.carrier(attempt);
     differences.expect(
         "access says encrypted",

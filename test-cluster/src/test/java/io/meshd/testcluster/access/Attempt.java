@@ -17,6 +17,9 @@ record Attempt(Party client, Service server, Via via, String address, int port, 
   /** To a task's egress address, from the same node. */
   record ViaBridge() implements Via {}
 
+  /** To a server outside the cluster. */
+  record ViaEgress() implements Via {}
+
   boolean ipv6() {
     return address.contains(":");
   }

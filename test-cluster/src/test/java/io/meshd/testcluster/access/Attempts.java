@@ -31,6 +31,12 @@ final class Attempts {
     }
     tasks.forEach(client -> attempts.addTasks(client, tasks));
     tasks.forEach(attempts::addResolver);
+    for (String address : Lan.SERVERS) {
+      tasks.forEach(
+          client ->
+              attempts.add(
+                  client, StackPlan.OUTSIDE, new Attempt.ViaEgress(), address, StackPlan.TARGETS));
+    }
     return attempts.all;
   }
 

@@ -146,6 +146,17 @@ final class DeployedStack implements AutoCloseable {
     return addresses;
   }
 
+  Replica outsideServer() {
+    return new Replica(
+        "outside",
+        outsiders().getFirst().namespace(),
+        StackPlan.OUTSIDE,
+        "client",
+        Map.of(),
+        "",
+        "");
+  }
+
   List<Outsider> outsiders() {
     Path namespace = cluster.inside("client", "/proc/1/ns/net");
     return Lan.OUTSIDERS.stream().map(address -> new Outsider(address, namespace)).toList();

@@ -57,7 +57,7 @@ final class GuardTable {
     this.cluster = cluster;
     this.stack = stack;
     this.traffic = traffic;
-    traffic.listen(host("client"), VXLAN, PORT);
+    traffic.listen(host("client"), VXLAN, PORT, PORT + 1);
     traffic.listen(stack.namespace("db", PEER), PORT, LISTED_INGRESS, FILTERED_INGRESS);
     for (String node : NODES) {
       traffic.listen(
@@ -100,6 +100,21 @@ final class GuardTable {
     toEgress(node, "isolation of a container from a neighbour", "up0", "box");
     toEgress(node, "isolation of a process from a container", "box", "db");
     toEgress(node, "bridge port isolation", "other", "db");
+    for (String service : stack.restricted()) {
+      Path task = stack.namespace(service, node);
+      add(
+          node,
+          "allow-to by address of " + service,
+          Needs.NOTHING,
+          udp(task, ANY, GuardedStack.UNLISTED_LAN, PORT),
+          udp(task, ANY, LAN, PORT));
+      add(
+          node,
+          "allow-to by port of " + service,
+          Needs.NOTHING,
+          udp(task, ANY, Cluster.outside(), PORT + 1),
+          udp(task, ANY, Cluster.outside(), PORT));
+    }
   }
 
   /** The same client may reach the machine behind the node. */

@@ -35,7 +35,11 @@ final class GuardTraffic implements AutoCloseable {
       try {
         socket.send(ByteBuffer.wrap(wrap.apply(text.getBytes(ISO_8859_1))), to.get());
       } catch (IOException e) {
-        throw new UncheckedIOException("cannot send " + text, e);
+        // That is how a rule in the sender's own namespace drops a datagram.
+        if (!text.startsWith("forbidden: allow-to")
+            || !String.valueOf(e.getMessage()).contains("not permitted")) {
+          throw new UncheckedIOException("cannot send " + text, e);
+        }
       }
     }
   }

@@ -22,6 +22,8 @@ import java.util.Map;
  * db     process on both, with a policy that admits app, and three published ports
  * box    container on plain, with a host-mode port
  * shop   container on a bridge with a custom name, with a host-mode port
+ * jail   process on plain, with allow-to
+ * cell   the same as a container, if the Engine has version 28
  * up0    a neighbour with a listed and an unlisted address, which routes by the node
  * lan0   a machine behind the node
  * </pre>
@@ -36,6 +38,7 @@ final class GuardedStack implements AutoCloseable {
   static final String LISTED = "198.18.0.2";
   static final String UNLISTED = "198.18.0.3";
   static final String LAN = "198.18.1.2";
+  static final String UNLISTED_LAN = "198.18.1.3";
 
   /** The port that db's policy opens to app. */
   static final int PORT = 9000;
@@ -93,6 +96,14 @@ final class GuardedStack implements AutoCloseable {
     create("box", container + "plain" + listed("host", CONTAINER_PORT) + " busybox");
     String process = "--runtime process --network plain";
     create("other", process);
+    String list = " --label io.meshd.allow-to=%s:%d/udp,public:%2$d/udp".formatted(LAN, PORT);
+    for (String name : restricted()) {
+      create(
+          name,
+          name.equals("jail")
+              ? process + " --user nobody" + list
+              : container + "plain" + list + " busybox");
+    }
     create("app", process + " --network secret");
     create(
         "db",
@@ -104,6 +115,10 @@ final class GuardedStack implements AutoCloseable {
     for (String service : List.of("shop", "box", "other", "app", "db")) {
       findTasks(service);
     }
+    for (String service : restricted()) {
+      new ServiceCommands(cluster).awaitConverged(service);
+      findTasks(service);
+    }
     for (String node : NODES) {
       await(node + " has applied DOCKER-USER")
           .until(
@@ -112,6 +127,11 @@ final class GuardedStack implements AutoCloseable {
                   rules.matches("(?s).*MESHD-INGRESS [^\n]*" + FILTERED_INGRESS + ".*")
                       && rules.matches("(?s).*MESHD-USER-0 [^\n]*DROP.*"));
     }
+  }
+
+  /** The services with {@code allow-to}. */
+  List<String> restricted() {
+    return cluster.hasEngine28() ? List.of("jail", "cell") : List.of("jail");
   }
 
   private static String listed(String mode, int port) {

@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Test;
  * end it removes the guards, and the forbidden datagrams must arrive.
  */
 @SharesCluster(SharesCluster.Shape.DOCKER)
+@Tag("newest-engine")
 class GuardsTest {
   private static final boolean LONG = Boolean.getBoolean("meshd.long");
   private static final String FORBIDDEN = "forbidden: ";
@@ -180,7 +182,10 @@ class GuardsTest {
     phase = "without the daemon's guards";
     stack.removeList("db", GuardedStack.LISTED_INGRESS);
     stack.meshctl("service update -d --label-add io.meshd.policy-mode=audit db");
-    awaitForbidden("(policy|ingress allow-list).*", "true");
+    stack
+        .restricted()
+        .forEach(name -> stack.meshctl("service update -d --policy-mode audit " + name));
+    awaitForbidden("(policy|ingress allow-list|allow-to).*", "true");
   }
 
   /** Repeats the script, whose changes meshd undoes. Then it forgets the rows of these guards. */

@@ -12,6 +12,9 @@ final class Lan {
   /** The addresses of {@code client}. */
   static final List<String> OUTSIDERS = List.of(IPV4 + 254, Cluster.outside(), IPV6 + 254);
 
+  /** Those that tasks can reach: a private and a public one. */
+  static final List<String> SERVERS = OUTSIDERS.subList(0, 2);
+
   private Lan() {}
 
   static List<String> addresses(String node) {

@@ -59,12 +59,16 @@ final class ProbeTraffic implements Closeable {
   }
 
   void serve(Replica task) throws IOException {
-    serveUdp(task, StackPlan.DNS_PORT);
+    serveUdp(task, "::", StackPlan.DNS_PORT);
+    serveTargets(task, "::");
+  }
+
+  void serveTargets(Replica task, String address) throws IOException {
     for (int port : StackPlan.TARGETS) {
-      serveUdp(task, port);
+      serveUdp(task, address, port);
       ServerSocketChannel listener = Netns.callIo(task.namespace(), ServerSocketChannel::open);
       watch(listener, SelectionKey.OP_ACCEPT, () -> accept(task, listener));
-      listener.bind(new InetSocketAddress(port), 1024);
+      listener.bind(new InetSocketAddress(InetAddress.ofLiteral(address), port), 1024);
     }
   }
 
@@ -87,7 +91,7 @@ final class ProbeTraffic implements Closeable {
     }
   }
 
-  private void serveUdp(Replica task, int port) throws IOException {
+  private void serveUdp(Replica task, String address, int port) throws IOException {
     DatagramChannel socket = Netns.callIo(task.namespace(), DatagramChannel::open);
     watch(
         socket,
@@ -102,7 +106,7 @@ final class ProbeTraffic implements Closeable {
             arrived(task, client, message -> socket.send(message, client));
           }
         });
-    socket.bind(new InetSocketAddress(port));
+    socket.bind(new InetSocketAddress(InetAddress.ofLiteral(address), port));
   }
 
   private void arrived(Replica task, SocketAddress client, @Nullable Sender toClient) {

@@ -23,6 +23,7 @@ import java.util.concurrent.Callable;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -38,6 +39,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @SharesCluster(SharesCluster.Shape.DOCKER)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("newest-engine")
 class RandomStacksTest {
   private static final boolean LONG = Boolean.getBoolean("meshd.long");
 
@@ -74,12 +76,13 @@ class RandomStacksTest {
   @ParameterizedTest(name = "seed {0}")
   @MethodSource("seeds")
   void packetsAccessAndTraceAgreeWithTheModel(long seed) throws IOException {
-    StackGenerator generator = new StackGenerator(seed);
+    StackGenerator generator = new StackGenerator(seed, cluster.hasEngine28());
     StackPlan plan = generator.plan();
     System.out.printf(
         "seed %d: %s%s%n",
         seed, generator.features(), plan.ingress().encrypted() ? ", encrypted ingress" : "");
     assertTrue(LONG || !plan.ingress().encrypted(), "the generator changed: choose a new seed");
+    assertTrue(LONG || !plan.restricted().isEmpty(), "no service has allow-to: choose a new seed");
     Path files = Files.createDirectories(Cluster.folder().resolve("target/logs/RandomStacksTest"));
     List<ReferenceModel> versions = new ArrayList<>();
     for (int version = 0; version <= RULE_CHANGES; version++) {
@@ -107,6 +110,9 @@ class RandomStacksTest {
       List<Replica> tasks = stack.awaitTasks();
       for (Replica task : tasks) {
         traffic.serve(task);
+      }
+      for (String address : Lan.SERVERS) {
+        traffic.serveTargets(stack.outsideServer(), address);
       }
       plan.services().forEach(service -> awaitName(service, stack, tasks));
       plan.services().forEach(stack::awaitFloatingAddresses);

@@ -25,19 +25,38 @@ record ReferenceModel(StackPlan plan, StackRules rules) {
   private static final String BRIDGES = "172.16.0.0/12 or 192.168.0.0/16";
 
   boolean arrives(Attempt attempt) {
-    return hasPath(attempt) && isAdmitted(attempt);
+    return hasPath(attempt) && mayLeave(attempt) && isAdmitted(attempt);
+  }
+
+  /** Of the addresses that tasks try, only one is public. */
+  private boolean mayLeave(Attempt attempt) {
+    if (attempt.via() instanceof ViaNetwork || !(attempt.client() instanceof Replica task)) {
+      return true;
+    }
+    List<Item> items = rules.allowTo().get(task.service());
+    return items == null
+        || rules.audited().contains(task.service())
+        || items.stream()
+            .anyMatch(
+                item ->
+                    contains(item.client().replace("public", Cluster.outside()), attempt.address())
+                        && item.ports().protocols().contains(attempt.protocol())
+                        && item.ports().first() <= attempt.port()
+                        && attempt.port() <= item.ports().last());
   }
 
   /** Whether the attempt would arrive without policy and allow-lists. */
   boolean hasPath(Attempt attempt) {
     return switch (attempt.via()) {
       case ViaBridge _ -> false;
+      case Attempt.ViaEgress _ -> true;
       case ViaNetwork on ->
           attempt.client() instanceof Replica task
               && task.service().networks().contains(on.network());
       case ViaPort(Published port, String node) -> {
         if (port.hostMode()) {
-          yield attempt.server().nodes().contains(node);
+          yield attempt.server().nodes().contains(node)
+              && !(attempt.ipv6() && plan.processes().contains(attempt.server()));
         }
         boolean refused =
             port.clientAddress().equals("preserve-strict") && seen(attempt).equals(STAND_INS);
@@ -47,12 +66,12 @@ record ReferenceModel(StackPlan plan, StackRules rules) {
     };
   }
 
-  private boolean isAdmitted(Attempt attempt) {
+  boolean isAdmitted(Attempt attempt) {
     if (attempt.via() instanceof ViaPort at) {
       List<String> list = rules.allowLists().get(at.port());
       return list == null || list.stream().anyMatch(block -> contains(block, source(attempt)));
     }
-    return attempt.via() instanceof ViaNetwork on && policyAdmits(attempt, on.network());
+    return !(attempt.via() instanceof ViaNetwork on) || policyAdmits(attempt, on.network());
   }
 
   private boolean policyAdmits(Attempt attempt, Overlay network) {
@@ -92,6 +111,7 @@ record ReferenceModel(StackPlan plan, StackRules rules) {
     }
     return switch (attempt.via()) {
       case ViaBridge _ -> task.egress();
+      case Attempt.ViaEgress _ -> Cluster.address(task.node());
       case ViaPort at ->
           at.node().equals(task.node()) ? task.egress() : Cluster.address(task.node());
       case ViaNetwork on -> {
@@ -128,7 +148,7 @@ record ReferenceModel(StackPlan plan, StackRules rules) {
   /** The overlay on which the attempt travels between nodes. */
   Optional<Overlay> carrier(Attempt attempt) {
     return switch (attempt.via()) {
-      case ViaBridge _ -> Optional.empty();
+      case ViaBridge _, Attempt.ViaEgress _ -> Optional.empty();
       case ViaNetwork on -> Optional.of(on.network());
       case ViaPort at when at.port().hostMode() -> Optional.empty();
       case ViaPort _ -> {

@@ -18,7 +18,10 @@ final class StackFile {
     StringBuilder file = new StringBuilder("version: '3.8'\nnetworks:\n");
     plan.networks().forEach(network -> file.append(network(network).indent(2)));
     file.append("services:\n");
-    plan.services().forEach(service -> file.append(service(service, rules).indent(2)));
+    plan.services()
+        .forEach(
+            service ->
+                file.append(service(service, plan.processes().contains(service), rules).indent(2)));
     return file.toString();
   }
 
@@ -39,10 +42,11 @@ final class StackFile {
                 : "io.meshd.default-policy: " + network.defaultPolicy());
   }
 
-  private static String service(Service service, StackRules rules) {
+  private static String service(Service service, boolean process, StackRules rules) {
     return """
         %s:
-          image: busybox
+          image: %s
+          user: %s
           command: sleep 1000000
           stop_grace_period: 0s
           networks: %s
@@ -56,6 +60,8 @@ final class StackFile {
         """
         .formatted(
             service.name(),
+            process ? "process" : "busybox",
+            process ? "nobody" : "''",
             service.networks().stream().map(Overlay::name).toList(),
             Optional.ofNullable(service.resolver()).flatMap(Service::fixedAddress).orElse(""),
             service.ports().stream().flatMap(StackFile::ports).toList(),
@@ -82,6 +88,10 @@ final class StackFile {
     List<Item> items = rules.allowFrom().get(service);
     if (items != null) {
       labels.add("allow-from=" + list(items.stream().map(Item::text).toList()));
+    }
+    List<Item> destinations = rules.allowTo().get(service);
+    if (destinations != null) {
+      labels.add("allow-to=" + list(destinations.stream().map(Item::text).toList()));
     }
     if (rules.audited().contains(service)) {
       labels.add("policy-mode=audit");

@@ -15,6 +15,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Draws a stack and versions of its rules from a seed. */
 final class StackGenerator {
@@ -57,12 +58,30 @@ final class StackGenerator {
           "0.0.0.0/0",
           "::/0");
 
+  private static final List<String> DESTINATIONS =
+      List.of(
+          "public",
+          "public",
+          "192.0.2.1",
+          "10.99.0.0/24",
+          "10.99.0.2",
+          "10.99.0.254",
+          "0.0.0.0/0",
+          "::/0");
+
   private final Random random;
+
+  /** Separate, so that the rest of a seed's stack does not depend on the Engine. */
+  private final Random egress;
+
+  private final boolean engine28;
   private final Set<Feature> features = EnumSet.noneOf(Feature.class);
   private final Set<Feature> used = EnumSet.noneOf(Feature.class);
 
   /** The seed modulo 12 is the number of features, so consecutive seeds go from none to all. */
-  StackGenerator(long seed) {
+  StackGenerator(long seed, boolean engine28) {
+    this.engine28 = engine28;
+    egress = new Random(new SplittableRandom(~seed).nextLong());
     random = new Random(new SplittableRandom(seed).nextLong());
     List<Feature> all = List.of(Feature.values());
     features.addAll(some(all, Math.floorMod(seed, all.size() + 1)));
@@ -86,9 +105,30 @@ final class StackGenerator {
       SERVICES.forEach(name -> services.add(service(name, ingress, networks, services)));
       if (used.containsAll(features)
           && networks.stream().allMatch(one -> isShared(one, services))) {
-        return new StackPlan(ingress, networks, services);
+        return restrict(
+            new StackPlan(ingress, networks, services, new HashSet<>(), new HashSet<>()));
       }
     }
+  }
+
+  /** At most one service becomes a process. Containers need Engine 28 for a list. */
+  private StackPlan restrict(StackPlan plan) {
+    for (Service service : plan.services()) {
+      boolean process = (egress.nextInt(3) == 0 || !engine28) && plan.processes().isEmpty();
+      if ((process || engine28) && (plan.restricted().isEmpty() || egress.nextBoolean())) {
+        plan.restricted().add(service);
+        if (process) {
+          plan.processes().add(service);
+        }
+      }
+    }
+    return plan;
+  }
+
+  private Item destination() {
+    return new Item(
+        DESTINATIONS.get(egress.nextInt(DESTINATIONS.size())),
+        PORTS.get(egress.nextInt(PORTS.size())));
   }
 
   private static boolean isShared(Overlay network, List<Service> services) {
@@ -157,8 +197,14 @@ final class StackGenerator {
 
   /** Each call draws other rules. */
   StackRules rules(StackPlan plan) {
-    StackRules rules = new StackRules(new HashMap<>(), new HashSet<>(), new HashMap<>());
+    StackRules rules =
+        new StackRules(new HashMap<>(), new HashSet<>(), new HashMap<>(), new HashMap<>());
     for (Service service : plan.services()) {
+      if (plan.restricted().contains(service)) {
+        rules
+            .allowTo()
+            .put(service, Stream.generate(this::destination).limit(egress.nextInt(6)).toList());
+      }
       if (uses(Feature.POLICY, 70)) {
         List<String> clients = some(CLIENTS, random.nextInt(4));
         rules

@@ -3,10 +3,26 @@ package io.meshd.testcluster.access;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The networks and services of a stack, without the rules that change while it runs. */
-record StackPlan(Overlay ingress, List<Overlay> networks, List<Service> services) {
+/**
+ * The networks and services of a stack, without the rules that change while it runs.
+ *
+ * @param restricted the services with {@code allow-to}
+ * @param processes those of them that are not containers
+ */
+record StackPlan(
+    Overlay ingress,
+    List<Overlay> networks,
+    List<Service> services,
+    Set<Service> restricted,
+    Set<Service> processes) {
+  /** Stands for the servers on the host {@code client}. */
+  static final Service OUTSIDE =
+      new Service(
+          "outside", List.of(), List.of(), false, null, List.of(), null, List.of(), null, "");
+
   static final String NAME = "random";
   static final List<String> PROTOCOLS = List.of("tcp", "udp");
 

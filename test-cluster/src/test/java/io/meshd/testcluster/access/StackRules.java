@@ -14,11 +14,13 @@ import java.util.Set;
 record StackRules(
     Map<Service, List<Item>> allowFrom,
     Set<Service> audited,
-    Map<Published, List<String>> allowLists) {
+    Map<Published, List<String>> allowLists,
+    Map<Service, List<Item>> allowTo) {
   /**
-   * An item of {@code allow-from}.
+   * An item of {@code allow-from} or {@code allow-to}.
    *
-   * @param client a service's name, or a prefix and an asterisk
+   * @param client a service's name, or a prefix and an asterisk; in {@code allow-to} the
+   *     destination
    */
   record Item(String client, Ports ports) {
     String text() {

@@ -67,7 +67,11 @@ record TraceComparison(NodeApi manager, ReferenceModel model, Differences differ
   }
 
   private void compareOne(Attempt attempt, Traces.Trace trace) {
-    boolean arrives = trace.outcome() == Traces.Outcome.ARRIVES;
+    boolean arrives =
+        trace.outcome()
+            == (attempt.via() instanceof Attempt.ViaEgress
+                ? Traces.Outcome.LEAVES
+                : Traces.Outcome.ARRIVES);
     String last = trace.hops().isEmpty() ? "" : trace.hops().getLast().text();
     differences.expect(
         "trace arrives",

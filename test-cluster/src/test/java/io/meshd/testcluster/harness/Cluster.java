@@ -4,6 +4,7 @@ import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 
+import io.meshd.api.ApiVersion;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -194,6 +195,12 @@ public final class Cluster implements AutoCloseable {
     Awaitility.await("a leader for " + managers)
         .pollDelay(Duration.ZERO)
         .untilAsserted(() -> managers.forEach(node -> meshctl(node, List.of("node", "ls", "-q"))));
+  }
+
+  /** Whether the nodes' Engine is new enough for containers with {@code allow-to}. */
+  public boolean hasEngine28() {
+    return !ApiVersion.isBefore(
+        engine("n1", "version", "-f", "{{.Server.APIVersion}}").orFail().strip(), "1.48");
   }
 
   /** Creates an overlay network. */
