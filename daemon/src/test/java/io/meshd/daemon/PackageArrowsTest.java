@@ -141,7 +141,7 @@ class PackageArrowsTest {
       observe.overview:   cluster.control http network.floating network.ingress observe.access state
                           tasks.engine tasks.process tasks.runtime
       observe.service:    state
-      observe.trace:      cluster.command cluster.control host.firewall host.socket http network.dns
+      observe.trace:      cluster.command cluster.control host.firewall host.link host.socket http network.dns
                           network.floating network.forwarding network.ingress state state.view
       observe.traffic:    tasks.egress cluster.command cluster.control host.socket http network.forwarding
                           network.ingress observe.trace state state.view

@@ -1,6 +1,7 @@
 package io.meshd.daemon.observe.trace;
 
 import io.meshd.api.Traces;
+import io.meshd.daemon.host.link.NodeNamespace;
 import io.meshd.daemon.state.ClusterState;
 import io.meshd.daemon.state.EgressPolicy;
 import io.meshd.daemon.state.EgressRule;
@@ -30,6 +31,10 @@ final class EgressTrace {
     if (to.isLoopbackAddress()) {
       throw new TraceRun.Stop(
           Traces.Outcome.LEAVES, null, "the task's own loopback, where allow-to does not apply");
+    }
+    if (address.equals(NodeNamespace.RESOLVER) && task.status().containerId() != null) {
+      throw new TraceRun.Stop(
+          Traces.Outcome.LEAVES, null, "meshd's DNS server, to which allow-to does not apply");
     }
     EgressPolicy policy = EgressPolicy.of(task, state);
     Optional<EgressRule> rule = policy.match(state, to, protocol, port);

@@ -52,6 +52,7 @@ public record OldTaskDnsCheck(ExaminedNode here, Engine engine) implements Check
           && !Services.TaskSpec.PROCESS.equals(task.spec().runtime())
           && task.status().containerId() != null
           && task.resolvers().isEmpty()
+          && !task.spec().hasRestrictedEgress()
           && !TaskNetworks.isInternalOnly(here.state(), task)
           && !services.contains(task.serviceName())) {
         JsonNode container = engine.find("/containers/" + task.status().containerId() + "/json");

@@ -57,7 +57,9 @@ public record TaskPathCheck(ExaminedNode here, List<PortStatus> ports, TaskHost 
                 new TaskPaths.Overlay(network.name(), attachment.address(), network.gateway()));
           }
         }
-        tasks.add(new TaskPaths.Task(task.id(), task.name(), overlays));
+        tasks.add(
+            new TaskPaths.Task(
+                task.id(), task.name(), overlays, task.spec().hasRestrictedEgress()));
       }
     }
     return tasks;

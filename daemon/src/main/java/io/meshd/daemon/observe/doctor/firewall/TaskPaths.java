@@ -61,7 +61,8 @@ final class TaskPaths {
 
   private @Nullable PacketFilterReview filter;
 
-  record Task(String id, String name, List<Overlay> overlays) {}
+  /** {@code restricted}: by {@code allow-to}, so that it cannot test its bridge's egress. */
+  record Task(String id, String name, List<Overlay> overlays, boolean restricted) {}
 
   /** {@code address}: the task's. */
   record Overlay(String name, String address, String nameServer) {}
@@ -234,7 +235,9 @@ final class TaskPaths {
     bridges.removeIf(route -> !route.device().matches(DOCKER_BRIDGE));
     for (Task task : tasks) {
       Path netns =
-          bridges.isEmpty() || detached.contains(task) ? null : host.netns().apply(task.id);
+          bridges.isEmpty() || task.restricted || detached.contains(task)
+              ? null
+              : host.netns().apply(task.id);
       String source;
       try {
         source = netns == null ? null : client(netns).sourceTo(outside);

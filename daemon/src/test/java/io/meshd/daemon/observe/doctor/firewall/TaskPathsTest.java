@@ -179,7 +179,7 @@ class TaskPathsTest {
     Notes notes = new Notes("n1", "egress");
     new TaskPaths(
             new TaskHost(host, scratch.folder(), subnets, List.of("172.18.255.254/16"), _ -> task),
-            List.of(new TaskPaths.Task("id", "web.1", List.of())),
+            List.of(new TaskPaths.Task("id", "web.1", List.of(), false)),
             peer,
             new TaskPaths.Ports("198.51.100.1", List.of(8080), Map.of()),
             limit)
