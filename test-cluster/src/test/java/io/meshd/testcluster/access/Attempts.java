@@ -37,7 +37,17 @@ final class Attempts {
               attempts.add(
                   client, StackPlan.OUTSIDE, new Attempt.ViaEgress(), address, StackPlan.TARGETS));
     }
+    attempts.all.removeIf(attempt -> isHairpinOfProcess(plan, attempt));
     return attempts.all;
+  }
+
+  /** That depends on whether the host has br_netfilter; see LIMITS. */
+  private static boolean isHairpinOfProcess(StackPlan plan, Attempt attempt) {
+    return attempt.client() instanceof Replica task
+        && attempt.via() instanceof ViaPort at
+        && at.port().hostMode()
+        && at.node().equals(task.node())
+        && plan.processes().containsAll(List.of(task.service(), attempt.server()));
   }
 
   private void addTasks(Replica client, List<Replica> tasks) {

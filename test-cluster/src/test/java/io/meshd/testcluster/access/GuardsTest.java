@@ -173,7 +173,9 @@ class GuardsTest {
     awaitForbidden(
         "(allow-list|DOCKER-USER|forwarding|isolation|VXLAN table).*",
         "iptables -I DOCKER-USER -j ACCEPT; nft delete table inet meshd_underlay;"
-            + " nft flush chain inet meshd forward");
+            + " nft flush chain inet meshd forward;"
+            // Engine 28 drops direct routes to containers there.
+            + " iptables -t raw -F PREROUTING");
 
     NODES.forEach(node -> cluster.sh(node, "nft flush ruleset"));
     phase = "after a flush";
@@ -185,7 +187,10 @@ class GuardsTest {
     stack
         .restricted()
         .forEach(name -> stack.meshctl("service update -d --policy-mode audit " + name));
-    awaitForbidden("(policy|ingress allow-list|allow-to).*", "true");
+    // The flush has removed the Engine's rules for its containers' egress.
+    awaitForbidden(
+        "(policy|ingress allow-list|allow-to).*",
+        "iptables -I FORWARD -i docker_gwbridge -j ACCEPT");
   }
 
   /** Repeats the script, whose changes meshd undoes. Then it forgets the rows of these guards. */

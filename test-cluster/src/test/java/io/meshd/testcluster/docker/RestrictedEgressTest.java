@@ -137,6 +137,8 @@ class RestrictedEgressTest {
   void containerIsRestricted() {
     assumeTrue(cluster.hasEngine28(), "needs Engine 28, which verify --long downloads");
     Task task = assertRestricted("box", 8102, CONTAINER);
+    String findings = cluster.meshctl("n2", "doctor", "--local").out();
+    assertFalse(findings.contains("no egress") || findings.contains("earlier meshd"), findings);
     String bounding = services.sh(task, "grep CapBnd /proc/self/status | cut -f2").strip();
     assertEquals(0, Long.parseLong(bounding, 16) & 0x3000, "NET_ADMIN and NET_RAW");
     String container = task.name() + "." + task.id();
