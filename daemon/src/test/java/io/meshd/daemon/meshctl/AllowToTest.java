@@ -88,6 +88,11 @@ class AllowToTest extends MeshctlOnSimulation {
             (flags, why) ->
                 run(CREATE + "none --network net " + flags + " image")
                     .assertFails("cannot restrict", why));
+    run(CREATE
+            + "none --network net --mount src=v,dst=/s,volume-driver=local,volume-opt=o=bind,volume-opt=device=/run image")
+        .assertFails("cannot restrict", "socket");
+    meshctl("network create -d macvlan --scope swarm lan");
+    run(CREATE + "none --network net --network lan image").assertFails("node-local");
     run(CREATE + "none --network host image").assertFails("host network");
     run(CREATE + "none -p 80:80 image").assertFails("without an overlay");
     run("service create -d --no-resolve-image --container-label " + LIST + "none image")

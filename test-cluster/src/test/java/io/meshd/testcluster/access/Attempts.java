@@ -41,7 +41,7 @@ final class Attempts {
     return attempts.all;
   }
 
-  /** That depends on whether the host has br_netfilter; see LIMITS. */
+  /** That depends on whether the host has br_netfilter; see DOCKER. */
   private static boolean isHairpinOfProcess(StackPlan plan, Attempt attempt) {
     return attempt.client() instanceof Replica task
         && attempt.via() instanceof ViaPort at

@@ -1,31 +1,21 @@
 package io.meshd.daemon.state.check;
 
-import com.google.common.io.Files;
-import io.meshd.api.Containers;
 import io.meshd.api.Services;
-import io.meshd.api.settings.LabelKeys;
+import io.meshd.api.settings.DiscoverySocket;
+import io.meshd.api.settings.SocketPaths;
 import io.meshd.daemon.state.EgressPolicy;
 import io.meshd.daemon.state.EgressRule;
 import io.meshd.daemon.state.Refusal;
 import io.meshd.daemon.state.ServiceSpecs;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.regex.Pattern;
 
 /** Checks {@code allow-to}, and refuses the settings with which a task could get around it. */
 public final class EgressCheck {
   private static final Set<String> CAPABILITIES =
       Set.of("ALL", "NET_ADMIN", "NET_RAW", "SYS_ADMIN", "SYS_MODULE", "SYS_RAWIO");
-
-  /** The directories that have such sockets by default. A read-only mount does not close one. */
-  private static final Pattern ROOT_SOCKETS =
-      Pattern.compile(
-          "|(/var)?/run(/meshd(/.*)?|/docker|/containerd)?|.*/(docker|meshd|containerd)[^/]*\\.sock");
-
-  private static final String SOCKET_LABEL = LabelKeys.PREFIX + "socket";
 
   private EgressCheck() {}
 
@@ -76,26 +66,22 @@ public final class EgressCheck {
     }
   }
 
+  /**
+   * A read-only mount does not close a socket. The discovery socket has its own, stricter checks.
+   */
   private static void checkMounts(Services.ServiceSpec spec) {
-    Map<String, String> labels = Objects.requireNonNullElse(spec.labels(), Map.of());
-    boolean discovery =
-        labels.entrySet().stream()
-            .anyMatch(
-                label ->
-                    LabelKeys.is(label.getKey(), SOCKET_LABEL)
-                        && LabelKeys.canonical(String.valueOf(label.getValue()))
-                            .equals("discovery"));
-    for (Containers.Mount mount : ServiceSpecs.mounts(spec.taskTemplate())) {
-      if (mount.source() != null && mount.source().startsWith("/")) {
-        String path = Files.simplifyPath(mount.source()).replaceFirst("/$", "");
-        refuseIf(
-            ROOT_SOCKETS.matcher(path).matches()
-                && !(discovery && path.matches("(/var)?/run/docker\\.sock")),
-            ("a task that mounts the socket of Docker or meshd, or a directory above it, because it"
-                    + " can start other containers: mount at most /var/run/docker.sock, with %s=discovery")
-                .formatted(SOCKET_LABEL));
-      }
-    }
+    refuseIf(
+        !DiscoverySocket.isUsedBy(spec.taskTemplate())
+            && SocketPaths.mounts(spec.taskTemplate()).stream()
+                .map(SocketPaths::hostPath)
+                .anyMatch(
+                    path ->
+                        path != null
+                            && (path.matches(".*/(docker|meshd|containerd)[^/]*\\.sock")
+                                || SocketPaths.ALL.stream()
+                                    .anyMatch(socket -> SocketPaths.covers(path, socket)))),
+        "a task that mounts the socket of Docker or meshd, or a directory above it, because it can start other containers: mount at most /var/run/docker.sock, with "
+            + DiscoverySocket.LABEL);
   }
 
   private static void refuseIf(boolean condition, String what) {
