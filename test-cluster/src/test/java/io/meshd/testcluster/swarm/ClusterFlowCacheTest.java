@@ -31,7 +31,7 @@ class ClusterFlowCacheTest {
     await()
         .untilAsserted(
             () -> {
-              String output = cluster.run(node, "sh", "-c", script).out();
+              String output = cluster.run(node, "sh", "-c", script + " 2>&1").out();
               assertTrue(output.contains(text), output);
             });
   }
@@ -90,7 +90,9 @@ class ClusterFlowCacheTest {
       assertEchoes(client);
       assertTrue(choose("off").contains("one at a time: n1, n2"));
       awaitOutput(
-          "n2", "meshctl doctor", "the cluster has flow-cache off, but this node runs with kernel");
+          "n1",
+          "meshctl doctor --all",
+          "the cluster has flow-cache off, but this node runs with kernel");
       reload("n2");
       awaitRunningWith("n2", "off");
       assertEchoes(client);
@@ -105,7 +107,7 @@ class ClusterFlowCacheTest {
     }
     cluster.start("n1");
     awaitRunningWith("n2", "kernel");
-    awaitOutput("n2", "meshctl doctor", "still use userspace: web");
+    awaitOutput("n1", "meshctl doctor --all", "still use userspace: web");
   }
 
   private static void assertEchoes(Process client) throws IOException {
