@@ -122,6 +122,10 @@ final class EngineImages implements ImageStore {
       }
       return;
     }
+    if (image.startsWith("sha256:")) {
+      // A pull would ask Docker Hub for a repository of that name.
+      throw new RefusedException(404, "No such image: " + image);
+    }
     Pulled pulled = pull(image, registryAuth, pulling);
     if (has(image)) {
       return;
