@@ -72,7 +72,7 @@ public final class LocalVolumes {
   }
 
   /** Whether the placement leaves a task another node, whatever the nodes' present status. */
-  private static boolean isMovable(ClusterState state, ServiceRecord service) {
+  public static boolean isMovable(ClusterState state, ServiceRecord service) {
     Services.TaskSpec task = service.spec().taskTemplate();
     boolean onePerNode =
         task.placement() != null && Objects.equals(task.placement().maxReplicas(), 1L);

@@ -3,6 +3,7 @@ package io.meshd.daemon.cluster.orchestrate;
 import io.meshd.api.Services;
 import io.meshd.api.TaskState;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.LocalVolumes;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
@@ -57,7 +58,7 @@ final class SlotPlacement {
                 .formatted(
                     home.hostname(),
                     home.active() ? there.why() : "it is paused",
-                    fitsPlatform(home)
+                    fitsPlatform(home) && LocalVolumes.isMovable(state, service)
                         ? "; after two minutes the task may move without its data"
                         : ""));
       }
