@@ -85,6 +85,7 @@ final class DeployStages {
   String describeHeld() {
     return allSent()
         ? ""
-        : "\nNot changed until you deploy again: " + String.join(", ", held.keySet());
+        : "\nThese services were held back, and change only when you deploy again: "
+            + String.join(", ", held.keySet());
   }
 }

@@ -9,6 +9,7 @@ import io.meshd.api.SpecOutline;
 import io.meshd.cli.grammar.Failure;
 import io.meshd.cli.grammar.FilterSpec;
 import io.meshd.cli.http.ApiClient;
+import io.meshd.cli.stack.compose.ComposePlan;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -67,6 +68,10 @@ final class DeployedSpecs {
     sending = name;
     names.add(name);
     readSent();
+  }
+
+  boolean wasComposeProject() {
+    return before != null && before.values().stream().anyMatch(ComposePlan::hasMade);
   }
 
   /** Whether a manager has responded to {@link #readStack}. */

@@ -111,7 +111,7 @@ public final class StackDeploy extends CliCommand {
         ComposePlan.of(
             session(),
             new ComposeOptions(
-                argument(0), paths, envFiles, profiles, resolveImage, withRegistryAuth, dryRun));
+                argument(0), paths, envFiles, profiles, resolveImage, withRegistryAuth));
     if (dryRun) {
       plan.printDryRun(prune);
       return;
@@ -150,6 +150,11 @@ public final class StackDeploy extends CliCommand {
     DeployedSpecs deployed = new DeployedSpecs(api());
     List<String> flags = flags(docker);
     deployed.readStack(argument(0));
+    if (deployed.wasComposeProject()) {
+      throw new Failure(
+          "stack %s was deployed with --compose, and without that flag its services would lose their node and settings: add it, or first remove the stack"
+              .formatted(argument(0)));
+    }
     AtomicBoolean begun = new AtomicBoolean();
     int code =
         docker.run(

@@ -187,7 +187,7 @@ class ComposeDeployTest extends MeshctlOnSimulation {
     assertEquals(
         List.of("2/0/0", "1/0/0", "0/0/1", "1/1/1"),
         Stream.of("s_db", "s_admin", "s_placed", "s_web").map(this::spread).toList());
-    compose("placed: {" + VOLUME + "}").assertFails("its data is on host3");
+    compose("placed: {" + VOLUME + "}").assertFails("last run on host3");
   }
 
   @Test
@@ -237,7 +237,9 @@ class ComposeDeployTest extends MeshctlOnSimulation {
       deploy: {mode: global} | meshctl service rm s_web
       deploy: {labels: {io.meshd.allow-form: db}} | services.web: unknown label
       ports: [{target: 80, published: "8099"}] | in use by nginx
-      mem_limit: "512" | services.web: invalid memory value
+      scale: 2, ports: [{target: 80, published: "80", host_ip: 127.0.0.1}] | only one task
+          image: NGINX | services.web.image
+          mem_limit: "512" | services.web: invalid memory value
       """)
   void refusesASettingByNameBeforeAnythingChanges(String setting, String error) {
     compose("{db: {}, web: {}}", "-d").orFail();
@@ -318,5 +320,11 @@ class ComposeDeployTest extends MeshctlOnSimulation {
   void translatesCpuLimits(String setting) {
     compose("web: {" + setting + "}", "-d").orFail();
     assertEquals(300_000_000, spec("s_web").at("/TaskTemplate/Resources/Limits/NanoCPUs").asLong());
+  }
+
+  @Test
+  void deployWithoutTheFlagDoesNotUntieAProject() {
+    compose("db: {" + VOLUME + "}", "-d").orFail();
+    assertUnchangedAfter(() -> deploy("db: {}").assertFails("was deployed with --compose"));
   }
 }

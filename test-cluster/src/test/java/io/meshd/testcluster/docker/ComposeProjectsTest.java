@@ -223,7 +223,7 @@ class ComposeProjectsTest {
     project.sh(
         "meshctl exec demo_store touch /mnt/anonymous/row; docker commit -c 'ENV VERSION=2' seed stored");
     String tasks = project.runningTasks();
-    project.deploy("n1", FLAGS).orFail();
+    assertSays(project.deploy("n1", FLAGS), 0, "this node has another version of stored:latest");
     assertEquals(tasks, project.runningTasks());
 
     project.sh("echo second >key");

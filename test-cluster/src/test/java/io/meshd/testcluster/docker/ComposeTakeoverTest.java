@@ -103,6 +103,14 @@ class ComposeTakeoverTest {
                     "docker-compose exec -T web sh -c 'test -s /uploads/seen && netstat -ltn | grep :80'"));
     assertEquals("v1 1 1", visit("n1"));
     project.sh("docker-compose down");
+    project.write(
+        "loose.yaml",
+        "services: {db: {deploy: {placement: {constraints: [node.role == manager]}}}}");
+    assertSays(
+        project.deploy("n1", "-c compose.yaml -c loose.yaml"),
+        1,
+        "volume shop_rows is on this node",
+        "node.hostname == n1");
 
     assertSays(project.deploy("n1", ""), 0, "shop_db is tied to n1", "shop_worker is tied to n1");
     assertEquals("v1 2 1 1", visit("n3"));

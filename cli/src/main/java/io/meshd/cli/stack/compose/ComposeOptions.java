@@ -14,5 +14,4 @@ public record ComposeOptions(
     List<String> envFiles,
     List<String> profiles,
     @Nullable String resolveImage,
-    boolean withRegistryAuth,
-    boolean dryRun) {}
+    boolean withRegistryAuth) {}

@@ -3,6 +3,7 @@ package io.meshd.cli.stack.compose;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.meshd.api.DryRuns;
 import io.meshd.api.Paths;
+import io.meshd.api.Services;
 import io.meshd.cli.command.Session;
 import io.meshd.cli.http.ApiFailure;
 import java.io.PrintStream;
@@ -285,5 +286,10 @@ public final class ComposePlan {
     ExistingStack.servicesOf(stack.api(), stack.name())
         .values()
         .forEach(new PlanText(out)::chosenPorts);
+  }
+
+  /** Whether a plan has made this service. */
+  public static boolean hasMade(Services.ServiceSpec spec) {
+    return spec.labels() != null && spec.labels().containsKey(ProjectNode.SERVICE_LABEL);
   }
 }

@@ -10,7 +10,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Checks that a deploy finds the data of the project's earlier containers, and is its only writer.
@@ -98,6 +97,42 @@ record ExistingData(
     if (stack.services().isEmpty()) {
       checkTakeover(projects);
     }
+    for (PlannedService service : services) {
+      if (!service.isTied()) {
+        PlannedService.written(service.spec)
+            .filter(
+                volume ->
+                    projects.containsKey(volume) && service.localNeeds.contains("volume " + volume))
+            .forEach(volume -> checkOwnPlacement(service, volume, projects));
+      }
+    }
+  }
+
+  /** Compose ignores a placement, so the data is here wherever that puts the service. */
+  private void checkOwnPlacement(
+      PlannedService service, String volume, Map<String, String> projects) {
+    Setting placement = service.file.get("deploy").get("placement");
+    boolean choosesNode =
+        placement.get("constraints").texts().stream()
+            .anyMatch(one -> one.matches("\\s*node\\.(hostname|id|labels\\.[^=!]+)\\s*==.*"));
+    boolean takeover =
+        service.deployed.isMissingNode() && stack.name().equals(projects.get(volume));
+    String text =
+        "the data of volume %s is on this node, and stays behind if a task runs elsewhere"
+            .formatted(volume);
+    if (takeover
+        && !choosesNode
+        && !PlannedService.mode(service.spec).startsWith("Global")
+        && stack.info().at("/Swarm/Nodes").asInt() > 1) {
+      placement.refuse(
+          text + ": add the constraint node.hostname == " + stack.info().path("Name").asText());
+    } else if (!service
+            .task
+            .at("/Placement/Constraints")
+            .equals(service.deployed.at("/Spec/TaskTemplate/Placement/Constraints"))
+        || takeover) {
+      placement.warn(text);
+    }
   }
 
   /** {@code projects}: the Compose project of each volume on the node, or an empty text. */
@@ -131,11 +166,14 @@ record ExistingData(
   private static void warnOfEmptyVolumes(PlannedService service, Set<String> existing) {
     for (JsonNode mount : PlannedService.mounts(service.spec, "volume").toList()) {
       String name = mount.path("Source").asText();
-      if (name.endsWith(MountSettings.PER_REPLICA)
-          && !existing.contains(name.replace(MountSettings.PER_REPLICA, "1"))) {
+      if (name.endsWith(MountSettings.PER_REPLICA)) {
         service.file.warn(
-            "%s starts empty, because Compose's anonymous volume stays behind"
-                .formatted(mount.path("Target").asText()));
+            "%s %s, because Compose's anonymous volume stays behind"
+                .formatted(
+                    mount.path("Target").asText(),
+                    existing.contains(name.replace(MountSettings.PER_REPLICA, "1"))
+                        ? "has the data of the last stack"
+                        : "starts empty"));
       }
     }
   }
@@ -144,15 +182,15 @@ record ExistingData(
   void refuseRenamedWriters(Collection<JsonNode> obsolete) {
     Set<String> shared =
         services.stream()
-            .flatMap(one -> written(one.deployed.path("Spec")))
+            .flatMap(one -> PlannedService.written(one.deployed.path("Spec")))
             .collect(Collectors.toSet());
     for (JsonNode old : obsolete) {
       Set<String> exclusive =
-          written(old.path("Spec"))
+          PlannedService.written(old.path("Spec"))
               .filter(source -> !shared.contains(source))
               .collect(Collectors.toSet());
       for (PlannedService service : services) {
-        written(service.spec)
+        PlannedService.written(service.spec)
             .filter(source -> exclusive.contains(source) && stack.hasLiveTask(old))
             .forEach(
                 source ->
@@ -161,12 +199,5 @@ record ExistingData(
                             .formatted(old.at("/Spec/Name").asText(), source)));
       }
     }
-  }
-
-  private static Stream<String> written(JsonNode spec) {
-    return Stream.of("volume", "bind")
-        .flatMap(type -> PlannedService.mounts(spec, type))
-        .filter(mount -> !mount.path("ReadOnly").asBoolean())
-        .map(mount -> mount.path("Source").asText());
   }
 }

@@ -76,4 +76,12 @@ final class PlannedService {
   static Stream<String> sources(JsonNode spec, String type) {
     return mounts(spec, type).map(mount -> mount.path("Source").asText());
   }
+
+  /** The volumes and bind sources to which a spec can write. */
+  static Stream<String> written(JsonNode spec) {
+    return Stream.of("volume", "bind")
+        .flatMap(type -> mounts(spec, type))
+        .filter(mount -> !mount.path("ReadOnly").asBoolean())
+        .map(mount -> mount.path("Source").asText());
+  }
 }

@@ -61,7 +61,8 @@ final class ProjectImages {
     Setting policy = service.file.get("pull_policy");
     Setting platform = service.file.get("platform");
     policy.allowOnly("always", "never", "missing", "if_not_present");
-    if (!image.text().matches("[\\w\\[][\\w.:/@+\\[\\]-]*")) {
+    if (repository(image.text()).matches(".*[A-Z][^/]*")
+        || !image.text().matches("[\\w\\[][\\w.:/@+\\[\\]-]*")) {
       image.refuse(
           image.isSet()
               ? "is not a valid name"
@@ -72,7 +73,7 @@ final class ProjectImages {
       service
           .file
           .get("build")
-          .warn("meshd builds no images, and uses the existing " + image.text());
+          .warn("meshd builds no images: build and push " + image.text() + " yourself");
     }
     Choice choice =
         choose(
@@ -93,6 +94,41 @@ final class ProjectImages {
       }
     }
     warnOfVolumes(service, choice.image);
+    warnOfOtherVersions(service, choice);
+  }
+
+  private void warnOfOtherVersions(PlannedService service, Choice choice) {
+    String name = name(service);
+    if (choice.image.startsWith("sha256:") && stack.info().at("/Swarm/Nodes").asInt() > 1) {
+      report.warn(
+          "image %s is from no registry, so it runs only on the nodes that have it"
+              .formatted(name));
+    }
+    JsonNode tagged = onProjectNode ? inspect(name) : MissingNode.getInstance();
+    if (tagged.isMissingNode() || tagged.path("Id").equals(inspect(choice.image).path("Id"))) {
+      return;
+    }
+    if (!isFresh(name, choice.image)) {
+      report.warn(
+          "this node has another version of %s than the stack, which keeps its own without --resolve-image always"
+              .formatted(name));
+    } else if (isUnpushed(name)) {
+      report.warn(
+          "this node's %s was never pushed, so the stack gets the registry's version"
+              .formatted(name));
+    }
+  }
+
+  /** Whether this deploy has got the image from the registry. */
+  private boolean isFresh(String name, String image) {
+    return resolved
+        .getOrDefault(name, Optional.empty())
+        .filter(choice -> choice.image.equals(image))
+        .isPresent();
+  }
+
+  private boolean isUnpushed(String name) {
+    return fromNode(name).filter(choice -> choice.image.startsWith("sha256:")).isPresent();
   }
 
   private Choice choose(PlannedService service, String name, String policy) {
@@ -104,7 +140,7 @@ final class ProjectImages {
             .findFirst();
     Choice plain = new Choice(name, MissingNode.getInstance(), false);
     if (!policy.equals("always")) {
-      boolean asks = !policy.equals("never") && !options.dryRun();
+      boolean asks = !policy.equals("never");
       return kept.or(() -> fromNode(name))
           .or(() -> asks ? fromRegistry(name) : Optional.empty())
           .orElse(plain);
@@ -174,7 +210,7 @@ final class ProjectImages {
                   login(name),
                   _ ->
                       report.warn(
-                          "cannot look up image %s in its registry; a private one needs --with-registry-auth"
+                          "cannot look up image %s in its registry: check its name, and pass --with-registry-auth for a private one"
                               .formatted(name)))
               .pin(spec);
           return Optional.of(Choice.of(spec)).filter(choice -> choice.image.contains("@"));
@@ -235,11 +271,7 @@ final class ProjectImages {
   void tag(PlannedService service) {
     String name = name(service);
     String image = service.container.path("Image").asText();
-    boolean fresh =
-        resolved
-            .getOrDefault(name, Optional.empty())
-            .filter(choice -> choice.image.equals(image))
-            .isPresent();
+    boolean fresh = isFresh(name, image) && !isUnpushed(name);
     if (onProjectNode
         && image.startsWith(name + "@")
         && (fresh || inspect(name).isMissingNode())

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  * rm}, and which the user can move.
  */
 final class ProjectNode {
-  private static final String SERVICE_LABEL = "meshd.compose.node";
+  static final String SERVICE_LABEL = "meshd.compose.node";
 
   private final ExistingStack stack;
   private final PlanReport report;
@@ -94,6 +94,31 @@ final class ProjectNode {
     requireUsable(node);
     requirePermissions(service, HostPermissions.of(node.description().engine().labels()));
     requireNoMove(service);
+    checkOverlap(service);
+  }
+
+  /** All tasks of a tied service share the node's ports and files. */
+  private static void checkOverlap(PlannedService service) {
+    boolean startsFirst = service.spec.at("/UpdateConfig/Order").asText().equals("start-first");
+    boolean holdsPort =
+        service
+            .spec
+            .at("/EndpointSpec/Ports")
+            .valueStream()
+            .anyMatch(
+                port ->
+                    port.path("PublishMode").asText().equals("host")
+                        && port.path("PublishedPort").asInt() != 0);
+    if (holdsPort && (startsFirst || service.spec.at("/Mode/Replicated/Replicas").asLong() > 1)) {
+      service
+          .file
+          .get("ports")
+          .refuse(
+              "only one task at a time can have a port of its node: use one replica, and the order stop-first");
+    } else if (startsFirst && PlannedService.written(service.spec).findAny().isPresent()) {
+      service.file.warn(
+          "with start-first, its old and new tasks write to the same files during an update");
+    }
   }
 
   /** An update would stop tasks there whose replacements cannot start. */
@@ -144,7 +169,7 @@ final class ProjectNode {
         .forEach(
             node ->
                 service.file.refuse(
-                    "its data is on %1$s, but the project's node is %2$s: give it the constraint node.hostname == %1$s, or copy the data and run `meshctl service rm %3$s`"
+                    "it has last run on %1$s, but the project's node is %2$s, and either may have data: to use that of %1$s, add the constraint node.hostname == %1$s; to use that of %2$s, first run `meshctl service rm %3$s`"
                         .formatted(node, hostname(), service.name)));
   }
 
