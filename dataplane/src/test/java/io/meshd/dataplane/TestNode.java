@@ -286,6 +286,11 @@ final class TestNode implements AutoCloseable {
     remotes.removeIf(remote -> remote.address().ip().equals(gone));
   }
 
+  /** Applies the network beside a second one, which is encrypted. */
+  void applyBeside(ForwardingSpec.Network encrypted) {
+    dataplane.apply(new ForwardingSpec(List.of(network(), encrypted), List.of(key(1))));
+  }
+
   /** The network's current configuration. */
   ForwardingSpec.Network network() {
     return new ForwardingSpec.Network(
