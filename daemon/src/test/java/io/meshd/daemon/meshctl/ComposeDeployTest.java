@@ -327,4 +327,16 @@ class ComposeDeployTest extends MeshctlOnSimulation {
     compose("db: {" + VOLUME + "}", "-d").orFail();
     assertUnchangedAfter(() -> deploy("db: {}").assertFails("was deployed with --compose"));
   }
+
+  @Test
+  void onlyTheFullSocketTiesAServiceAndGetsAWarning() {
+    String socket = "volumes: [{type: bind, source: /var/run/docker.sock, target: /s}]";
+    MeshctlResult full = compose("proxy: {" + socket + ", deploy: {mode: global}}", "--dry-run");
+    assertTrue(full.err().contains("only the containers of the task's own node"), full::toString);
+    MeshctlResult limited =
+        compose(
+            "proxy: {" + socket + ", scale: 3, deploy: {labels: {io.meshd.socket: discovery}}}");
+    assertFalse(limited.err().contains("Docker socket"), limited::toString);
+    assertEquals("1/1/1", spread("s_proxy"));
+  }
 }

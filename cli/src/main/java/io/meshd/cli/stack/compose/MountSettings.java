@@ -2,6 +2,8 @@ package io.meshd.cli.stack.compose;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.settings.ByteSize;
+import io.meshd.api.settings.DiscoverySocket;
+import io.meshd.api.settings.LabelKeys;
 import java.util.List;
 import java.util.Set;
 
@@ -60,7 +62,17 @@ record MountSettings(
   private void bind(Setting entry, ObjectNode mount) {
     String source = entry.get("source").text();
     mount.put("Source", Setting.literal(source));
-    service.localNeeds.add(source);
+    boolean socket = source.endsWith("/docker.sock");
+    // Every node serves the discovery socket, with the whole cluster.
+    boolean discovery =
+        socket
+            && service
+                .labels()
+                .propertyStream()
+                .anyMatch(label -> LabelKeys.is(label.getKey(), DiscoverySocket.KEY));
+    if (!discovery) {
+      service.localNeeds.add(source);
+    }
     Setting options = entry.get("bind");
     options.get("propagation").copyTo(mount, "BindOptions/Propagation");
     switch (options.get("recursive").text()) {
@@ -70,9 +82,9 @@ record MountSettings(
       default -> options.get("recursive").allowOnly("enabled", "disabled", "writable", "readonly");
     }
     Setting create = options.get("create_host_path");
-    if (source.endsWith("/docker.sock")) {
+    if (socket && !discovery) {
       entry.warn("the Docker socket shows only the containers of the task's own node");
-    } else if (options.exists() && create.flag(project.createsHostPathsByDefault())) {
+    } else if (!socket && options.exists() && create.flag(project.createsHostPathsByDefault())) {
       mount.withObject("/BindOptions").put("CreateMountpoint", true);
     }
   }
