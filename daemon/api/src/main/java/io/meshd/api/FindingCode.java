@@ -86,6 +86,7 @@ public enum FindingCode implements ApiEnum {
 
   // Access rules
   ACCESS_BYPASS("A way into a service undoes its policy, allow-list or encryption"),
+  FULL_SOCKET_KEPT("Tasks from before the discovery label still have the full Docker socket"),
   FULL_SOCKET_PUBLISHED("A service with a published port has the full Docker socket"),
   FOREIGN_CLIENT("allow-from admits a service of another stack"),
   RESOLVER_DENIED("The policy of a service's DNS resolver denies its queries"),

@@ -8,7 +8,9 @@ import io.meshd.api.Paths;
 import io.meshd.api.settings.DiscoverySocket;
 import io.meshd.daemon.cluster.command.Ids;
 import io.meshd.daemon.cluster.command.Proposer;
+import io.meshd.daemon.cluster.command.RaftProposer;
 import io.meshd.daemon.cluster.control.ClusterAccess;
+import io.meshd.daemon.cluster.control.LeaderForwarder;
 import io.meshd.daemon.http.ApiException;
 import io.meshd.daemon.http.Caller;
 import io.meshd.daemon.http.Exchange;
@@ -100,6 +102,9 @@ final class DiscoveryRoutes {
 
   private void dispatch(Exchange exchange, ClusterAccess.OnLeader handler) throws Exception {
     if (exchange.peer() instanceof Caller.Remote) {
+      if (!cluster.active()) { // still starting: the sender tries again, or another manager
+        throw new ApiException(LeaderForwarder.NOT_LEADER, RaftProposer.NO_LEADER);
+      }
       cluster.dispatch(exchange, handler);
       return;
     }

@@ -35,7 +35,7 @@ public record EgressPolicy(List<String> items, boolean audit) {
       0.0.0.0/8 10.0.0.0/8 100.64.0.0/10 127.0.0.0/8 169.254.0.0/16 172.16.0.0/12 192.0.0.0/24
       192.168.0.0/16 198.18.0.0/15 224.0.0.0/3 ::/3 2001::/32 2002::/16 4000::/2 8000::/1""";
 
-  private static final EgressPolicy OPEN = new EgressPolicy(List.of("0.0.0.0/0", "::/0"), false);
+  public static final EgressPolicy OPEN = new EgressPolicy(List.of("0.0.0.0/0", "::/0"), false);
   private static final EgressPolicy CLOSED = new EgressPolicy(List.of(), false);
 
   /** The spec's task template, marked if the service has a list. */

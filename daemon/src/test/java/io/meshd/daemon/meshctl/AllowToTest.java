@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.api.Services;
+import io.meshd.daemon.observe.doctor.access.SocketFindings;
 import io.meshd.daemon.state.EgressPolicy;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
@@ -148,5 +149,37 @@ class AllowToTest extends MeshctlOnSimulation {
     Set<String> excluded = EgressPolicy.notPublic(machine.state());
     assertTrue(excluded.contains("203.0.113.5"));
     machine.state().nodes().values().forEach(node -> assertTrue(excluded.contains(node.address())));
+  }
+
+  @Test
+  void warnsOfWhatOpensMoreThanItSeems() {
+    givenEngine28(1);
+    assertWarns(CREATE + "192.168.1.20/24 --network net image", "its whole subnet");
+    assertWarns(
+        "service update -d --label-add io.meshd.policy-mode=audit web", "suspends any allow-from");
+    assertWarns("service update -d --label-rm io.meshd.allow-to web", "can connect anywhere");
+  }
+
+  private void assertWarns(String line, String warning) {
+    MeshctlResult result = run(line);
+    assertTrue(result.exitCode() == 0 && result.err().contains(warning), result::toString);
+  }
+
+  @Test
+  void doctorNamesTasksThatKeepTheFullSocketDuringAnUpdate() {
+    givenEngine28(1);
+    givenService(
+        "web",
+        "--network net --replicas 2 --update-delay 10m --mount type=bind,src=/run/docker.sock,dst=/s",
+        "v1");
+    meshctl(
+        "service update -d --label-add io.meshd.socket=discovery --label-add " + LIST + "none web");
+    pass(60);
+    assertTrue(
+        SocketFindings.of("host1", machine.state())
+            .toString()
+            .contains("still have the full socket"));
+    pass(700);
+    assertEquals(List.of(), SocketFindings.of("host1", machine.state()));
   }
 }

@@ -37,6 +37,9 @@ final class EgressTrace {
           Traces.Outcome.LEAVES, null, "meshd's DNS server, to which allow-to does not apply");
     }
     EgressPolicy policy = EgressPolicy.of(task, state);
+    if (policy.equals(EgressPolicy.OPEN)) {
+      return;
+    }
     Optional<EgressRule> rule = policy.match(state, to, protocol, port);
     String text =
         rule.map(

@@ -156,7 +156,13 @@ final class Tracer {
     }
     if (names.outcome().equals("dns.forward.sent")) {
       ResolverTrace.follow(run, place, to, task == null ? List.of() : task.resolvers());
-      throw new TraceRun.Stop(Outcome.LEAVES, null, "an external DNS name");
+      throw new TraceRun.Stop(
+          Outcome.LEAVES,
+          null,
+          "an external DNS name"
+              + (task != null && task.spec().hasRestrictedEgress()
+                  ? "; allow-to may still drop the packet, so trace the name's address too"
+                  : ""));
     }
     if (names.outcome().equals("dns.bind_failed")) {
       throw new TraceRun.Stop(

@@ -171,6 +171,7 @@ final class ServiceRoutes {
     }
     List<String> warnings = new ArrayList<>(fields.warnings());
     warnings.addAll(RequestFields.printable(PlacementWarnings.of(spec, proposer.state())));
+    warnings.addAll(EgressWarnings.of(spec, null));
     exchange.respond(201, new Services.CreateResponse(id, warnings.isEmpty() ? null : warnings));
   }
 
@@ -267,6 +268,7 @@ final class ServiceRoutes {
     List<String> warnings = new ArrayList<>(fields.warnings());
     warnings.addAll(RequestFields.printable(PlacementWarnings.of(spec, proposer.state())));
     warnings.addAll(warnings(service, proposer.state()));
+    warnings.addAll(EgressWarnings.of(spec, service.spec()));
     warnings.addAll(SocketLabelCheck.warnings(spec, service.spec()));
     exchange.respond(200, new Services.UpdateResponse(warnings.isEmpty() ? null : warnings));
   }

@@ -57,16 +57,16 @@ public final class EgressDenials {
         .collect(Collectors.joining());
   }
 
-  /** These have no verdict, because a full set ends its rule. */
-  static String rules(boolean audit) {
+  /** These have no verdict, because a full set ends its rule. The texts name the peer's fields. */
+  static String rules(boolean audit, String address, String port) {
     return """
-        meta l4proto { 6, 17 } update @%1$s_ip_ports { ip daddr . meta l4proto . th dport counter }
-        meta l4proto { 6, 17 } update @%1$s_ip6_ports { ip6 daddr . meta l4proto . th dport counter }
-        meta l4proto != { 6, 17 } update @%1$s_ip { ip daddr . meta l4proto counter }
-        meta l4proto != { 6, 17 } update @%1$s_ip6 { ip6 daddr . meta l4proto counter }
+        meta l4proto { 6, 17 } update @%1$s_ip_ports { ip %2$s . meta l4proto . th %3$s counter }
+        meta l4proto { 6, 17 } update @%1$s_ip6_ports { ip6 %2$s . meta l4proto . th %3$s counter }
+        meta l4proto != { 6, 17 } update @%1$s_ip { ip %2$s . meta l4proto counter }
+        meta l4proto != { 6, 17 } update @%1$s_ip6 { ip6 %2$s . meta l4proto counter }
         counter name %1$s
         """
-        .formatted(audit ? AUDITED : DENIED);
+        .formatted(audit ? AUDITED : DENIED, address, port);
   }
 
   static List<Destination> read(Path netns) throws IOException {

@@ -82,7 +82,7 @@ public record EgressTable(EgressPolicy policy, Set<String> notPublic, List<Integ
             udpPorts.isEmpty() ? "" : "udp sport " + braces(udpPorts) + " accept",
             OVERLAY_GROUP,
             accepts("daddr", "dport"),
-            EgressDenials.rules(policy.audit()),
+            EgressDenials.rules(policy.audit(), "daddr", "dport"),
             policy.audit() ? "accept" : "drop");
   }
 
@@ -100,7 +100,9 @@ public record EgressTable(EgressPolicy policy, Set<String> notPublic, List<Integ
           ct state established ct direction reply goto responses
         }
         """
-        .formatted(accepts("saddr", "sport"), OVERLAY_GROUP);
+        .formatted(
+            accepts("saddr", "sport") + EgressDenials.rules(false, "saddr", "sport"),
+            OVERLAY_GROUP);
   }
 
   /** Items with the same ports share a set lookup. The arguments name the peer's header fields. */

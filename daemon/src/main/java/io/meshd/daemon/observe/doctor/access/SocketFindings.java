@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Notes the services that have both the full Docker socket and a published port. */
+/** Finds the full Docker socket beside a published port, or in spite of the discovery label. */
 public final class SocketFindings {
   private SocketFindings() {}
 
@@ -27,7 +27,17 @@ public final class SocketFindings {
     Notes notes = new Notes(leader, "access");
     for (ServiceRecord service : state.services().values()) {
       boolean inSpec = SocketPaths.hasFullSocket(service.spec().taskTemplate());
-      if (!service.ports().isEmpty() && (inSpec || withTasks.contains(service.id()))) {
+      if (DiscoverySocket.isUsedBy(service.spec().taskTemplate())
+          && withTasks.contains(service.id())) {
+        notes
+            .about(service)
+            .warning(
+                FindingCode.FULL_SOCKET_KEPT,
+                "service %s has %s, but its earlier tasks still have the full socket"
+                    .formatted(service.name(), DiscoverySocket.LABEL),
+                "let the update replace them: see `meshctl service ps %s`"
+                    .formatted(service.name()));
+      } else if (!service.ports().isEmpty() && (inSpec || withTasks.contains(service.id()))) {
         notes
             .about(service)
             .note(
