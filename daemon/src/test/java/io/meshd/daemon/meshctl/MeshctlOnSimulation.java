@@ -13,8 +13,10 @@ import io.meshd.daemon.cluster.orchestrate.TaskScript;
 import io.meshd.daemon.observe.doctor.cluster.ServiceCheck;
 import io.meshd.daemon.observe.doctor.cluster.VolumeFindings;
 import io.meshd.daemon.rest.ApiOnSocket;
+import io.meshd.daemon.state.Authority;
 import io.meshd.daemon.state.NodeRecord;
 import io.meshd.daemon.state.TaskRecord;
+import io.meshd.daemon.state.TestCluster;
 import io.meshd.daemon.state.format.Command;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -52,6 +54,9 @@ import org.junit.jupiter.api.BeforeEach;
  * the nodes' status in place of heartbeats.
  */
 abstract class MeshctlOnSimulation extends ApiOnSocket {
+  /** Shared, because its random keys are part of the state that a seed must repeat. */
+  private static final Authority AUTHORITY = authority();
+
   final Simulation simulation;
   final SimulatedSwarm leader;
   private final VirtualClock clock;
@@ -63,6 +68,7 @@ abstract class MeshctlOnSimulation extends ApiOnSocket {
 
   MeshctlOnSimulation(long seed) {
 
+    super(TestCluster.of(3, AUTHORITY));
     machine.engines();
     random = new Random(seed);
     simulation =

@@ -66,7 +66,7 @@ public abstract class ApiOnSocket {
     this.machine = machine;
   }
 
-  static Authority authority() {
+  protected static Authority authority() {
     ClusterCa ca = ClusterCa.create();
     return new Authority(ca.rootPem(), ca.keyPem(), null);
   }
