@@ -156,7 +156,11 @@ final class StackWatch {
     if (stages.mayDetach()) {
       return true;
     }
-    own.addAll(deployed.names());
+    for (String name : deployed.names()) {
+      if (own.add(name)) {
+        all.remove(name); // the time before it was sent proves nothing
+      }
+    }
     if (own.isEmpty()) {
       own.addAll(rollouts.keySet());
     }

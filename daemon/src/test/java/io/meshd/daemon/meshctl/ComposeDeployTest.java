@@ -339,4 +339,11 @@ class ComposeDeployTest extends MeshctlOnSimulation {
     assertFalse(limited.err().contains("Docker socket"), limited::toString);
     assertEquals("1/1/1", spread("s_proxy"));
   }
+
+  @Test
+  void laterStageMustBeStableAfterItWasSent() {
+    String project = "{db: {}, web: {depends_on: {db: {}}}}";
+    compose(project).orFail();
+    compose(project).assertTookSeconds(10, 13);
+  }
 }

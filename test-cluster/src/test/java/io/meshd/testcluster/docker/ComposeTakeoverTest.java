@@ -137,6 +137,8 @@ class ComposeTakeoverTest {
     assertSays(project.deploy("n2", "-c copy/compose.yaml"), 1, "changed bind source");
     assertSays(project.deploy("n2", ""), 0, "shop_db is tied to n1");
     assertEquals("v2 4|7 1 1 2", visit("n2"));
+    project.sh("meshctl stack rm shop");
+    assertSays(project.deploy("n2", ""), 1, "puts the project's data on n1");
   }
 
   @Test

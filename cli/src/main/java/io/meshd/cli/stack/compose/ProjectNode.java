@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Availability;
 import io.meshd.api.HostPermissions;
+import io.meshd.api.NodeRole;
 import io.meshd.api.Nodes;
 import io.meshd.api.Paths;
 import io.meshd.api.TaskState;
@@ -92,6 +93,9 @@ final class ProjectNode {
       return;
     }
     requireUsable(node);
+    if (!isCalled() && stack.services().isEmpty()) {
+      checkUnseenEngine(node);
+    }
     requirePermissions(service, HostPermissions.of(node.description().engine().labels()));
     requireNoMove(service);
     checkOverlap(service);
@@ -131,6 +135,17 @@ final class ProjectNode {
       report.refuse(subject + "has the availability " + node.spec().availability());
     } else if (engine == null || !engine.containsKey("meshd.docker-api")) {
       report.refuse(subject + "has no running Docker Engine");
+    }
+  }
+
+  /** After {@code stack rm}, Compose may run the project there again. */
+  private void checkUnseenEngine(Nodes.Node node) {
+    String text = "the label %s puts the project's data on %s".formatted(label, hostname());
+    if (node.spec().is(NodeRole.MANAGER)) {
+      report.refuse(
+          text + ": create the stack there, or remove that label to start without the data");
+    } else {
+      report.warn(text + ", whose volumes and Compose containers cannot be checked from here");
     }
   }
 
