@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.meshd.testcluster.harness.Cluster;
+import io.meshd.testcluster.harness.LongTier;
 import io.meshd.testcluster.harness.Scenario;
 import java.util.ArrayList;
 import java.util.List;
@@ -249,5 +250,25 @@ class ComposeProjectsTest {
             "n1", "meshctl stack deploy --compose --env-file sick.env -c - sick <sick.yaml"),
         1,
         "disable: true");
+  }
+
+  @Test
+  @Order(6)
+  @LongTier
+  void localBuildSurvivesItsRebuildInContainerdsStore() {
+    project.sh("meshctl stack rm sick; docker save -o busybox.tar busybox; docker rm seed");
+    cluster.script("stop", "--docker", "n1").orFail();
+    project.sh(
+        "echo '{\"features\": {\"containerd-snapshotter\": true}}' >/etc/docker/daemon.json");
+    cluster.script("start", "--docker", "n1").orFail();
+    project.write(
+        "built.yaml",
+        "services: {app: {image: '127.0.0.1:5000/app', init: true, command: sleep 100000}}");
+    project.sh(
+        "docker load -i busybox.tar; docker create --name seed busybox; docker commit -c 'ENV VERSION=1' seed 127.0.0.1:5000/app");
+    project.sh("meshctl stack deploy --compose -c built.yaml built");
+    project.sh(
+        "docker commit -c 'ENV VERSION=2' seed 127.0.0.1:5000/app; meshctl service update --force built_app");
+    assertEquals("1", project.sh("meshctl exec built_app sh -c 'echo $VERSION'"));
   }
 }

@@ -9,6 +9,7 @@ import io.meshd.api.RestartCondition;
 import io.meshd.api.Services;
 import io.meshd.cli.grammar.UserEnvironment;
 import io.meshd.cli.http.ApiClient;
+import io.meshd.cli.http.ApiFailure;
 import io.meshd.cli.registry.RegistryLogins;
 import io.meshd.cli.service.ImageDigest;
 import java.nio.file.Path;
@@ -37,6 +38,8 @@ final class ProjectImages {
 
   /** The registries' responses by image name, so that all services get the same version. */
   private final Map<String, Optional<Choice>> resolved = new HashMap<>();
+
+  private final Map<String, Boolean> inRegistry = new HashMap<>();
 
   private record Choice(String image, JsonNode platforms, boolean local) {
     static Choice of(JsonNode spec) {
@@ -101,7 +104,7 @@ final class ProjectImages {
     String name = name(service);
     if (choice.image.startsWith("sha256:") && stack.info().at("/Swarm/Nodes").asInt() > 1) {
       report.warn(
-          "image %s is from no registry, so it runs only on the nodes that have it"
+          "image %s was found in no registry, so it runs only on the nodes that have it"
               .formatted(name));
     }
     JsonNode tagged = onProjectNode ? inspect(name) : MissingNode.getInstance();
@@ -194,9 +197,31 @@ final class ProjectImages {
             .map(JsonNode::asText)
             .filter(digest -> repository(normalized(digest)).equals(repository(name)))
             .map(digest -> name + digest.substring(digest.indexOf('@')))
+            .filter(
+                reference ->
+                    !reference.endsWith(image.path("Id").asText()) || isInRegistry(reference))
             .findFirst()
             .orElse(image.path("Id").asText());
     return Optional.of(new Choice(pinned, linux(stack.info().path("Architecture").asText()), true));
+  }
+
+  /**
+   * In containerd's store every image has a digest, which is its ID. For an image that was never
+   * pushed, a reference with that digest stops resolving when its tag is built again.
+   */
+  private boolean isInRegistry(String reference) {
+    return inRegistry.computeIfAbsent(
+        reference,
+        _ -> {
+          try {
+            return stack
+                .api()
+                .getTree("/distribution/" + reference + "/json", login(reference))
+                .has("Descriptor");
+          } catch (ApiFailure _) {
+            return false;
+          }
+        });
   }
 
   private Optional<Choice> fromRegistry(String name) {
