@@ -332,14 +332,13 @@ class FlowCacheTest {
   }
 
   @Test
-  void reportsThatTheUnderlayIsNotEthernet() throws Exception {
+  void reportsAnUnsupportedUnderlay() throws Exception {
     String at = namespaces.add("vpn");
-    TestNamespaces.ip(
-        at, List.of("tuntap add u0 mode tun", "addr add 10.98.0.1/24 dev u0", "link set u0 up"));
+    TestNamespaces.ip(at, List.of("addr add 10.98.0.1/24 dev lo", "link set lo up"));
     try (TestNode vpn = new TestNode(namespaces, at, "10.98.0.1", IMPATIENT, LEASE)) {
       vpn.task("cV", "10.0.1.7");
       assertEquals(
-          "no Ethernet interface has the address 10.98.0.1",
+          "lo is not an Ethernet, WireGuard or TUN interface",
           vpn.dataplane().fastPath().unavailable());
     }
   }

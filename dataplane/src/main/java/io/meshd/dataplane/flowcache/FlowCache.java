@@ -285,7 +285,7 @@ public final class FlowCache implements AutoCloseable {
       trafficControl.detach(before, UNDERLAY_FILTER);
     }
     if (to.device() != 0) {
-      loaded.shared.underlay(to.device(), ((Ipv4Address) local).bits(), port);
+      loaded.shared.underlay(to.device(), to.ethernet(), ((Ipv4Address) local).bits(), port);
       trafficControl.attach(to.device(), loaded.fromUnderlay, UNDERLAY_FILTER);
     }
   }

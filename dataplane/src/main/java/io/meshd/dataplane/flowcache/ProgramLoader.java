@@ -70,9 +70,7 @@ final class ProgramLoader implements AutoCloseable {
       if (!(local instanceof Ipv4Address)) {
         throw new IOException("an IPv6 underlay is not supported");
       }
-      if (UnderlayRoutes.find(host, local, Set.of()).device() == 0) {
-        throw new IOException("no Ethernet interface has the address " + local);
-      }
+      UnderlayRoutes.check(host, local);
       Programs loaded = load();
       if (firstPort) {
         TrafficControl trafficControl = new TrafficControl(host);

@@ -25,7 +25,7 @@ import java.util.List;
  * <pre>
  * 0 lease (8) | 8 underlay's device (4) | 12 own address (4) | 16 VXLAN port (2)
  * | 18 socket's port (2) | 20 largest frame (4) | 24 datagram seen (4) | 28 probe sent (4)
- * | 32 attended (8) | 40 socket coalesces (4)
+ * | 32 attended (8) | 40 socket coalesces (4) | 44 underlay's header (4)
  * 64 counters: 16 for each processor | then the number of flows with each hash (4)
  * | then a mark for each TCP port (1) | then a socket's port for each lane (2)
  * | then the directions of flows | then the generations of backends (4)
@@ -56,6 +56,9 @@ final class SharedState implements AutoCloseable {
 
   /** Not 0 while the kernel coalesces datagrams that have a checksum for the switch's socket. */
   static final Field SOCKET_COALESCES = Field.wordAt(40);
+
+  /** Bytes before the IP header of the underlay's packets: Ethernet's, or none. */
+  static final Field LINK_HEADER = Field.wordAt(44);
 
   /** Longer than the time between two renewals of the lease. */
   private static final long ATTENDED_NANOS = 1_500_000_000L;
@@ -150,7 +153,8 @@ final class SharedState implements AutoCloseable {
    * @param device index of the interface that the datagrams use
    * @param address this node's underlay address, first byte highest
    */
-  void underlay(int device, int address, int port) {
+  void underlay(int device, boolean ethernet, int address, int port) {
+    memory.set(JAVA_INT, LINK_HEADER.offset(), ethernet ? Fields.Ethernet.LENGTH : 0);
     memory.set(JAVA_INT, UNDERLAY.offset(), device);
     memory.set(JAVA_INT, OWN_ADDRESS.offset(), Wire.order(address));
     memory.set(JAVA_SHORT, VXLAN_PORT.offset(), (short) Wire.order16(port));

@@ -2,13 +2,16 @@ package io.meshd.dataplane.flowcache;
 
 import io.meshd.dataplane.IpAddress;
 import io.meshd.dataplane.Ipv4Address;
+import io.meshd.dataplane.sys.netlink.LinkMessages;
 import io.meshd.dataplane.sys.netlink.NetlinkSocket;
 import io.meshd.dataplane.sys.netlink.RouteMessages;
+import io.meshd.dataplane.sys.socket.DeviceSocket;
 import java.io.IOException;
 import java.net.NetworkInterface;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.HashSet;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -18,12 +21,18 @@ import org.jspecify.annotations.Nullable;
  *
  * @param name the interface's
  * @param device its index
+ * @param ethernet false if its packets begin with their IP header
  * @param reachable VTEPs that datagrams reach by it
  * @param onLink those of them that it reaches without a router
  */
 record UnderlayRoutes(
-    String name, int device, int mtu, Set<IpAddress> reachable, Set<IpAddress> onLink) {
-  static final UnderlayRoutes NONE = new UnderlayRoutes("", 0, 0, Set.of(), Set.of());
+    String name,
+    int device,
+    boolean ethernet,
+    int mtu,
+    Set<IpAddress> reachable,
+    Set<IpAddress> onLink) {
+  static final UnderlayRoutes NONE = new UnderlayRoutes("", 0, true, 0, Set.of(), Set.of());
 
   private static final int MAC_BYTES = 6;
 
@@ -40,7 +49,7 @@ record UnderlayRoutes(
         "cannot read routes",
         socket -> {
           NetworkInterface found = NetworkInterface.getByInetAddress(local.toInetAddress());
-          if (!isEthernet(found)) {
+          if (found == null || obstacle(socket, found) != null) {
             return NONE;
           }
           int device = found.getIndex();
@@ -58,12 +67,62 @@ record UnderlayRoutes(
               }
             }
           }
-          return new UnderlayRoutes(found.getName(), device, found.getMTU(), reachable, onLink);
+          return new UnderlayRoutes(
+              found.getName(), device, isEthernet(found), found.getMTU(), reachable, onLink);
         });
   }
 
-  private static boolean isEthernet(@Nullable NetworkInterface device) throws IOException {
-    byte[] mac = device == null ? null : device.getHardwareAddress();
+  /**
+   * Checks that the fast path can use the interface with this address.
+   *
+   * @throws IOException with the reason for users
+   */
+  static void check(Path host, IpAddress local) throws IOException {
+    Optional<String> obstacle =
+        NetlinkSocket.call(
+            host,
+            "cannot read interfaces",
+            socket -> {
+              NetworkInterface found = NetworkInterface.getByInetAddress(local.toInetAddress());
+              return Optional.ofNullable(
+                  found == null
+                      ? "no interface has the address " + local
+                      : obstacle(socket, found));
+            });
+    if (obstacle.isPresent()) {
+      throw new IOException(obstacle.get());
+    }
+  }
+
+  /**
+   * Why the fast path does not use the interface; null if it does.
+   *
+   * <p>Packets of WireGuard and TUN devices begin with the IP header, while other tunnels, such as
+   * GRE, may show their own. A VPN that gives its TUN device offloads, as wireguard-go and
+   * Tailscale do, reads a whole batch of the switch's datagrams with one system call. It would read
+   * those of the fast path one by one, which costs it more than meshd saves.
+   */
+  private static @Nullable String obstacle(NetlinkSocket socket, NetworkInterface device)
+      throws IOException {
+    if (isEthernet(device)) {
+      return null;
+    }
+    String name = device.getName();
+    String kind = new LinkMessages(socket).get(name).kind();
+    if (!kind.equals("tun")) {
+      return kind.equals("wireguard")
+          ? null
+          : name + " is not an Ethernet, WireGuard or TUN interface";
+    }
+    try (DeviceSocket devices = DeviceSocket.open()) {
+      return devices.hasSegmentation(name)
+          ? name + " is a TUN device with offloads, over which userspace forwarding is faster"
+          : null;
+    }
+  }
+
+  private static boolean isEthernet(NetworkInterface device) throws IOException {
+    byte[] mac = device.getHardwareAddress();
     return mac != null && mac.length == MAC_BYTES;
   }
 }

@@ -92,7 +92,7 @@ final class OfflineNode implements AutoCloseable {
     this.programs = programs;
     if (programs != null) {
       programs.port(LOOPBACK, LOOPBACK, VNI);
-      programs.shared.underlay(LOOPBACK, vtep, 4789);
+      programs.shared.underlay(LOOPBACK, true, vtep, 4789);
       programs.shared.largestFrame(1464);
       programs.shared.lease(Duration.ofHours(1));
       policies.shareWith(programs.shared.directions(), programs.shared::serverPort);
@@ -121,7 +121,7 @@ final class OfflineNode implements AutoCloseable {
           EndpointTable.compile(
               spec,
               port -> sends.test(port) ? LOOPBACK : LOOPBACK + 1,
-              new UnderlayRoutes("lo", LOOPBACK, 1500, vteps, vteps),
+              new UnderlayRoutes("lo", LOOPBACK, true, 1500, vteps, vteps),
               programs.grants);
       programs.endpoints.forgetOthers(entries);
       programs.generations.forgetOthers(spec);

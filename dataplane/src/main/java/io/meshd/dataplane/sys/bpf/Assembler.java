@@ -111,6 +111,7 @@ public final class Assembler {
     SKB_CHANGE_TYPE(32),
     GET_HASH_RECALC(34),
     CSUM_UPDATE(40),
+    SKB_CHANGE_HEAD(43),
     SKB_ADJUST_ROOM(50),
     SK_LOOKUP_UDP(85),
     SK_RELEASE(86),

@@ -17,6 +17,7 @@ import java.nio.charset.StandardCharsets;
 public final class DeviceSocket implements AutoCloseable {
   private static final long SIOCGIFINDEX = 0x8933;
   private static final long SIOCETHTOOL = 0x8946;
+  private static final int GET_TSO = 0x1e;
   private static final int SET_TSO = 0x1f;
   private static final int SET_GRO = 0x2c;
   private static final int IFNAMSIZ = 16;
@@ -42,6 +43,11 @@ public final class DeviceSocket implements AutoCloseable {
     }
   }
 
+  /** Whether the device has TCP segmentation offload (TSO). */
+  public boolean hasSegmentation(String device) throws IOException {
+    return ethtool(device, GET_TSO, 0, "read") != 0;
+  }
+
   /** Sets whether the device takes TCP segments that are to be cut (TSO). */
   public void segmentation(String device, boolean on) throws IOException {
     feature(device, SET_TSO, on);
@@ -53,12 +59,19 @@ public final class DeviceSocket implements AutoCloseable {
   }
 
   private void feature(String device, int command, boolean on) throws IOException {
+    var _ = ethtool(device, command, on ? 1 : 0, "change");
+  }
+
+  /** Makes a request with a struct ethtool_value, and returns its data. */
+  private int ethtool(String device, int command, int data, String verb) throws IOException {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment request = request(arena, device);
-      MemorySegment value = arena.allocateFrom(JAVA_INT, command, on ? 1 : 0);
+      MemorySegment value = arena.allocateFrom(JAVA_INT, command, data);
       request.set(JAVA_LONG, IFNAMSIZ, value.address());
       Errno.check(
-          Libc.ioctl(socket, SIOCETHTOOL, request), "cannot change the offloads of " + device);
+          Libc.ioctl(socket, SIOCETHTOOL, request),
+          "cannot " + verb + " the offloads of " + device);
+      return value.getAtIndex(JAVA_INT, 1);
     }
   }
 
