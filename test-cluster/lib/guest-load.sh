@@ -10,7 +10,7 @@ load_scenario() {
   step prepare
   step boot_guest EPYC-Milan
   step install_package
-  step form_cluster
+  step form_cluster --flow-cache kernel
   step publish_page
   step check_load_with_fast_path
   step turn_fast_path_off
@@ -58,6 +58,10 @@ serve_load() {
 # Prints how many frames of endpoints the eBPF programs have left to the data loops.
 left_to_userspace() { guest 'cat /sys/class/net/mfct*/statistics/tx_packets' | awk '{sum += $1} END {print sum}'; }
 
+underlay_has_filter() {
+  prints meshd_underlay guest "tc filter show dev \$(ip -o address show to ${GUEST_VTEP:-$GUEST_IP} | cut -d' ' -f2) ingress"
+}
+
 # --- steps ---------------------------------------------------------------------------------------
 
 publish_page() {
@@ -68,7 +72,7 @@ publish_page() {
 
 check_load_with_fast_path() {
   local left
-  eventually prints meshd_underlay guest 'tc filter show dev "$(ip route show default | cut -d" " -f5)" ingress'
+  eventually underlay_has_filter
   serve_load 64 $PROXY_LOOPS
   left=$(left_to_userspace)
   echo "$left frames were left to userspace"

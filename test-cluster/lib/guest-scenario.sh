@@ -91,7 +91,7 @@ install_package() {
   guest mount -r /dev/vdb /mnt
   if [ -n "$CACHES" ] || [ "$GUEST" = arm64 ]; then skip_make_caches; fi
   [ -z "$CACHES" ] || guest cp -a /mnt/caches /var/cache/meshd
-  [ "$GUEST" != debian12 ] || guest 'mkdir /etc/meshd && echo "flow-cache: kernel" >/etc/meshd/meshd.yaml'
+  [ "$SCENARIO" != debian12 ] || guest 'mkdir /etc/meshd && echo "flow-cache: kernel" >/etc/meshd/meshd.yaml'
   guest DEBIAN_FRONTEND=noninteractive apt-get install -y /mnt/meshd.deb
   guest systemctl is-active meshd
   [ "$GUEST" = arm64 ] || guest ls -l /var/cache/meshd/{meshd,meshctl}.aot
@@ -106,13 +106,14 @@ open_firewall() {
   guest "set -e; $rules"
 }
 
+# form_cluster [INIT-OPTION...]: VXLAN uses the addresses GUEST_VTEP and N1_VTEP, if they are set.
 form_cluster() {
   local token
   # While the guest is busy, the other node's TLS handshakes time out and its heartbeats are missing.
-  manager swarm init --advertise-addr "$GUEST_IP" --dispatcher-heartbeat 1m
+  manager swarm init --advertise-addr "$GUEST_IP" --dispatcher-heartbeat 1m ${GUEST_VTEP:+"--data-path-addr=$GUEST_VTEP"} "$@"
   token=$(manager swarm join-token -q worker)
   await_meshd n1
-  eventually meshctl n1 swarm join --token "$token" "$GUEST_IP:2377"
+  eventually meshctl n1 swarm join ${N1_VTEP:+"--data-path-addr=$N1_VTEP"} --token "$token" "$GUEST_IP:2377"
   manager network create -d overlay --attachable plain
   manager network create -d overlay --opt encrypted sealed
 }
