@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
  * @param fact the host's profile, the service and the fact, as in {@code ipv6/plain/mtu front}
  */
 record Deviation(String fact, String swarm, String meshd) {
-  private static final String PAGE = "docs/reference/DOCKER.md";
+  private static final String RESOURCES = "test-cluster/src/test/resources/";
   private static final String ABSENT = "none";
 
   static List<Deviation> between(
@@ -31,13 +31,14 @@ record Deviation(String fact, String swarm, String meshd) {
         .toList();
   }
 
-  /** The deliberate ones, from the table whose columns have these headings. */
-  static List<Deviation> documented(String factColumn, String swarmColumn, String meshdColumn) {
-    List<String> facts = DocPages.quotes(PAGE, factColumn);
-    List<String> swarm = DocPages.quotes(PAGE, swarmColumn);
-    List<String> meshd = DocPages.quotes(PAGE, meshdColumn);
+  /** The deliberate ones, from the table in this resource. */
+  static List<Deviation> documented(String resource) {
+    String file = RESOURCES + resource;
+    List<String> facts = DocPages.quotes(file, "Fact");
+    List<String> swarm = DocPages.quotes(file, "On Docker Swarm");
+    List<String> meshd = DocPages.quotes(file, "On meshd");
     if (swarm.size() != facts.size() || meshd.size() != facts.size()) {
-      throw new AssertionError("each row in " + PAGE + " needs one fact and two values");
+      throw new AssertionError("each row in " + file + " needs one fact and two values");
     }
     return IntStream.range(0, facts.size())
         .mapToObj(row -> new Deviation(facts.get(row), swarm.get(row), meshd.get(row)))

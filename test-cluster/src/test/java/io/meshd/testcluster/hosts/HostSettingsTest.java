@@ -22,7 +22,7 @@ import org.junit.jupiter.api.TestFactory;
 /**
  * For each {@link HostProfile}, runs the same services on meshd and on a Docker Swarm, and compares
  * what their tasks see. The differences must be exactly those of the table in
- * docs/reference/DOCKER.md. {@code -Dmeshd.profiles=REGEX} selects profiles.
+ * task-view-differences.txt. {@code -Dmeshd.profiles=REGEX} selects profiles.
  */
 @Tag("newest-engine")
 @LongTier
@@ -30,8 +30,7 @@ class HostSettingsTest {
   /** A busy machine can make a probe time out, but a real difference shows every time. */
   private static final int ATTEMPTS = 3;
 
-  private final List<Deviation> documented =
-      Deviation.documented("Host/service/fact", "On Docker Swarm", "On meshd");
+  private final List<Deviation> documented = Deviation.documented("task-view-differences.txt");
   private final List<Deviation> found = new ArrayList<>();
   private int compared;
 

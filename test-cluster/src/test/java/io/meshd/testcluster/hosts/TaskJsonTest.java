@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Compares the JSON of each {@link TaskCase}'s task, and the states of its successors, on meshd and
  * on a Docker Swarm. The differences must be exactly those of the table in
- * docs/reference/DOCKER.md.
+ * task-json-differences.txt.
  */
 @Tag("newest-engine")
 @LongTier
@@ -31,8 +31,7 @@ class TaskJsonTest {
   /** A successor may still be on its way to its state, but a real difference stays. */
   private static final Duration SETTLING = Duration.ofSeconds(15);
 
-  private final List<Deviation> documented =
-      Deviation.documented("Case/field", "Swarm's value", "meshd's value");
+  private final List<Deviation> documented = Deviation.documented("task-json-differences.txt");
   private final List<Deviation> found = new ArrayList<>();
 
   @Test
