@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.meshd</groupId>
     <artifactId>meshd-parent</artifactId>
-    <version>0.6.0</version>
+    <version>0.7.0</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>meshd-package</artifactId>
@@ -36,7 +36,7 @@
       <plugin>
         <groupId>org.cyclonedx</groupId>
         <artifactId>cyclonedx-maven-plugin</artifactId>
-        <version>2.9.1</version>
+        <version>2.9.3</version>
         <executions>
           <execution>
             <phase>${sbom.phase}</phase>
