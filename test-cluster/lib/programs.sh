@@ -12,8 +12,8 @@ UNPACKED=$CACHE/programs
 BASE_PROGRAMS=(ip nft ping ps curl busybox awk find hostname mount nsenter setpriv setsid unshare)
 DOCKER_PROGRAMS=(dockerd containerd runc docker iptables)
 TEST_PROGRAMS=("${BASE_PROGRAMS[@]}" "${DOCKER_PROGRAMS[@]}" chromium conntrack debootstrap dig dnsmasq docker-compose
-  docker-registry ethtool git haproxy hey htpasswd iperf3 jq mke2fs nginx openssl patchelf prometheus promtool redis-cli redis-server
-  serf shellcheck socat strace tcpdump tshark /usr/bin/python3 /usr/lib/python3/dist-packages/docker '/usr/lib/*/faketime')
+  docker-registry ethtool git haproxy hey htpasswd iperf3 jq mke2fs nginx openssl patchelf pebble prometheus promtool redis-cli
+  redis-server serf shellcheck socat strace tcpdump tshark /usr/bin/python3 /usr/lib/python3/dist-packages/docker '/usr/lib/*/faketime')
 
 apt_has() { [ -n "$(apt-cache madison "$1" 2>/dev/null)" ]; }
 

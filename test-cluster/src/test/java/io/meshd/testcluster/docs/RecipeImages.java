@@ -32,10 +32,14 @@ public record RecipeImages(Cluster cluster) {
       chmod +x visit; httpd -f -p 8000 -h /tmp & trap exit TERM; wait\
       """;
 
-  void loadOnAllNodes() {
+  void loadProxy() {
     String traefik = unpack("traefik=3") + "/bin/traefik";
     load("--entrypoint", traefik, "traefik:v3", traefik);
     load("--cmd", NGINX, "nginx:stable", "nginx");
+  }
+
+  void loadOnAllNodes() {
+    loadProxy();
     String coredns = unpack("coredns") + "/bin/coredns";
     load("--entrypoint", coredns, "coredns/coredns", coredns);
 

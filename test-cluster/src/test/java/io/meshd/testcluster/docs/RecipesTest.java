@@ -5,8 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.meshd.testcluster.docs.DocPages.Block;
-import io.meshd.testcluster.docs.DocPages.Step;
 import io.meshd.testcluster.harness.Cluster;
 import io.meshd.testcluster.harness.CommandResult;
 import io.meshd.testcluster.harness.CommandWait;
@@ -21,6 +19,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -37,7 +36,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class RecipesTest {
-  private static final String PAGE = "docs/reference/RECIPES.md";
+
   private static final String PROXY = "10.99.0.80";
   private static final String DNS = "10.99.0.53";
   private static final String HELLO = "curl -sS -m 20 https://hello.example.com";
@@ -50,27 +49,20 @@ class RecipesTest {
 
   private final Cluster cluster = Cluster.up(RecipesTest.class, "--docker", "--managers", "3");
   private final ServiceCommands services = new ServiceCommands(cluster);
-  private final Path directory = cluster.state().resolve("recipes");
+  private final RecipeDirectory recipes = new RecipeDirectory(cluster);
 
   @BeforeAll
   void deploy() throws IOException {
     new RecipeImages(cluster).loadOnAllNodes();
-    Files.createDirectories(directory);
+    recipes.saveFiles();
     sh("client", NEW_CERTIFICATE);
     sh("client", "echo " + PROXY + " hello.example.com blog.example.com >>/etc/hosts");
     // The provider's resolver, and a listener where systemd-resolved has one.
     String dnsmasq = "dnsmasq -C /dev/null --no-resolv --no-hosts --pid-file --bind-interfaces -a ";
     sh("client", dnsmasq + Cluster.outside() + " --host-record=example.org,192.0.2.7");
     SharedCluster.NODES.forEach(node -> sh(node, dnsmasq + "127.0.0.53"));
-    for (Block block : DocPages.blocks(PAGE)) {
-      String first = block.lines().getFirst();
-      if (first.matches("# [\\w.]+")) {
-        Files.write(directory.resolve(first.substring(2)), block.lines());
-      } else if (block.lines().stream().anyMatch(line -> line.contains("stack deploy"))) {
-        DocPages.steps(block).forEach(this::type);
-      }
-    }
-    services.awaitConverged("proxy_traefik", "proxy_hello", "shop_db", "shop_app", "dns_coredns");
+    Stream.of("proxy.yml", "shop.yml", "dns.yml").forEach(recipes::deploy);
+    services.awaitConverged("proxy_traefik", "site_hello", "shop_db", "shop_app", "dns_coredns");
     visit();
   }
 
@@ -86,7 +78,8 @@ class RecipesTest {
         .untilAsserted(
             () -> {
               CommandResult doctor = cluster.meshctl("n1", "doctor");
-              assertFalse(doctor.orFail().matches("(?s).*\\b(proxy|shop|dns)_.*"), doctor.out());
+              assertFalse(
+                  doctor.orFail().matches("(?s).*\\b(proxy|site|shop|dns)_.*"), doctor.out());
             });
   }
 
@@ -101,22 +94,11 @@ class RecipesTest {
   }
 
   @Test
-  void applicationOfAnotherStackIsProxiedButCannotReachItsNeighbour() throws IOException {
-    String proxy = Files.readString(directory.resolve("proxy.yml"));
-    Files.writeString(
-        directory.resolve("blog.yml"),
-        """
-        version: "3.8"
-        networks:
-          web: {external: true}
-        configs:
-          blog.conf: {file: hello.conf}
-        services:
-        """
-            + proxy.substring(proxy.indexOf("  hello:")).replace("hello", "blog"));
-    sh("n1", "docker stack deploy -c blog.yml blog");
-    awaitOutput("client", HELLO.replace("hello", "blog"), GREETING);
-    String get = "sh -c 'timeout 3 wget -qO- proxy_hello; echo $?'";
+  void applicationOfAnotherStackIsProxiedButCannotReachItsNeighbour() {
+    sh("n1", "sed s/hello/blog/g site.yml >blog.yml && cp hello.conf blog.conf");
+    sh("n1", "meshctl stack deploy -c blog.yml blog");
+    recipes.awaitOutput("client", HELLO.replace("hello", "blog"), GREETING);
+    String get = "sh -c 'timeout 3 wget -qO- site_hello; echo $?'";
     assertEquals("143", exec("blog_blog", get).out(), "times out");
     assertTrue(exec("proxy_traefik", get).out().startsWith("Hello"));
   }
@@ -124,15 +106,15 @@ class RecipesTest {
   @Test
   @Order(2)
   void updateOfApplicationAndCertificateLosesNoRequest() {
-    awaitOutput("client", "for i in $(seq 30); do " + HELLO + " 2>&1; done | uniq", GREETING);
+    recipes.awaitOutput(
+        "client", "for i in $(seq 30); do " + HELLO + " 2>&1; done | uniq", GREETING);
     sh("client", NEW_CERTIFICATE);
     String loop = "until [ -e updated ]; do " + HELLO + " 2>&1; sleep 0.05; done";
     CompletableFuture<String> responses =
         CompletableFuture.supplyAsync(() -> sh("client", loop), Thread::startVirtualThread);
     try {
-      sh("n1", "sed -i -E 's/file: (site....)/&, name: \\1-2/' proxy.yml");
-      sh("n1", "docker stack deploy -c proxy.yml proxy");
-      services.update("proxy_hello", "--force");
+      sh("n1", "meshctl stack deploy -c proxy.yml proxy");
+      services.update("site_hello", "--force");
       awaitUpdate("proxy_traefik");
     } finally {
       sh("n1", "touch updated");
@@ -160,7 +142,7 @@ class RecipesTest {
 
   @Test
   void queriesAreUnreadableBetweenNodes() throws IOException {
-    Path capture = directory.resolve("capture");
+    Path capture = recipes.path().resolve("capture");
     String command = "tcpdump -Z root -i br0 -U --immediate-mode -s 2000 -w - udp port 4789";
     Process tcpdump = cluster.background(capture, "underlay", command.split(" ", -1));
     try {
@@ -191,7 +173,7 @@ class RecipesTest {
   void backupCommandDumpsTheData() {
     String command =
         Pattern.compile("On n2, run `(.*)`")
-            .matcher(String.join("\n", DocPages.lines(PAGE)))
+            .matcher(String.join("\n", DocPages.lines(RecipeDirectory.PAGE)))
             .results()
             .findFirst()
             .orElseThrow()
@@ -206,7 +188,7 @@ class RecipesTest {
       assertEquals("192.0.2.7", sh("client", query));
       assertEquals(
           9, run("client", query + " +time=2 -b " + Cluster.outside()).exitCode(), "no reply");
-      awaitOutput(
+      recipes.awaitOutput(
           "n1",
           "docker service logs --raw dns_coredns | grep 'example.org. %s' | cut -d: -f1 | uniq"
               .formatted(protocol),
@@ -216,10 +198,8 @@ class RecipesTest {
 
   @Test
   void changedCorefileIsServed() {
-    sh(
-        "n1",
-        "sed -i 's/nas.home.arpa/& files.home.arpa/; s/Corefile-1/Corefile-2/' Corefile dns.yml");
-    sh("n1", "docker stack deploy -c dns.yml dns");
+    sh("n1", "sed -i 's/nas.home.arpa/& files.home.arpa/' Corefile");
+    sh("n1", "meshctl stack deploy -c dns.yml dns");
     awaitUpdate("dns_coredns");
     assertEquals("10.99.0.20", sh("client", DIG + "files.home.arpa"));
   }
@@ -235,7 +215,7 @@ class RecipesTest {
             states -> states.contains("Pending") && !states.contains("Running"));
     sh("n1", "docker node update --availability active n2");
     assertTrue(visit() > before);
-    services.awaitConverged("proxy_traefik", "proxy_hello", "dns_coredns");
+    services.awaitConverged("proxy_traefik", "site_hello", "dns_coredns");
   }
 
   @Test
@@ -243,7 +223,7 @@ class RecipesTest {
   void proxyAndDnsSurviveTheLossOfTheirAddressesNode() {
     cluster.start(loseHolder(PROXY));
     cluster.awaitLeader(SharedCluster.NODES);
-    services.awaitConverged("proxy_traefik", "proxy_hello", "dns_coredns");
+    services.awaitConverged("proxy_traefik", "site_hello", "dns_coredns");
     loseHolder(DNS);
   }
 
@@ -258,8 +238,8 @@ class RecipesTest {
                 holders -> holders.size() == 1)
             .getFirst();
     cluster.cutPower(holder);
-    awaitOutput("client", HELLO, GREETING);
-    awaitOutput("client", DIG + "nas.home.arpa", "10.99.0.20");
+    recipes.awaitOutput("client", HELLO, GREETING);
+    recipes.awaitOutput("client", DIG + "nas.home.arpa", "10.99.0.20");
     return holder;
   }
 
@@ -272,21 +252,9 @@ class RecipesTest {
                 count -> count.matches("\\d+")));
   }
 
-  private void type(Step step) {
-    if (step.answer().isEmpty()) {
-      sh(step.node(), step.command());
-    } else {
-      awaitOutput(step.node(), step.command(), String.join("\n", step.answer()));
-    }
-  }
-
   private void awaitUpdate(String service) {
-    awaitOutput(
+    recipes.awaitOutput(
         "n1", "docker service inspect -f '{{.UpdateStatus.State}}' " + service, "completed");
-  }
-
-  private void awaitOutput(String node, String script, String expected) {
-    CommandWait.await(script).untilAsserted(() -> assertEquals(expected, sh(node, script)));
   }
 
   private CommandResult exec(String service, String command) {
@@ -302,7 +270,6 @@ class RecipesTest {
   }
 
   private CommandResult run(String node, String script) {
-    String setup = "cd \"$0\"; export CURL_CA_BUNDLE=trusted.crt no_proxy='*'; ";
-    return cluster.run(node, "sh", "-c", setup + script, directory.toString());
+    return recipes.run(node, script);
   }
 }
