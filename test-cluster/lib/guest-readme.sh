@@ -75,6 +75,7 @@ running_tasks() {
   manager service ps --filter desired-state=running --format '{{.ID}} {{.Name}} {{.Node}}' "${services[@]}" | sort
 }
 
+# The first service is shop_cache, or cache with the README of 0.6.
 services_have_replicas() {
   prints 'cache 1/1 shop_web 2/2 web 2/2' sh -c 'echo "$0" | sort | xargs' \
     "$(manager service ls --format '{{.Name}} {{.Replicas}}')"
@@ -93,7 +94,7 @@ prepare_readme() {
   mkdir -p "$RUN/files/$release"
   (cd "$TC/.." && exec 9>"$TC/target/release.lock" && flock 9 &&
     eval "$(readme_blocks sh | head -n 1)" && cp "$release"/* "$RUN/files/$release")
-  cluster_blocks yaml >"$RUN/files/stack.yml"
+  cluster_blocks yaml | tee "$RUN/files/stack.yml" >"$RUN/files/compose.yaml" # the README of 0.6 has a stack file
   make_images
   CACHES=
   if [ "$SCENARIO" = upgrade ]; then cp "$(previous_package)" "$RUN/files/previous.deb"; fi

@@ -76,8 +76,7 @@ record Migration(Cluster cluster, String image) {
   /** Types the page's command that has these words. */
   private void type(String words) {
     String line =
-        DocPages.example("docs/manual/MIGRATING.md", "sh")
-            .lines()
+        DocPages.blockWith("docs/manual/MIGRATING.md", "swarm import --dry-run").stream()
             .filter(command -> command.contains(words))
             .findFirst()
             .orElseThrow();

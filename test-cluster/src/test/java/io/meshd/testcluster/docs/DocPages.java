@@ -133,6 +133,15 @@ public final class DocPages {
         .orElseThrow();
   }
 
+  /** The lines of the page's first block that contains the text. */
+  public static List<String> blockWith(String page, String text) {
+    return blocks(page).stream()
+        .map(Block::lines)
+        .filter(lines -> lines.stream().anyMatch(line -> line.contains(text)))
+        .findFirst()
+        .orElseThrow();
+  }
+
   /** Whether the line has a prompt and a command. */
   static boolean prompted(String line) {
     return PROMPT.matcher(line).matches();

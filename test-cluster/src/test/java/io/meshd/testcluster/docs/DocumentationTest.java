@@ -42,9 +42,7 @@ class DocumentationTest {
           Map.entry(
               "daemon/package/release",
               "PackageTest: makes the package as that script does, and installs it by dpkg"),
-          Map.entry(
-              "n1# meshctl service create --name cache",
-              "ContainerTasksTest, StackPolicyTest: have images"),
+          Map.entry("n1# meshctl stack deploy --compose shop", "ReadmeProjectTest: has the images"),
           Map.entry("n1# meshctl node update --label-add db", SHOP),
           Map.entry("n1# meshctl service logs --tail 10 shop", SHOP),
           Map.entry("n1# sed -i s/Hello", SHOP),
@@ -77,9 +75,10 @@ class DocumentationTest {
               "n1# meshctl swarm import --dry-run",
               "MigrationTest: takes a Docker Swarm of two nodes over"),
           Map.entry("n1# docker network create --driver meshd-swarm", BESIDE_DOCKER_SWARM),
-          Map.entry("n1# docker stack deploy -c proxy.yml", RECIPES),
+          Map.entry("n1# meshctl stack deploy -c https.yml", "AutomaticHttpsTest: has a CA"),
+          Map.entry("n1# meshctl stack deploy -c proxy.yml", RECIPES),
           Map.entry("n1# head -c 24 /dev/urandom", RECIPES),
-          Map.entry("n1# docker stack deploy -c dns.yml", RECIPES),
+          Map.entry("n1# meshctl stack deploy -c dns.yml", RECIPES),
           Map.entry(
               "n1# systemctl enable --now wg-quick", "no test: tried by hand with wireguard-go"),
           Map.entry("mkdir -p ~/meshd", OWN_NETWORK),
