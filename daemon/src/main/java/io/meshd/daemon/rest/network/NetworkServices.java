@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The services of a network with their tasks on all nodes, as {@code network inspect --verbose}
  * shows them (moby libnetwork/agent.go, Network.Services).
+ *
+ * <p>Unlike in Docker, the ingress network lacks the tasks that published ports reach over another
+ * overlay, because they have no address on it.
  */
 final class NetworkServices {
   /**
