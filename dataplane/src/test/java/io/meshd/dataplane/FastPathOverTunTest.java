@@ -127,6 +127,19 @@ class FastPathOverTunTest {
   }
 
   @Test
+  void followsARuleForTheNodesAddress() {
+    TestNamespaces.ip(
+        ours,
+        List.of("route add default via 10.98.0.2 table 7", "rule add from 10.99.0.1 lookup 7"));
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(
+            () ->
+                node.dataplane().carrier("cA", Ipv4Address.parse(KernelVtep.IP))
+                    != FlowCarrier.KERNEL);
+  }
+
+  @Test
   void framesAvoidTheDefaultRouteWhileTheTunnelIsAwayAndUseTheNextOne() throws Exception {
     TestNamespaces.ip(ours, List.of("route add default via 10.98.0.2"));
     TestNamespaces.in(
@@ -138,6 +151,9 @@ class FastPathOverTunTest {
       TestNamespaces.in(task, "sh", "-c", "ping -c20 -i0.01 -W0.1 " + KernelVtep.IP + " || true");
     }
     assertTrue(TestNamespaces.in(kernel, "nft", "list ruleset").contains("packets 0 "));
+
+    assertEquals(
+        "no interface has the address 10.99.0.1", node.dataplane().fastPath().unavailable());
 
     tunnels.getLast().destroyForcibly().waitFor();
     startTunnel(ours, 1);

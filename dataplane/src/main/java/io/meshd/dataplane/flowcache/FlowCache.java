@@ -355,7 +355,17 @@ public final class FlowCache implements AutoCloseable {
         safety.corrupt(),
         safety.underIpsec(),
         bypass.isBypassed(),
-        loader.refusal());
+        unavailable());
+  }
+
+  /**
+   * The node's address may have moved to an unsuitable interface after the ports got their veths.
+   */
+  private @Nullable String unavailable() throws IOException {
+    String refusal = loader.refusal();
+    return refusal == null && wanted && isUsed()
+        ? UnderlayRoutes.obstacle(host, local).orElse(null)
+        : refusal;
   }
 
   private List<Hook> wantedHooks() {

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -70,7 +71,10 @@ final class ProgramLoader implements AutoCloseable {
       if (!(local instanceof Ipv4Address)) {
         throw new IOException("an IPv6 underlay is not supported");
       }
-      UnderlayRoutes.check(host, local);
+      Optional<String> obstacle = UnderlayRoutes.obstacle(host, local);
+      if (obstacle.isPresent()) {
+        throw new IOException(obstacle.get());
+      }
       Programs loaded = load();
       if (firstPort) {
         TrafficControl trafficControl = new TrafficControl(host);

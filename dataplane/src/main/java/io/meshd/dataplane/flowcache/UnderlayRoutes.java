@@ -58,7 +58,7 @@ record UnderlayRoutes(
           for (IpAddress vtep : vteps) {
             RouteMessages.NextHop hop =
                 vtep instanceof Ipv4Address
-                    ? new RouteMessages(socket).nextHop(vtep.toString())
+                    ? new RouteMessages(socket).nextHop(vtep.toString(), local.toString())
                     : null;
             if (hop != null && hop.device() == device) {
               reachable.add(vtep);
@@ -72,26 +72,16 @@ record UnderlayRoutes(
         });
   }
 
-  /**
-   * Checks that the fast path can use the interface with this address.
-   *
-   * @throws IOException with the reason for users
-   */
-  static void check(Path host, IpAddress local) throws IOException {
-    Optional<String> obstacle =
-        NetlinkSocket.call(
-            host,
-            "cannot read interfaces",
-            socket -> {
-              NetworkInterface found = NetworkInterface.getByInetAddress(local.toInetAddress());
-              return Optional.ofNullable(
-                  found == null
-                      ? "no interface has the address " + local
-                      : obstacle(socket, found));
-            });
-    if (obstacle.isPresent()) {
-      throw new IOException(obstacle.get());
-    }
+  /** Why the fast path does not use the interface with this address, for users. */
+  static Optional<String> obstacle(Path host, IpAddress local) throws IOException {
+    return NetlinkSocket.call(
+        host,
+        "cannot read interfaces",
+        socket -> {
+          NetworkInterface found = NetworkInterface.getByInetAddress(local.toInetAddress());
+          return Optional.ofNullable(
+              found == null ? "no interface has the address " + local : obstacle(socket, found));
+        });
   }
 
   /**

@@ -35,6 +35,7 @@ public record RouteMessages(NetlinkSocket socket) {
   private static final int MATCHING_ROUTE = 0x2000;
 
   private static final int DESTINATION = 1;
+  private static final int FROM = 2;
   private static final int DEVICE = 4;
   private static final int GATEWAY = 5;
   private static final int SOURCE = 7;
@@ -141,10 +142,14 @@ public record RouteMessages(NetlinkSocket socket) {
     }
   }
 
-  /** Looks an address up, as {@code ip route get} does; null if there is no route. */
-  public @Nullable NextHop nextHop(String address) {
+  /**
+   * Looks an address up, as {@code ip route get} does; null if there is no route.
+   *
+   * @param from the packets' source address, by which rules may choose a table; null for any
+   */
+  public @Nullable NextHop nextHop(String address, @Nullable String from) {
     try {
-      NetlinkAttributes all = NetlinkAttributes.after(SIZE, get(address, 0));
+      NetlinkAttributes all = NetlinkAttributes.after(SIZE, get(address, 0, address(FROM, from)));
       return new NextHop(all.number(DEVICE, 0), all.find(GATEWAY) != null || all.find(VIA) != null);
     } catch (IOException _) {
       return null;

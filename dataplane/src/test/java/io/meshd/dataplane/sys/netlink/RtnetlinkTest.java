@@ -116,7 +116,7 @@ class RtnetlinkTest {
     return NetlinkSocket.call(
             netns,
             "cannot read",
-            socket -> Optional.ofNullable(new RouteMessages(socket).nextHop(address)))
+            socket -> Optional.ofNullable(new RouteMessages(socket).nextHop(address, null)))
         .orElse(null);
   }
 
