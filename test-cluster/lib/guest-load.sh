@@ -79,7 +79,14 @@ check_load_with_fast_path() {
   ((left < REQUESTS / 2)) || die "the eBPF programs did not forward the requests"
 }
 
-turn_fast_path_off() { guest 'echo "flow-cache: off" >/etc/meshd/meshd.yaml && systemctl restart meshd'; }
+# On both nodes, because a node with the fast path is sent no padded batches.
+turn_fast_path_off() {
+  manager swarm update --flow-cache off
+  guest systemctl restart meshd
+  eventually prints 'systemctl reload meshd' meshctl n1 doctor --local --all
+  "$TC/stop" --replaced n1
+  "$TC/start" n1
+}
 
 check_load_in_userspace() {
   local alone

@@ -35,6 +35,7 @@ start_tunnel() {
 Address = $GUEST_VTEP/24
 ListenPort = 51820
 PrivateKey = $guest_key
+PreUp = ip route replace unreachable 192.168.77.0/24 metric 9999
 [Peer]
 PublicKey = $(wg pubkey <<<"$n1_key")
 Endpoint = $(ip_of n1):51820
