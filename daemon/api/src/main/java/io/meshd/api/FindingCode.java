@@ -25,6 +25,8 @@ public enum FindingCode implements ApiEnum {
   LARGE_PACKETS_LOST("Small responses from another node arrive, but large ones do not"),
   FRAMES_DROPPED("Frames are dropped because of a node or network fault"),
   ADDRESS_MISSING("No interface has the node's address"),
+  INTERFACE_DOWN("The interface with the node's address is down"),
+  VPN_BYPASSED("The node's address is in a VPN, but its route to another node is not"),
   ADDRESS_TRANSLATED("Other nodes see a node at an address that it does not advertise"),
   MTU_CHANGED("The MTU of the node's interface has changed since meshd started"),
   CLOCK_SKEW("A node's clock differs from the others"),

@@ -44,6 +44,7 @@ import io.meshd.daemon.observe.doctor.peers.BulkCheck;
 import io.meshd.daemon.observe.doctor.peers.ControlCheck;
 import io.meshd.daemon.observe.doctor.peers.DataPortCheck;
 import io.meshd.daemon.observe.doctor.peers.GossipCheck;
+import io.meshd.daemon.observe.doctor.peers.InterfaceCheck;
 import io.meshd.daemon.observe.doctor.peers.PathCheck;
 import io.meshd.daemon.observe.doctor.peers.UdpOffloadCheck;
 import io.meshd.daemon.observe.doctor.traffic.ConnectionCheck;
@@ -106,6 +107,7 @@ record NodeChecks(NodeInspection node, @Nullable TcpApiStatus tcpApi) implements
     doctor.add("history", new HistoryCheck(role.historyConflict()));
     doctor.add("bulk", new BulkCheck(here, dataplane, clocks));
     doctor.add("address", new AddressCheck(here, dataplane));
+    doctor.add("address", new InterfaceCheck(here, dataplane));
     doctor.add("certificate", new CertificateCheck(state, role.credentials().certificate()));
     doctor.add("api", new TcpApiCheck(tcpApi));
     doctor.add("subnets", new SubnetCheck(state));

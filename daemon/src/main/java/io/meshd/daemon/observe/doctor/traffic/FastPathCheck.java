@@ -39,7 +39,7 @@ public record FastPathCheck(Dataplane dataplane) implements Check {
           FindingCode.FASTPATH_UNAVAILABLE,
           "the eBPF fast path is unavailable, so meshd forwards in userspace: "
               + status.unavailable(),
-          "it needs Linux 5.13, root, and an IPv4 node address on Ethernet, the kernel's WireGuard or a TUN device without offloads; without them, set `flow-cache: off`");
+          "it needs Linux 5.13, root, and an IPv4 node address on Ethernet, the kernel's WireGuard or a TUN device without offloads; without them, set `flow-cache: off` in this node's meshd.yaml, or run `meshctl swarm update --flow-cache off`");
     }
     for (IpAddress vtep : status.corruptPaths()) {
       notes
