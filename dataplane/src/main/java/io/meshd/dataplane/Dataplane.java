@@ -35,14 +35,22 @@ public interface Dataplane extends AutoCloseable {
    * Does the same for the device of an endpoint in another namespace. With {@link
    * DataplaneConfig#flowCache} a new device is a veth, whose frames the kernel carries where it
    * can. A device that exists stays what it is.
+   *
+   * @param encrypted whether its network is. All its frames then go to the switch, so it gets a
+   *     TAP: a veth would only add a hop.
    */
-  boolean attachEndpoint(TapAttachment endpoint) throws IOException;
+  boolean attachEndpoint(TapAttachment endpoint, boolean encrypted) throws IOException;
+
+  /** For an unencrypted network, or a device that exists. */
+  default boolean attachEndpoint(TapAttachment endpoint) throws IOException {
+    return attachEndpoint(endpoint, false);
+  }
 
   /**
    * Does the same for the node's own device on a network, which all loops read. A device of another
    * kind than the settings ask for, or that nobody kept open, is replaced and loses its addresses.
    */
-  boolean attachNodePort(TapAttachment port) throws IOException;
+  boolean attachNodePort(TapAttachment port, boolean encrypted) throws IOException;
 
   /**
    * Restores what the kernel forgets when another program moves a new TAP out of the namespace in

@@ -26,7 +26,9 @@ class EncryptedBesideFastPathTest {
     String ip = "10.0.1.1" + host;
     Tasks tasks = new Tasks(node.task("p" + host, ip), namespaces.add("e" + host));
     node.dataplane()
-        .attachEndpoint(new TapAttachment("e", TestNamespaces.path(tasks.encrypted), "eth0"));
+        .attachEndpoint(
+            new TapAttachment("e", TestNamespaces.path(tasks.encrypted), "eth0"),
+            host == 2); // the sender keeps a veth, as from 0.6
     TestNode.configure(tasks.encrypted, ip);
     TestNamespaces.ip(tasks.encrypted, List.of("link set eth0 mtu 1424"));
     node.remote("10.0.1.1" + (3 - host), "10.99.0." + (3 - host), false);

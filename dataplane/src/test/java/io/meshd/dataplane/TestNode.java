@@ -222,7 +222,8 @@ final class TestNode implements AutoCloseable {
 
   /** Attaches the node's port, and returns whether its device is new. */
   boolean attachNodePort(String ns, @Nullable String ip) throws Exception {
-    if (!dataplane.attachNodePort(new TapAttachment("node", TestNamespaces.path(ns), "eth0"))) {
+    if (!dataplane.attachNodePort(
+        new TapAttachment("node", TestNamespaces.path(ns), "eth0"), false)) {
       return false;
     }
     configureNodePort(ns, ip);

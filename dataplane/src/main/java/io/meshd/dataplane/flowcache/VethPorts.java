@@ -66,16 +66,17 @@ public final class VethPorts {
   }
 
   /**
-   * Makes the veth of a port, unless it has one.
+   * Makes the veth of a port, unless it has one or its network is encrypted.
    *
    * @return the TAP that belongs beside the veth, to be opened and then given to {@link #connect};
    *     null if the endpoint has a TAP itself, or is to get one
    * @throws IOException with a message for users
    */
-  public @Nullable TapAttachment prepare(TapAttachment asked) throws IOException {
+  public @Nullable TapAttachment prepare(TapAttachment asked, boolean encrypted)
+      throws IOException {
     VethPair pair = pair(asked.port());
     int veth = devices.index(pair.vethName());
-    if (!wanted && veth < 0) {
+    if ((encrypted || !wanted) && veth < 0) {
       return null;
     }
     VethPair.Found found = VethPair.find(asked, veth);
@@ -88,7 +89,7 @@ public final class VethPorts {
         return null;
       }
       case NOTHING -> {
-        if (!canCreateVeth()) {
+        if (encrypted || !canCreateVeth()) {
           return null;
         }
         pair.make(asked, devices);

@@ -225,17 +225,19 @@ public final class LoopDataplane implements Dataplane {
 
   @Override
   public synchronized boolean attachTap(TapAttachment asked) throws IOException {
-    return taps.attach(asked, PortTaps.Kind.PLAIN);
+    return taps.attach(asked, PortTaps.Kind.PLAIN, false);
   }
 
   @Override
-  public synchronized boolean attachEndpoint(TapAttachment endpoint) throws IOException {
-    return taps.attach(endpoint, PortTaps.Kind.ENDPOINT);
+  public synchronized boolean attachEndpoint(TapAttachment endpoint, boolean encrypted)
+      throws IOException {
+    return taps.attach(endpoint, PortTaps.Kind.ENDPOINT, encrypted);
   }
 
   @Override
-  public synchronized boolean attachNodePort(TapAttachment port) throws IOException {
-    return taps.attachNodePort(port);
+  public synchronized boolean attachNodePort(TapAttachment port, boolean encrypted)
+      throws IOException {
+    return taps.attachNodePort(port, encrypted);
   }
 
   @Override

@@ -121,28 +121,31 @@ final class PortTaps implements AutoCloseable {
     }
   }
 
-  boolean attachNodePort(TapAttachment port) throws IOException {
+  boolean attachNodePort(TapAttachment port, boolean encrypted) throws IOException {
     AttachedTap old = taps.get(port.port());
     if (!closed
         && (old == null
-            || isOutdated(old.device())
+            || isOutdated(old.device(), encrypted)
             || !old.serves(port)
             || !flowCache.ports().isWhole(port.port()))) {
       detachTap(port.port());
       Link.delete(port.netns(), port.device());
     }
-    return attach(port, Kind.NODE);
+    return attach(port, Kind.NODE, encrypted);
   }
 
   /** Whether a new node port would get another kind of device. */
-  private boolean isOutdated(TapDevice device) {
+  private boolean isOutdated(TapDevice device, boolean encrypted) {
     boolean veth = VethPorts.isBesideVeth(device.name());
-    return (veth ? flowCache.lease().isZero() : flowCache.ports().canCreateVeth())
-        || (loops.steering() != null && !device.isMultiQueue());
+    boolean otherKind =
+        veth
+            ? encrypted || flowCache.lease().isZero()
+            : !encrypted && flowCache.ports().canCreateVeth();
+    return otherKind || (loops.steering() != null && !device.isMultiQueue());
   }
 
   /** Returns whether the device was opened, and not only found in place. */
-  boolean attach(TapAttachment asked, Kind kind) throws IOException {
+  boolean attach(TapAttachment asked, Kind kind, boolean encrypted) throws IOException {
     if (closed) {
       throw new IOException("the data plane is closed");
     }
@@ -151,7 +154,7 @@ final class PortTaps implements AutoCloseable {
     if (old != null && old.serves(asked) && flowCache.ports().isWhole(asked.port())) {
       return false;
     }
-    TapAttachment beside = kind != Kind.PLAIN ? flowCache.ports().prepare(asked) : null;
+    TapAttachment beside = kind != Kind.PLAIN ? flowCache.ports().prepare(asked, encrypted) : null;
     TapAttachment place = beside == null ? asked : beside;
     if (old != null && old.device().isAt(place.netns(), place.device())) {
       kept.drop(old.attachment());

@@ -118,6 +118,24 @@ class ClusterFlowCacheTest {
 
   @Test
   @Order(3)
+  void encryptedNetworksGetNoVeths() {
+    String veths = "ls -d /sys/class/net/mfcv*";
+    String before = cluster.sh("n1", veths);
+    cluster.createNetwork("secret", "--opt", "encrypted");
+    services.createPageServer(
+        "hidden",
+        "--network",
+        "secret",
+        "--publish",
+        "8082:80",
+        "--constraint",
+        "node.hostname==n1");
+    cluster.awaitPage("n2", 8082);
+    assertEquals(before, cluster.sh("n1", veths));
+  }
+
+  @Test
+  @Order(4)
   void ownSettingWins() {
     cluster.sh("n2", "mkdir -p /etc/meshd; echo 'flow-cache: off' >/etc/meshd/meshd.yaml");
     reload("n2");
@@ -126,7 +144,7 @@ class ClusterFlowCacheTest {
   }
 
   @Test
-  @Order(4)
+  @Order(5)
   @LongTier
   void workerOfVersion06IgnoresIt() {
     cluster.sh("n2", "rm /etc/meshd/meshd.yaml");

@@ -74,7 +74,8 @@ final class NodeTaps {
       problems.attempt(
           () -> {
             String device = OverlayNetwork.nodeDevice(network.id());
-            if (dataplane.attachNodePort(new TapAttachment(port.port(), netns, device))) {
+            if (dataplane.attachNodePort(
+                new TapAttachment(port.port(), netns, device), network.encrypted())) {
               configured.remove(network.id()); // a new device has no addresses
             }
             NetworkRecord record = Objects.requireNonNull(state.networks().get(network.id()));

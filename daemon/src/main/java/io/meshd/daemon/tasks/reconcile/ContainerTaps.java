@@ -86,7 +86,7 @@ public final class ContainerTaps {
   public void make(Port port, String device, NetworkRecord network) throws IOException {
     OverlayNetwork.check(network);
     Path host = hostNetns == null ? OWN_NETNS : hostNetns;
-    dataplane.attachEndpoint(new TapAttachment(port.name(), host, device));
+    dataplane.attachEndpoint(new TapAttachment(port.name(), host, device), network.encrypted());
     int mtu = OverlayNetwork.mtu(network, dataplane.underlay());
     new IpChanges()
         .mtu(device, mtu)

@@ -129,7 +129,7 @@ final class EndpointTaps {
       opened =
           Files.isSameFile(netns, OWN_NETNS)
               ? dataplane.attachTap(tap) // a veth leads from one namespace to another
-              : dataplane.attachEndpoint(tap);
+              : dataplane.attachEndpoint(tap, network.encrypted());
     } catch (IOException e) {
       forget(endpoint.id()); // another device may have the name now; the next pass looks
       throw e;

@@ -8,6 +8,7 @@ import io.meshd.daemon.network.forwarding.PortNames;
 import io.meshd.daemon.network.forwarding.TaskFacts;
 import io.meshd.daemon.network.peers.Presence.Answers;
 import io.meshd.daemon.state.ClusterState;
+import io.meshd.daemon.state.NetworkRecord;
 import io.meshd.daemon.state.ServiceRecord;
 import io.meshd.daemon.state.ServiceSpecs;
 import io.meshd.daemon.state.TaskRecord;
@@ -206,7 +207,7 @@ final class TaskPass {
         (checkDevices || !connected.contains(task.id()))
             && netns != null
             && !tasks.attachesInterfaces(task.id())
-            && attachTaps(task, netns);
+            && attachTaps(task, netns, state);
     boolean first = connected.add(task.id());
     if (first || opened) {
       tasks.connect(task.id());
@@ -253,15 +254,17 @@ final class TaskPass {
   }
 
   /** Returns whether a device was opened, which may be new and without an address. */
-  private boolean attachTaps(DesiredTask task, Path netns) throws IOException {
+  private boolean attachTaps(DesiredTask task, Path netns, ClusterState state) throws IOException {
     int index = 0;
     boolean opened = false;
     for (DesiredTask.TaskNetwork network : task.networks()) {
+      NetworkRecord record = state.networks().get(network.networkId());
       try {
         opened |=
             dataplane.attachEndpoint(
                 new TapAttachment(
-                    PortNames.task(task.id(), network.networkId()), netns, "eth" + index++));
+                    PortNames.task(task.id(), network.networkId()), netns, "eth" + index++),
+                record != null && record.encrypted());
       } catch (IOException e) {
         tasks.reject(task.id(), e);
         throw e;
