@@ -22,14 +22,7 @@ public class DockerClient {
    */
   public int run(
       String host, String verb, List<String> arguments, @Nullable Consumer<String> output) {
-    List<String> line = new ArrayList<>(List.of("docker", "--host", host));
-    if (host.startsWith("tcp://")) {
-      line.set(2, host.matches(".*:\\d+/?") ? host : host + ":2376");
-      line.add("--tlsverify");
-    }
-    line.addAll(List.of("stack", verb));
-    line.addAll(arguments);
-    ProcessBuilder builder = new ProcessBuilder(line).inheritIO();
+    ProcessBuilder builder = new ProcessBuilder(stackCommand(host, verb, arguments)).inheritIO();
     UserEnvironment.restore(builder.environment());
     // --host overrides DOCKER_HOST and DOCKER_CONTEXT, but no flag turns TLS off.
     builder.environment().keySet().removeAll(Set.of("DOCKER_TLS", "DOCKER_TLS_VERIFY"));
@@ -45,6 +38,18 @@ public class DockerClient {
           "meshctl stack needs the docker client in PATH, such as the package docker-ce-cli or docker-cli: "
               + e.getMessage());
     }
+  }
+
+  /** The command line of {@code docker stack VERB} for the daemon at {@code host}. */
+  public static List<String> stackCommand(String host, String verb, List<String> arguments) {
+    List<String> line = new ArrayList<>(List.of("docker", "--host", host));
+    if (host.startsWith("tcp://")) {
+      line.set(2, host.matches(".*:\\d+/?") ? host : host + ":2376");
+      line.add("--tlsverify");
+    }
+    line.addAll(List.of("stack", verb));
+    line.addAll(arguments);
+    return line;
   }
 
   public record Output(int exitCode, String out, String err) {}

@@ -106,12 +106,11 @@ public final class StackDeploy extends CliCommand {
     if (resolveImage != null && !List.of("always", "changed", "never").contains(resolveImage)) {
       throw new Failure("--resolve-image must be always, changed or never");
     }
-    List<String> paths = files.stream().flatMap(list -> Stream.of(list.split(",", -1))).toList();
     ComposePlan plan =
         ComposePlan.of(
             session(),
             new ComposeOptions(
-                argument(0), paths, envFiles, profiles, resolveImage, withRegistryAuth));
+                argument(0), paths(), envFiles, profiles, resolveImage, withRegistryAuth));
     if (dryRun) {
       plan.printDryRun(prune);
       return;
@@ -135,6 +134,10 @@ public final class StackDeploy extends CliCommand {
     }
   }
 
+  private List<String> paths() {
+    return files.stream().flatMap(list -> Stream.of(list.split(",", -1))).toList();
+  }
+
   private void send(ComposePlan plan, String name, DeployedSpecs deployed) {
     String line = plan.send(name);
     deployed.onSent(name);
@@ -154,6 +157,9 @@ public final class StackDeploy extends CliCommand {
       throw new Failure(
           "stack %s was deployed with --compose, and without that flag its services would lose their node and settings: add it, or first remove the stack"
               .formatted(argument(0)));
+    }
+    if (deployed.hasReadStack()) {
+      IgnoredNetworkChanges.warn(session(), argument(0), paths());
     }
     AtomicBoolean begun = new AtomicBoolean();
     int code =

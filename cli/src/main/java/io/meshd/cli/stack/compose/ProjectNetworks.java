@@ -5,7 +5,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.meshd.api.Json;
 import io.meshd.api.Paths;
 import io.meshd.api.Services;
-import io.meshd.api.settings.LabelKeys;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -166,51 +165,19 @@ final class ProjectNetworks {
 
   /** A network cannot be updated, and keeping the old one silently could drop a protection. */
   private void requireSame(Setting network, ObjectNode wanted, JsonNode existing) {
-    List<String> changed = new ArrayList<>();
-    if (wanted.path("Internal").asBoolean() != existing.path("Internal").asBoolean()) {
-      changed.add("internal");
-    }
-    if (wanted.path("Attachable").asBoolean() && !existing.path("Attachable").asBoolean()) {
-      changed.add("attachable");
-    }
-    if (wanted.path("EnableIPv6").asBoolean() && !existing.path("EnableIPv6").asBoolean()) {
-      changed.add("enable_ipv6");
-    }
-    if (!existing
-        .path("IPAM")
-        .findValuesAsText("Subnet")
-        .containsAll(wanted.path("IPAM").findValuesAsText("Subnet"))) {
-      changed.add("subnet");
-    }
-    wanted
-        .path("Options")
-        .forEachEntry(
-            (option, value) -> {
-              if (!LabelKeys.isMeshds(option)
-                  && !value.equals(existing.path("Options").path(option))) {
-                changed.add(option);
-              }
-            });
+    NetworkDifference change = new NetworkDifference(wanted, existing);
+    List<String> changed = change.fixedSettings();
     if (!changed.isEmpty()) {
       network.refuse(
           "the existing network differs in %s, and cannot be changed: give it another name, or first run `meshctl stack rm %s`"
               .formatted(String.join(", ", changed), stack.name()));
     }
-    String policy = policy(wanted);
-    if (!policy.isEmpty() && !policy.equalsIgnoreCase(policy(existing))) {
+    String policy = change.newPolicy();
+    if (policy != null) {
       network.refuse(
           "a deploy does not change a network's policy: first run `meshctl network update --default-policy %s %s`"
               .formatted(policy, network.get("name").text()));
     }
-  }
-
-  private static String policy(JsonNode network) {
-    return Stream.of("Labels", "Options")
-        .flatMap(field -> network.path(field).propertyStream())
-        .filter(label -> LabelKeys.is(label.getKey(), LabelKeys.DEFAULT_POLICY))
-        .map(label -> label.getValue().asText().strip())
-        .findFirst()
-        .orElse("");
   }
 
   boolean isInternalOnly(PlannedService service) {

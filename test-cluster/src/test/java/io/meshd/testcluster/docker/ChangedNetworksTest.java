@@ -1,0 +1,62 @@
+package io.meshd.testcluster.docker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.meshd.testcluster.harness.Cluster;
+import io.meshd.testcluster.harness.CommandResult;
+import io.meshd.testcluster.harness.SharesCluster;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+
+/** Deploys a stack file again after an edit of its networks, which the docker client ignores. */
+@SharesCluster(SharesCluster.Shape.DOCKER)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class ChangedNetworksTest {
+  private static final String STACK =
+      """
+      version: "3.8"
+      services:
+        app: {image: busybox, networks: [front, back], deploy: {replicas: 0}}
+      networks:
+        front: {%s}
+        back: {name: edited-back, attachable: true, %s}
+      """;
+  private static final String DEPLOY = "meshctl stack deploy -d --resolve-image never edited -c ";
+
+  private final Cluster cluster = Cluster.shared(ChangedNetworksTest.class);
+  private final ProjectDirectory project = ProjectDirectory.create(cluster, "edited");
+
+  @AfterAll
+  void down() {
+    cluster.close();
+  }
+
+  @Test
+  void deployWarnsOfEachProtectionThatTheNetworkLacks() {
+    assertEquals("", warnings("", ""));
+    assumeTrue(project.run("n1", "docker stack config -c stack.yml").ok(), "needs Docker 23");
+    assertEquals("", warnings("labels: [io.meshd.default-policy=allow]", ""));
+
+    String deny = "labels: [io.meshd.default-policy=deny]";
+    String fix = "meshctl network update --default-policy deny edited_front";
+    String both = warnings(deny, "internal: true, driver_opts: {encrypted: ''}");
+    assertTrue(both.contains(fix), both);
+    assertTrue(both.contains("edited-back differs from the file in internal, encrypted,"), both);
+
+    project.sh(fix);
+    assertEquals("", warnings(deny, ""));
+    // The comparison must not use up a file that can be read only once.
+    project.sh("cat stack.yml | " + DEPLOY + "-");
+    project.sh("bash -c '" + DEPLOY + "<(cat stack.yml)'");
+  }
+
+  private String warnings(String front, String back) {
+    project.write("stack.yml", STACK.formatted(front, back));
+    CommandResult result = project.run("n1", DEPLOY + "stack.yml");
+    result.orFail();
+    return result.err().strip();
+  }
+}
